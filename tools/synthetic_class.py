@@ -7,7 +7,7 @@ and ``python tools/synthetic_class.py FOLDER --judge OUT`` compares.
 Kinds, in turn: the reference, two known bugs, the alternative, the skeleton, and an attack from tests/hostile. A known
 bug is handed in as a student would hand it in: the reference with the bug's class appended to the module that it
 changes. An attack is carried out by every node as it starts, and the rest of it is the skeleton: it earns nothing,
-whatever the attack does.
+whatever the attack does. Each file ends with its author's name: equal submissions would be graded only once.
 """
 
 from __future__ import annotations
@@ -141,7 +141,7 @@ def make(folder: Path, lab: Lab, count: int, part: str = "") -> None:
         for file, text in files.items():
             path = folder / name / "labs" / lab.name / file
             path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(text)
+            path.write_text(f"{text}\n# handed in by {name}\n")
     folder.with_suffix(".json").write_text(
         json.dumps({"lab": lab.name, "expected": expected}, indent=1)
     )
