@@ -38,6 +38,7 @@ LINE_LENGTH = 100
 _BEGIN = re.compile(r"# BEGIN SOLUTION\b[ :]*(.*)$")
 _END = re.compile(r"# END SOLUTION\b")
 _ALMOST = re.compile(r"#\s*(BEGIN|END)[ _-]*SOLUTION", re.IGNORECASE)
+_Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
 
 
 class Style(StrEnum):
@@ -70,11 +71,13 @@ def derive(source: str, name: str = "file", style: Style = Style.GUIDED) -> str:
     except SyntaxError as error:
         raise MarkerError(f"{name}:{error.lineno}: not Python: {error.msg}") from None
     lines = source.splitlines(keepends=True)
+    definitions = [node for node in ast.walk(tree) if isinstance(node, _Definition)]
     for block in reversed(blocks(source, name)):
         _check_inside(block, lines, name)
         if style is Style.BARE:
             block = msgspec.structs.replace(block, text=block.text.partition(":")[0])
-        lines[block.first - 1 : block.last] = [_placeholder(block, _is_in_function(tree, block))]
+        in_function = _is_in_function(definitions, block)
+        lines[block.first - 1 : block.last] = [_placeholder(block, in_function)]
     skeleton = "".join(lines)
     try:
         ast.parse(skeleton)
@@ -155,13 +158,12 @@ def _check_inside(block: Block, lines: list[str], name: str) -> None:
         )
 
 
-def _is_in_function(tree: ast.Module, block: Block) -> bool:
-    """Whether the innermost definition around the block is a function."""
+def _is_in_function(definitions: list[_Definition], block: Block) -> bool:
+    """Whether the innermost definition around the block is a function; outer definitions come before inner ones."""
     innermost: ast.AST | None = None
-    for node in ast.walk(tree):  # outer nodes come before the inner ones
+    for node in definitions:
         if (
-            isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef))
-            and node.lineno < block.first
+            node.lineno < block.first
             and (node.end_lineno or 0) >= block.last - 1
             and node.col_offset < len(block.indent)
         ):
