@@ -30,6 +30,13 @@ def test_an_echo_comes_back(bind: str, proxied: bool) -> None:
     assert calls == [(1, echo.Echo("hello")), (1, Ok("hello"))]
 
 
+def test_a_timer_may_be_due_in_a_century() -> None:
+    never = echo.ClientConfig(patience=100 * 365 * 86_400 * SECOND)
+    patient = Cluster({"server": Member(echo.Server), "client": Member(echo.Client, never)})
+    with Live(patient) as live:
+        assert ask(live, "client", echo.Echo("hello")) == Ok("hello")
+
+
 def test_the_trace_says_what_caused_what() -> None:
     with Live(ECHO, record=EVERYTHING) as live:
         ask(live, "client", echo.Echo("x"))

@@ -15,12 +15,13 @@ from distlab.cli.stepper import step_through
 from distlab.cli.views.failure import FailureScreen, is_nobodys
 from distlab.cli.views.replayed import ReplayVerdict, as_report
 from distlab.core.errors import HarnessBug
+from distlab.grade.children import open_children
 from distlab.grade.counterexample import Counterexample, known, load
 from distlab.grade.lab import Lab
 from distlab.grade.replay import NEIGHBOURS, Outcome, Replayed
 from distlab.grade.request import Replay
 from distlab.grade.result import PromiseResult, Report
-from distlab.grade.runner import Step, open_children
+from distlab.grade.runner import Step
 from distlab.grade.solution import NoSuchThing, load_lab
 from distlab.trace.files import read
 

@@ -29,11 +29,12 @@ from distlab.cli.views.lab_page import LabPage
 from distlab.cli.views.states import BROKEN
 from distlab.core import source
 from distlab.core.errors import DistlabError
+from distlab.grade.children import open_children
 from distlab.grade.counterexample import Counterexample, known, load
 from distlab.grade.replay import Outcome, Replayed
 from distlab.grade.request import Replay
 from distlab.grade.result import LabResult, PartResult, PromiseResult, Report
-from distlab.grade.runner import Request, grade, open_children
+from distlab.grade.runner import Request, grade
 from distlab.grade.solution import root
 
 QUICK_RUNS = 60

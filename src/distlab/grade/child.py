@@ -1,8 +1,9 @@
 """Child process that runs student code: reads one request, and writes answers (:mod:`distlab.grade.request`).
 
-The request comes on standard input, answers go to a descriptor of their own. A second descriptor gets the stack if the
-kernel ends the process. Standard input and output are replaced before any student code is imported, so it can neither
-wait for a keyboard nor disturb the answers. The parent may kill this process at any time.
+It is forked from a server that has imported the lab (:mod:`distlab.grade.children`), and no line of the student's.
+The request and the answers have a pipe each; a third gets the stack if the kernel ends the process. Standard input and
+output are replaced before any student code is imported, so it can neither wait for a keyboard nor disturb the answers.
+The parent may kill this process at any time.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ import sys
 import time
 import traceback
 from collections.abc import Callable
+from pathlib import Path
 
 import msgspec
 
@@ -52,7 +54,6 @@ from distlab.grade.request import (
     TrySlips,
     VerifyMutants,
 )
-from distlab.grade.sealed.confine import die_with_parent
 from distlab.grade.sealed.solution import load_sealed
 from distlab.grade.solution import (
     NoSuchThing,
@@ -72,12 +73,22 @@ PROGRESS_EVERY = 20
 """Runs between two progress messages; after a second there is one in any case."""
 
 
-def main() -> None:
-    """``python -m distlab.grade.child ANSWERS STACK``: two descriptors; answers are JSON lines."""
-    die_with_parent()
-    keep_last_words(os.fdopen(int(sys.argv[2]), "wb"))
-    answers = os.fdopen(int(sys.argv[1]), "wb")
-    ask = msgspec.json.decode(sys.stdin.buffer.read(), type=Ask)
+def prepare(lab: str) -> None:
+    """In the fork server: do once what each child would. ``lab`` may be empty."""
+    with Path(os.devnull).open("wb") as nowhere:
+        os.dup2(nowhere.fileno(), 2)
+    slowness()
+    if lab:
+        with contextlib.suppress(Exception):  # each child meets it again, and can tell
+            load_lab(lab)
+
+
+def begin(request: int, answers_to: int, last_words: int) -> None:
+    """In a child of the fork server: answer the request, in JSON lines."""
+    keep_last_words(os.fdopen(last_words, "wb"))
+    answers = os.fdopen(answers_to, "wb")
+    with os.fdopen(request, "rb") as asked:
+        ask = msgspec.json.decode(asked.read(), type=Ask)
     sys.stdin = io.StringIO()
     sys.stdout = sys.stderr = Silence()
 
@@ -104,9 +115,7 @@ def _answer(ask: Ask, tell: Callable[[Answer], None]) -> Answer:
 
     if isinstance(ask, TrySlips):
         return Tried(tuple(tried(ask.lab, ask.slips, progress, ask.solution)))
-    with uncollected():
-        lab = load_lab(ask.lab)
-        gc.freeze()  # the imported modules are never garbage
+    lab = load_lab(ask.lab)
     match ask:
         case VerifyMutants():
             _prepare_for_copies(lab)
@@ -139,7 +148,6 @@ def _prepare_for_copies(lab: Lab) -> None:
         load_solution(lab, lab.parts[0], "reference")
         lab.mutants()
         layers_of(lab, lab.parts[0], "mutant:", "reference")
-        slowness()
         gc.freeze()  # a collection would write to these objects, and so copy their pages
 
 
@@ -204,7 +212,3 @@ def _run(
             grading = Grading(lab, part, solution, seed=ask.seed)
             scenarios = quick_scenarios(grading, SAMPLE)
             return Digests([(found, perform(part, solution, s).digest) for found, s in scenarios])
-
-
-if __name__ == "__main__":
-    main()

@@ -11,9 +11,10 @@ from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
 
+from distlab.grade.children import answers
 from distlab.grade.request import GradeSeeds, SeedsGraded
 from distlab.grade.result import PartResult
-from distlab.grade.runner import answers, parts_of
+from distlab.grade.runner import parts_of
 from distlab.grade.solution import load_lab
 from distlab.grade.verify import correct_solutions
 

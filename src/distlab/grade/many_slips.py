@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
+from distlab.grade.children import answers
 from distlab.grade.grade_slips import SlipResult
 from distlab.grade.omissions import Omission, omissions_of
 from distlab.grade.request import Tried, TrySlips
-from distlab.grade.runner import answers, parts_of
+from distlab.grade.runner import parts_of
 from distlab.grade.slips import Slip, slips_of
 from distlab.grade.solution import load_lab
 from distlab.sim import stream

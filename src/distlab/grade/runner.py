@@ -10,41 +10,25 @@ If it had sent its verdict already, and was only explaining failures, that verdi
 
 from __future__ import annotations
 
-import contextlib
 import os
-import re
-import selectors
-import signal
-import subprocess
-import sys
-import threading
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor, as_completed
-from pathlib import Path
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 
 import msgspec
 from msgspec import Struct
 
 from distlab import __version__
 from distlab.core.errors import HarnessBug
-from distlab.grade.hang_detector import LOOK_EVERY, HangDetector
+from distlab.grade.children import Children, answers, open_children
 from distlab.grade.lab import Lab, Part
 from distlab.grade.lint import lint
 from distlab.grade.name_clashes import name_clashes
-from distlab.grade.perform import frame_at
 from distlab.grade.request import (
-    Answer,
-    Ask,
     Digests,
     Graded,
     GradePart,
-    Judged,
-    Lost,
-    OurFault,
     OwnScored,
-    Progressed,
-    Refused,
     ScoreOwn,
     TakeDigests,
 )
@@ -60,7 +44,6 @@ from distlab.grade.result import (
 )
 from distlab.grade.solution import NoSuchThing, find_lab_name, lab_names, load_lab, root
 from distlab.grade.student_tests import OwnResult
-from distlab.live.rlimits import allow_many_files
 
 _OTHER_HASH_SEED = "4242"
 
@@ -294,167 +277,4 @@ def _all(part: Part, problem: Problem, was: PartResult | None = None) -> PartRes
     return PartResult(part.code, part.title, tuple(part.modules), promises)
 
 
-# -- children ---------------------------------------------------------------------------------------------------------
-
-
-class Children:
-    """The running child processes. They end with this process."""
-
-    def __init__(self) -> None:
-        allow_many_files()
-        self._running: set[subprocess.Popen[bytes]] = set()
-        self._lock = threading.Lock()
-        self._closed = False
-
-    def ask(
-        self,
-        ask: Ask,
-        hash_seed: str,
-        progressed: Callable[[int, int], None] | None = None,
-        stood: list[Frame] | None = None,
-        on_lost: Callable[[tuple[str, ...]], None] = lambda promises: None,
-    ) -> Answer | None:
-        """Start a child, and return its final answer; None if it died or was killed. Raises errors of distlab.
-
-        ``stood`` receives the student's stack frames at the child's death, if they are known.
-        """
-        reader, writer = os.pipe()
-        last_words, speaker = os.pipe()
-        os.set_blocking(last_words, False)
-        try:
-            child = self._start((writer, speaker), hash_seed)
-        finally:
-            os.close(writer)
-            os.close(speaker)
-        verdict: Graded | None = None
-        try:
-            assert child.stdin is not None
-            with contextlib.suppress(BrokenPipeError):
-                child.stdin.write(msgspec.json.encode(ask))
-                child.stdin.close()
-            for answer in _answers(reader, child.pid):
-                match answer:
-                    case Progressed(done, of):
-                        if progressed is not None:
-                            progressed(done, of)
-                    case Lost(promises):
-                        on_lost(promises)
-                    case Judged(result, sample):
-                        verdict = Graded(result, sample)
-                    case Refused(text):
-                        raise NoSuchThing("such thing", text, [])
-                    case OurFault(text, trace):
-                        raise HarnessBug(f"{text}\n{trace}")
-                    case _:
-                        return answer
-            if stood is not None and verdict is None:
-                stood += _last_place(child, last_words)
-            return verdict
-        finally:
-            os.close(reader)
-            os.close(last_words)
-            self._end(child)
-
-    def kill_all(self) -> None:
-        with self._lock:
-            self._closed = True
-            running = list(self._running)
-        for child in running:
-            self._end(child)
-
-    def _start(self, writers: tuple[int, int], hash_seed: str) -> subprocess.Popen[bytes]:
-        environment = {**os.environ, "PYTHONHASHSEED": hash_seed, "DISTLAB_ROOT": str(root())}
-        with self._lock:
-            if self._closed:
-                raise KeyboardInterrupt
-            child = subprocess.Popen(
-                [sys.executable, "-P", "-m", "distlab.grade.child", *map(str, writers)],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.DEVNULL,
-                stderr=subprocess.DEVNULL,
-                pass_fds=writers,
-                env=environment,
-                start_new_session=True,  # to kill the child with all that it has started
-            )
-            self._running.add(child)
-        return child
-
-    def _end(self, child: subprocess.Popen[bytes]) -> None:
-        with contextlib.suppress(ProcessLookupError, PermissionError):
-            os.killpg(child.pid, signal.SIGKILL)
-        child.wait()
-        with self._lock:
-            self._running.discard(child)
-
-
-@contextlib.contextmanager
-def open_children() -> Iterator[Children]:
-    """Context manager: kills all children at its end."""
-    children = Children()
-    try:
-        yield children
-    finally:
-        children.kill_all()
-
-
-def answers(asks: Iterable[Ask], jobs: int = 0) -> Iterator[tuple[Ask, Answer]]:
-    """What a child of its own answers to each, as it is done; ``jobs`` at a time, or as many as there are processors.
-
-    Whatever ends the iteration ends the children first: the pool would wait for them.
-    """
-    with open_children() as children, ThreadPoolExecutor(jobs or os.cpu_count() or 1) as pool:
-        futures = {pool.submit(children.ask, ask, "0"): ask for ask in asks}
-        try:
-            for future in as_completed(futures):
-                answer = future.result()
-                if answer is None:
-                    raise HarnessBug(f"the child that was asked this died: {futures[future]}")
-                yield futures[future], answer
-        except BaseException:
-            children.kill_all()
-            pool.shutdown(cancel_futures=True)
-            raise
-
-
-def _answers(reader: int, group: int) -> Iterator[Answer]:
-    """Yield the child's answers as they arrive; ends when the child closes its descriptor, or hangs."""
-    rest = b""
-    with selectors.DefaultSelector() as selector:
-        selector.register(reader, selectors.EVENT_READ)
-        detector = HangDetector(group)
-        while True:
-            if not selector.select(LOOK_EVERY):
-                if detector.hangs():
-                    return
-                continue
-            piece = os.read(reader, 1 << 16)
-            if not piece:
-                return
-            detector = HangDetector(group)
-            *lines, rest = (rest + piece).split(b"\n")
-            for line in lines:
-                yield msgspec.json.decode(line, type=Answer)
-
-
-_PLACE = re.compile(r'File "(.+)", line (\d+) in (.+)')
-
-
-def _last_place(child: subprocess.Popen[bytes], last_words: int) -> list[Frame]:
-    """The student's stack frames in a child that has died or hangs."""
-    with contextlib.suppress(ProcessLookupError):
-        child.send_signal(signal.SIGPROF)  # its handler writes the stack, and ends the process
-    with contextlib.suppress(subprocess.TimeoutExpired):
-        child.wait(LOOK_EVERY)
-    said = b""
-    with contextlib.suppress(BlockingIOError):
-        said = os.read(last_words, 1 << 16)
-    places = _PLACE.findall(said.decode(errors="replace"))
-    labs = root() / "labs"
-    return [
-        frame_at(file, int(line), function)
-        for file, line, function in reversed(places)
-        if Path(file).is_relative_to(labs)
-    ]
-
-
-__all__ = ["Request", "Step", "find_lab_name", "grade"]
+__all__ = ["Children", "Request", "Step", "answers", "find_lab_name", "grade", "open_children"]

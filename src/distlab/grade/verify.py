@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import Struct
 
+from distlab.grade.children import answers
 from distlab.grade.lab import Lab, Part
 from distlab.grade.request import (
     Graded,
@@ -17,7 +18,7 @@ from distlab.grade.request import (
     VerifyMutants,
 )
 from distlab.grade.result import PartResult, PromiseResult, State, found_by
-from distlab.grade.runner import answers, parts_of
+from distlab.grade.runner import parts_of
 from distlab.grade.solution import load_lab, load_solution, root
 from distlab.grade.verify_mutant import Kill
 from distlab.grade.verify_names import Naming, sample
