@@ -18,6 +18,7 @@ FOR_BOTH = (
 )
 RIGHT = (
     *((code, name) for code in ("A", "E1") for name in FOR_BOTH),
+    ("E1", "looks-before-each-answer"),
     ("C", "the-oldest-go"),
     ("F", "has-attempts-on-its-disk"),
 )

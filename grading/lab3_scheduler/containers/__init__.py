@@ -117,7 +117,7 @@ PART_A = Part(
 
 REPLACED = Situation("an RM was replaced", failover.was_replaced)
 INHERITED = Situation("something ran, and was held, when a new RM came", failover.was_inherited)
-TOO_LATE = Situation("an RM spoke that had been replaced", failover.spoke_too_late)
+TOO_LATE = Situation("an RM was asked that had been replaced", failover.was_asked_too_late)
 
 PART_E1 = Part(
     code="E1",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.core import MS, Address, Message, Timer
 from distlab.grade.mutants import Variants
-from labs.lab3_scheduler.cluster import NodeAnswer, NodeHeartbeat, Resync, StartContainer
+from labs.lab3_scheduler.cluster import Allocate, NodeAnswer, NodeHeartbeat, Resync, StartContainer
 from labs.lab3_scheduler.failover import AppRecord
 from labs.lab3_scheduler.inheritance import applications
 from labs.lab3_scheduler.manager import Application, Ask, Denied, Recovered, ResourceManager
@@ -163,6 +163,19 @@ class WaitsALittleLonger(ResourceManager):
     def begin_epoch(self, epoch: int) -> None:
         super().begin_epoch(epoch)
         self.due = self.monotonic() + self.config.recovery + 30 * MS
+
+
+@failover()
+class LooksBeforeEachAnswer(ResourceManager):
+    """Asks the store whether it still leads whenever it is spoken to: once it is replaced, it says nothing."""
+
+    def on_node_heartbeat(self, beat: NodeHeartbeat, sender: Address) -> None:
+        if self.leads():
+            super().on_node_heartbeat(beat, sender)
+
+    def on_allocate(self, wish: Allocate, sender: Address) -> None:
+        if self.leads():
+            super().on_allocate(wish, sender)
 
 
 @failover(replaces="inheritance:applications")

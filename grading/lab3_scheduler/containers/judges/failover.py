@@ -400,17 +400,16 @@ def was_inherited(run: Run) -> bool:
     return bool(_inherited(run))
 
 
-def spoke_too_late(run: Run) -> bool:
-    """An RM answered somebody after another one had claimed a newer epoch."""
-    newest = 0
-    for event in run.trace.of(Kind.STORE, Kind.SEND):
-        if event.kind == Kind.STORE:
-            if (
-                event.what[1].startswith(EPOCHS)
-                and event.what[2]
-                and event.what[0] == "put_if_absent"
-            ):
-                newest = int(event.what[1].removeprefix(EPOCHS))
-        elif isinstance(event.what, p.Allocated | p.NodeAnswer) and event.what.epoch < newest:
+def was_asked_too_late(run: Run) -> bool:
+    """An RM got a question for its epoch after another one had claimed a newer epoch.
+
+    Whether it answers is up to the program: one that looks into the store each time does not.
+    """
+    claimed = _claims(run)
+    for event in run.trace.delivered(p.NodeHeartbeat, p.Allocate):
+        own, newer = claimed.get(event.what.epoch), claimed.get(event.what.epoch + 1)
+        if own is None or newer is None:
+            continue
+        if own.node == event.node != newer.node and newer.id < event.id:
             return True
     return False
