@@ -138,6 +138,7 @@ PART_E1 = Part(
             "work-goes-on",
             judge=failover.work_goes_on,
             needs=(REPLACED, INHERITED),
+            exams=node_manager.EXAMS_S7,
         ),
         Promise(
             "SC-S2",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import structs
 
-from distlab.core import Address, Store
+from distlab.core import MS, Address, Store
 from distlab.grade.mutants import Mutants
 from labs.lab3_scheduler import cluster as p
 from labs.lab3_scheduler.failover import EPOCHS, AppRecord, Leading, MasterUnknown
@@ -33,6 +33,16 @@ class BeginsAnew(NodeManager):
         self.epoch = epoch
         self.ahead = None
         self.begin_life()
+
+
+@mutant("SC-S7")
+class ForgetsWhatHasEnded(NodeManager):
+    """Forgets with an RM which of its leases were used, unless they still are: a start that comes again turns a task
+    that is done into a container that was never used."""
+
+    def follow(self, epoch: int) -> None:
+        self.used = {number: self.used[number] for number in self.running}
+        super().follow(epoch)
 
 
 @mutant("SC-S7")
@@ -362,3 +372,19 @@ def nobody_is_over(store: Store) -> set[str]:
 
 
 _RM, _NM, _AM = "manager:ResourceManager", "node_manager:NodeManager", "master:ApplicationMaster"
+
+
+@mutant("SC-S7")
+class GivesMastersASecond(ResourceManager):
+    """Has the containers of a master killed that has not registered within a second: it was only cut off."""
+
+    due: int
+
+    def begin_epoch(self, epoch: int) -> None:
+        super().begin_epoch(epoch)
+        self.due = self.monotonic() + 1_000 * MS
+
+    def heard(self, node: str) -> None:
+        super().heard(node)
+        for each in self.containers.values() if self.monotonic() > self.due else ():
+            each.is_unwanted |= not self.apps[each.grant.app].is_known

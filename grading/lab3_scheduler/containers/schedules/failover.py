@@ -192,13 +192,13 @@ SCHEDULES = (
     ),
     schedule(
         "a master comes late",
-        "it is cut off while the new manager waits for it; what it holds runs on",
-        run_app(tasks(3, LONG + 200)),
+        "it is cut off while the new manager waits for it, and for a second more; what it holds runs on",
+        run_app(tasks(2, 3 * LONG + 200)),
         faults=[
-            (running("node-1", 3), dies()),
-            (running("node-1", 3), Partition((("am-1",), ("rm",)), 300 * MS)),
+            (running("node-1", 2), dies()),
+            (running("node-1", 2), Partition((("am-1",), ("rm",)), 1_200 * MS)),
         ],
-        heal_at=700 * MS,
+        heal_at=1_400 * MS,
         nodes=ONE,
         rms=1,
     ),

@@ -19,7 +19,7 @@ from distlab.faults import (
     Survival,
 )
 from distlab.grade.scenario import Scenario
-from distlab.grade.schedules import nth, scenario, schedule
+from distlab.grade.schedules import exact, nth, scenario, schedule
 from grading.lab3_scheduler.containers.cluster import (
     GPU,
     LARGE,
@@ -78,11 +78,13 @@ SCHEDULES = (
         run_app([task(f"t{n + 1}", 10, prefers=f"node-{2 - n % 2}") for n in range(8)]),
         nodes=[[2048, 2, ""]] * 2,
     ),
-    schedule(
-        "a full house",
-        "a large node with many small containers speaks as often as an empty one",
-        run_app(tasks(32, 60, (512, 1))),
-        nodes=[[8192, 8, ""]],
+    exact(  # its many contexts would use up the runs with one more fault
+        schedule(
+            "a full house",
+            "a large node with many small containers speaks as often as an empty one; dozens of them end at once",
+            run_app(tasks(48, 60, (512, 1))),
+            nodes=[[24576, 48, ""]],
+        )
     ),
     schedule(
         "used for others",
@@ -386,9 +388,10 @@ SCHEDULES = (
     ),
     schedule(
         "killed, and the RM does not hear of it",
-        "the end of an application is said until it is confirmed, also when its user wants it",
+        "the end of an application is said until it is confirmed, also when its user wants it, and asks twice",
         run_app(tasks(4, 1500), name="app-1"),
         kill_app("app-1", 150 * MS),
+        kill_app("app-1", 180 * MS),
         faults=[(At(145 * MS), Cut("am-1", "rm", 80 * MS))],
         heal_at=300 * MS,
         nodes=ONE,
