@@ -62,6 +62,29 @@ class ForEverAnother(AppKeeper):
         self.died = 0
 
 
+@mutant("SC-S16", kind="liveness")
+class PreemptionForgives(AppKeeper):
+    """Begins to count anew when an attempt is preempted: on a busy cluster no application is ever given up."""
+
+    def start_another(self) -> None:
+        if self.is_preempted:
+            self.died = 0
+        super().start_another()
+
+
+@mutant("SC-S16", kind="liveness")
+class LongLifeForgives(AppKeeper):
+    """Counts deaths in a row: an attempt that has lived for three leases clears the count."""
+
+    began: int
+
+    def start_another(self) -> None:
+        if self.attempt and self.renewed - self.began > 3 * self.config.lease:
+            self.died = 1
+        super().start_another()
+        self.began = self.renewed
+
+
 @mutant("SC-L1")
 class TheSameHostAgain(AppKeeper):
     """Starts each attempt where the last one was: on a machine that is down."""

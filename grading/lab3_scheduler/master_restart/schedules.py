@@ -99,6 +99,18 @@ SCHEDULES = (
         heal_at=1_500 * MS,
     ),
     schedule(
+        "deaths far apart",
+        "between them one attempt is preempted, and one lives long: those before count all the same",
+        run_tasks(tasks(1, 900)),
+        preempt(250 * MS),
+        faults=[
+            (At(at * MS), Partition((("am-1", "am-2", "am-3"), ("rm",)), length * MS))
+            for at, length in ((0, 150), (800, 500))
+        ],
+        heal_at=1_300 * MS,
+        workers=1,
+    ),
+    schedule(
         "the last one has decided",
         "it was the fourth, and dies while it commits: the results are not thrown away",
         run_tasks(tasks(4, 20)),

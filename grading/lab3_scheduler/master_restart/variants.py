@@ -6,7 +6,7 @@ from distlab.core import MS, Address, Message
 from distlab.grade.mutants import Variants
 from labs.lab3_scheduler.app_attempt import AppAttempt, View
 from labs.lab3_scheduler.app_keeper import AppKeeper
-from labs.lab3_scheduler.attempts import Alive, Continue
+from labs.lab3_scheduler.attempts import DECISION, Alive, Continue, Decision, result_key
 from labs.lab3_scheduler.cluster import Task
 
 variant = Variants("E2")
@@ -58,3 +58,29 @@ class SaysAtOnceThatItIsThrough(AppAttempt):
         super().commit()
         if self.is_through and not was_through:
             self.send(Address(self.config.rm), Alive(self.attempt, self.monotonic(), True))
+
+
+@variant()
+class OneResultAtATime(AppAttempt):
+    """Copies one result with each heartbeat, the last one first."""
+
+    def commit(self) -> None:
+        if not self.store.exists(DECISION):
+            if self.outputs.keys() >= self.tasks.keys():
+                decision = Decision(tuple(self.outputs[name] for name in self.tasks))
+                self.store.put_if_absent(DECISION, decision.to_bytes())
+            return
+        for output in reversed(Decision.from_bytes(self.store.get(DECISION)).outputs):
+            if not self.store.exists(result_key(output.task)):
+                self.store.put_if_absent(result_key(output.task), self.store.get(output.key))
+                return
+        self.is_through = True
+
+
+@variant()
+class GoesWithItsLease(AppAttempt):
+    """Falls silent for good when its lease is over: the RM will start another one."""
+
+    def on_beat(self) -> None:
+        if not self.lease or self.may_act():
+            super().on_beat()
