@@ -79,6 +79,7 @@ PART_B = Part(
             4,
             "what-fits",
             judge=JUDGES.judge("SC-L1"),
+            exams=exams.EXAMS_L1,
             needs=(GIVEN_BACK,),
         ),
         Promise(

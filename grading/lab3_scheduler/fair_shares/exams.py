@@ -81,6 +81,20 @@ def numbers_after_a_restart(solution: Solution) -> None:
     )
 
 
+def a_large_node(solution: Solution) -> None:
+    """One heartbeat fills a node, however many containers that takes."""
+    count = 500
+    scheduler = solution.module("fair").FairScheduler()
+    scheduler.add_node(NodeView("node", Resources(count, count)))
+    scheduler.add_app("app", "default")
+    scheduler.ask("app", [Ask(Resources(1, 1), count)])
+    expect(
+        len(scheduler.allocate("node", 0)),
+        count,
+        f"{count} containers are wanted, and a node with room for all reports: the number of grants",
+    )
+
+
 def one_node(solution: Solution, **more: Any) -> Any:
     """A scheduler with a node of <4 MiB, 4 vcores>, and an application."""
     scheduler = solution.module("fair").FairScheduler(**more)
@@ -119,5 +133,6 @@ def refusal(call: Callable[..., object], *arguments: object) -> str:
 
 EXAMS_S2 = (exam("numbers after a restart", numbers_after_a_restart),)
 EXAMS_S5 = (exam("vectors that tell DRF from other rules", dominant_shares),)
+EXAMS_L1 = (exam("a large node", a_large_node),)
 EXAMS_L4 = (exam(f"{NODES} nodes, {APPS} applications", many),)
 EXAMS_S10 = (exam("sizes that are no sizes", not_whole),)

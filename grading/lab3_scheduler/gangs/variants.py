@@ -61,3 +61,19 @@ class NamesTheLastNodeFirst(Packing):
 def members_as_they_come(size: Resources) -> Any:
     """Places the members of a gang in their own order: the search is longer, and finds the same gangs."""
     return 0
+
+
+@variant()
+class BackfillFirst(Packing):
+    """Begins a round with backfill, some of which ends in the same round for a job that lasts."""
+
+    def schedule(self, now: int) -> Round:
+        early = []
+        for job in self.jobs():
+            for _ in range(job.count if job.is_backfill else 0):
+                node = self.order.first(job.members[0].capability, from_the_end=True)
+                if not node:
+                    break
+                early.append(self.place(job, [node]))
+        rest = super().schedule(now)
+        return Round((*early, *rest.placements), rest.reserved)

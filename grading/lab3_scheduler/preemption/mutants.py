@@ -315,3 +315,20 @@ class RoomForHalf(Draft):
             return super().victims(node, need, among)
         finally:
             self.free[node] = free
+
+
+@mutant("SC-S3", kind="liveness")
+class EightAtMost(Draft):
+    """Has at most eight containers go for one claim: a large one is never served where small ones run."""
+
+    def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
+        found = super().victims(node, need, among)
+        return None if found is None or len(found) > 8 else found
+
+
+@mutant("SC-S3", kind="liveness")
+class SixteenClaims(Draft):
+    """Makes at most 16 claims in a plan: free room that is owed beyond those goes to whoever comes first."""
+
+    def is_wanted(self, queue: str, app: str, capability: Resources) -> bool:
+        return len(self.claims) < 16 and super().is_wanted(queue, app, capability)

@@ -205,4 +205,19 @@ SCHEDULES = (
         (enter("a3", "red"), want("a3", pre(1, 1)), 2),
         (enter("a2", "blue"), want("a2", ask(5, 5)), 10),
     ),
+    schedule(
+        "two dozen for one",
+        "a large container needs the room of many small ones",
+        [queue("root", ""), queue("red"), queue("blue", min=size(24, 24))],
+        {"n1": (24, 24)},
+        (enter("a1", "red"), want("a1", pre(1, 1, 24)), 1),
+        (enter("a2", "blue"), want("a2", ask(24, 24)), 2),
+    ),
+    schedule(
+        "much is owed at once",
+        "there is a claim on each of many nodes, with the first plan",
+        [queue("root", ""), queue("red"), queue("blue", min=size(24, 24))],
+        {f"n{n + 1}": (1, 1) for n in range(24)},
+        (enter("a2", "blue"), want("a2", ask(1, 1, 24)), (MONITOR, "Look"), 0),
+    ),
 )
