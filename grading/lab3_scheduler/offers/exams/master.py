@@ -236,6 +236,24 @@ def in_vain(solution: Solution) -> None:
         )
 
 
+def one_to_spare(solution: Solution) -> None:
+    """A framework that can spare each of its attempts, but only one of them, does not lose two."""
+    share = SMALL.times(3)
+    master = Master(solution, p.Guarantee("fw-1", share), p.Guarantee("fw-2", HALF))
+    master.subscribe("fw-1")
+    master.wait(2 * BEAT)
+    master.accept("fw-1", master.offer("fw-1"), *[SMALL] * 4)
+    master.subscribe("fw-1", wants=False)
+    master.subscribe("fw-2")
+    master.wait(400 * MS)
+    require(
+        not master.revoked,
+        f"fw-1 runs 4 tasks of {SMALL} and is guaranteed {share}; fw-2 waits for {HALF}",
+        "nobody has to go: only one may, and that is not enough",
+        f"ended: {', '.join(master.revoked)}",
+    )
+
+
 def takes_turns(solution: Solution) -> None:
     """Who can use a machine is offered it, though another one takes all of it whenever it is free."""
     for greedy, patient in (("fw-1", "fw-2"), ("fw-2", "fw-1")):
@@ -287,6 +305,24 @@ def orders_of_others(solution: Solution) -> None:
     )
 
 
+def an_order_of_long_ago(solution: Solution) -> None:
+    """An attempt is not run again, however many have come after it."""
+    agent = Bench(solution.module("agent").Agent, p.AgentConfig("master", ROOM), "node-1")
+    agent.deliver(p.Orders(_life(agent), 1), "master")
+    life = _life(agent)
+    for first in range(0, 100, 4):
+        launches = tuple(each for n in range(first, first + 4) for each in _launch(f"a{n}"))
+        agent.deliver(p.Orders(life, 1, launches), "master")
+        for state in (p.State.RUNNING, p.State.DONE):
+            agent.advance(BEAT)
+            for launch in launches:
+                agent.deliver(p.Acknowledge(launch.id, state), "fw-1")
+            for job in list(agent.jobs):
+                agent.finish_job(job)
+    told = "an agent has run 100 attempts, and the order for the first one comes again"
+    _starts_nothing(agent, p.Orders(life, 1, _launch("a0")), told)
+
+
 def _life(agent: Bench) -> int:
     """The life that it reports."""
     before = len(agent.effects)
@@ -312,6 +348,7 @@ EXAMS_S2 = (
     exam("more than was offered", too_much, "offer_master"),
     exam("an offer of somebody else", somebody_elses, "offer_master"),
     exam("orders of others", orders_of_others, "agent"),
+    exam("an order of long ago", an_order_of_long_ago, "agent"),
 )
 EXAMS_S5 = (
     exam("who is asked first", owed_first, "offer_master"),
@@ -319,5 +356,6 @@ EXAMS_S5 = (
     exam("how many have to go", no_more_than_needed, "offer_master"),
     exam("who has had his chance", has_his_chance, "offer_master"),
     exam("who need not go", in_vain, "offer_master"),
+    exam("one to spare", one_to_spare, "offer_master"),
 )
 EXAMS_L2 = (exam("who takes it all", takes_turns, "offer_master"),)

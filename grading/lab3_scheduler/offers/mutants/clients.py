@@ -81,6 +81,16 @@ class RunsItAgain(Agent):
 
 
 @mutant("ME-S2")
+class AShortMemory(Agent):
+    """Forgets which attempts it has run whenever they are more than 64. An order that comes late is a new one."""
+
+    def on_acknowledge(self, known: p.Acknowledge, framework: Address) -> None:
+        if len(self.forgotten) > 64:
+            self.forgotten.clear()
+        super().on_acknowledge(known, framework)
+
+
+@mutant("ME-S2")
 class TheSameLife(Agent):
     """Keeps no count of its lives. It has died, and the master waits for the reports of the one before."""
 
