@@ -6,10 +6,12 @@ import pytest
 from msgspec import structs
 
 from distlab.check import Verdict, broken, kept, unknown
+from distlab.grade.exams import Bench, last_story
 from distlab.grade.grading import Grading
 from distlab.grade.lab import Exam, Promise
 from distlab.grade.result import PromiseResult, State
 from distlab.grade.solution import Solution, load_lab, load_solution
+from tests.programs.echo import Server
 
 
 @pytest.mark.parametrize(
@@ -79,3 +81,11 @@ def test_a_failed_exam_says_what_was_asked_last_and_what_came() -> None:
     assert found is not None
     assert found.decisive[-1].code.startswith("def unseal(")
     assert found.asked == ("data = b'no frame'", "returned None")
+
+
+def test_an_exam_without_a_node_does_not_tell_the_story_of_an_earlier_one() -> None:
+    Bench(Server)
+    assert last_story()
+    found = graded_with(lambda solution: broken("wrong")).broken
+    assert found is not None
+    assert found.story == ()

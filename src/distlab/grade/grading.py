@@ -26,7 +26,7 @@ from distlab.core.errors import HarnessBug, ScenarioError, headline
 from distlab.grade.blame import blamed, last_returned
 from distlab.grade.cpu_limit import RUN_LIMIT, Stuck
 from distlab.grade.crashes import CrashedRuns
-from distlab.grade.exams import last_story
+from distlab.grade.exams import Bench, last_story
 from distlab.grade.exhaustive import Searched, search
 from distlab.grade.explain import Explainer, Found, as_break
 from distlab.grade.garbage import uncollected
@@ -232,6 +232,9 @@ class Grading:
                     break
                 self._judged[promise.code] += 1
                 found = f"exam: {exam.name}"
+                Bench.latest = (
+                    None  # an exam without a node must not tell the story of the one before
+                )
                 try:
                     with self.solution.limited(
                         EXAM_LIMIT if self.solution.is_sealed else RUN_LIMIT
