@@ -41,6 +41,7 @@ from distlab.grade.live import (
 )
 from distlab.grade.playground import serve
 from distlab.grade.solution import SOLUTIONS, NoSuchThing, find_lab_name, load_lab, load_whole, root
+from distlab.live.forkserver import fork_server
 from distlab.live.rlimits import FEWEST_FILES, allow_many_files
 from distlab.trace import Event, Kind
 from distlab.trace.labels import event_words
@@ -70,6 +71,11 @@ def live(lab: str, part: str, source: str, solution: str, keep: bool) -> int:
     if solution not in SOLUTIONS:
         raise NoSuchThing("solution", solution, SOLUTIONS)
     name = find_lab_name(lab)
+    if (files := allow_many_files()) < FEWEST_FILES:
+        raise NotReady(
+            f"only {files} files may be open at once here, and a live run needs {FEWEST_FILES}: {MORE_FILES}"
+        )
+    fork_server()  # it imports while this process does
     known = load_lab(name)
     module = live_module(known, part)
     if module is None or (part and keep):
@@ -80,10 +86,6 @@ def live(lab: str, part: str, source: str, solution: str, keep: bool) -> int:
         if keep:
             usage(f"{name} cannot be kept running: it has nothing for people to use")
         raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
-    if (files := allow_many_files()) < FEWEST_FILES:
-        raise NotReady(
-            f"only {files} files may be open at once here, and a live run needs {FEWEST_FILES}: {MORE_FILES}"
-        )
     with _locked_folder(own_folder() / "live", name) as folder:
         if keep:
             return _keep(module, known, solution, folder)
