@@ -22,23 +22,29 @@ class Say(Timer, frozen=True):
 
 
 def late(base: Any) -> Any:
-    """The same node; its datagrams leave later, in their order."""
+    """The same node; its datagrams leave later, in their order.
+
+    A task of lab 5 is the other way round. All that it has to say is said in sessions, and leaves later. Its datagrams
+    are the given operators' reports, from which judges learn what was read and handed over, and when.
+    """
+    is_task = hasattr(base, "transmit")
 
     class Late(base):  # type: ignore[misc]
         to_say: dict[int, tuple[Any, Any]]
-        said: int
+        postponed: int
 
         def on_start(self) -> None:
-            self.to_say, self.said = {}, 0
+            self.to_say, self.postponed = {}, 0
             super().on_start()
 
         def send(self, to: Any, message: Any) -> None:
-            if isinstance(message, SessionMessage) or type(message).__name__ in UNDER_A_LEASE:
+            in_session = isinstance(message, SessionMessage)
+            if in_session != is_task or type(message).__name__ in UNDER_A_LEASE:
                 super().send(to, message)
                 return
-            self.said += 1
-            self.to_say[self.said] = to, message
-            self.set_timer(Say(self.said), LATE)
+            self.postponed += 1
+            self.to_say[self.postponed] = to, message
+            self.set_timer(Say(self.postponed), LATE)
 
         def on_say(self, timer: Say) -> None:
             super().send(*self.to_say.pop(timer.number))
