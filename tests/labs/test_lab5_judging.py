@@ -12,7 +12,8 @@ from distlab.grade.lab import Lab
 from distlab.grade.result import State
 from distlab.grade.sealed.solution import load_sealed
 from distlab.grade.solution import load_lab
-from tests.labs.variants import graded
+from tests.labs.late import LATE, Say, late
+from tests.labs.variants import graded, missed
 
 
 @pytest.fixture(scope="module")
@@ -524,6 +525,51 @@ def test_what_only_looks_busy_fails(lab: Lab, name: str) -> None:
     result = graded(lab, code, replaces, variant, runs=10)
     states = {promise.code: promise.state for promise in result.promises}
     assert states[breaks] is State.FAILED
+
+
+@pytest.mark.parametrize(
+    ("ahead", "reason"),
+    [(0, "behind watermark"), (3, "its inputs are at"), (-(2**63), "no window has put out")],
+)
+def test_a_task_that_sends_later_must_still_fire_its_windows_in_time(
+    lab: Lab, ahead: int, reason: str
+) -> None:
+    def variant(base: Any) -> Any:
+        from labs.lab5_streaming.stream import Watermark
+
+        class TimedTask(base):  # type: ignore[misc]
+            def advance(self, time: int) -> None:
+                if self.config.name != "window":
+                    super().advance(time)
+                    return
+                self.watermark = time
+                self.broadcast(Watermark(time))
+                while (due := self.timers.due(time + ahead)) is not None:
+                    self.operator.on_timer(self.context(self.address), due)
+
+        return late(TimedTask)
+
+    assert reason in missed(graded(lab, "B1", "timed:TimedTask", variant, runs=1))["ST-S4"][1]
+
+
+def test_a_click_may_come_out_before_the_report_that_it_was_heard(lab: Lab) -> None:
+    def variant(base: Any) -> Any:
+        from labs.lab5_streaming.functions import Heard
+
+        class StatefulTask(late(base)):  # type: ignore[misc]
+            postponed: int
+
+            def send(self, to: Any, message: Any) -> None:
+                if not isinstance(message, Heard):
+                    base.send(self, to, message)
+                    return
+                self.postponed += 1
+                self.to_say[self.postponed] = to, message
+                self.set_timer(Say(self.postponed), LATE)
+
+        return StatefulTask
+
+    assert "ST-S8" not in missed(graded(lab, "C1", "stateful:StatefulTask", variant, runs=1))
 
 
 @pytest.mark.parametrize("whose", ["reference", "alternative"])

@@ -11,12 +11,17 @@ from distlab.core import Address
 from distlab.grade.exams import Bench, Wrong, exam, expect, sent
 from distlab.grade.solution import Solution
 from grading.lab5_streaming.event_time.judges.oracle import PlainTimers, PlainValve
+from grading.lab5_streaming.event_time.judges.watermarks import SOON
 from labs.lab5_streaming.eventtime import MAX_TIME, Due, Reached, Struck, Window
 from labs.lab5_streaming.graph import Edge, Job, Vertex
 from labs.lab5_streaming.stream import Batch, Credit, Key, Records, Status, Watermark
 
 DISORDER = ((1000, -2001), (4000, 999), (2000, 999), (7000, 3999), (8000, 4999), (3999, 4999))
 """With a bound of 3000: (event time, watermark after it)."""
+
+
+MOVES = 3000
+"""Timers that are taken back in a row: more than Python's calls may be deep."""
 
 
 def disorder(solution: Solution) -> None:
@@ -196,7 +201,7 @@ def sets_going(solution: Solution) -> None:
     for time in (1, 11, 21):
         solo.deliver(Batch(Records(("k",), (time,), ((),)), edge=0), "from-0")
     for first, now in ((1, 5), (11, 20), (21, MAX_TIME)):
-        effects = solo.deliver(Watermark(now, edge=0), "from-0")
+        effects = [*solo.deliver(Watermark(now, edge=0), "from-0"), *solo.advance(SOON)]
         expected = [
             Struck(first, "first", now),
             Struck(first + 1, "another", now),
@@ -304,6 +309,19 @@ def timers(solution: Solution) -> None:
                 )
 
 
+def many_timers(solution: Solution) -> None:
+    """A long session moves its timer with each element: thousands are taken back, and the last one is due."""
+    timers = solution.module("timers").Timers()
+    for time in range(1, MOVES + 1):
+        timers.set(Due(time))
+        timers.delete(Due(time - 1))
+    expect(
+        [timers.due(MOVES), timers.due(MOVES), timers.count()],
+        [Due(MOVES), None, 0],
+        f"timers are set for 1 to {MOVES}, and all but the last are taken back; due({MOVES}) twice, and count()",
+    )
+
+
 def counts_its_windows(solution: Solution) -> None:
     """``windows`` counts what is kept: else its 0 at the end of all input says nothing."""
     job = Job(
@@ -330,5 +348,8 @@ EXAMS_S4 = (
 )
 EXAMS_L2 = (exam("when a partition is idle", silence, "watermarks"),)
 EXAMS_S5 = (exam("which windows an event has", assignment, "windows"),)
-EXAMS_S6 = (exam("timers, script by script", timers, "timers"),)
+EXAMS_S6 = (
+    exam("timers, script by script", timers, "timers"),
+    exam("a timer that is moved again and again", many_timers, "timers"),
+)
 EXAMS_C2 = (exam("two windows are kept", counts_its_windows, "windows"),)

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from typing import Any
+
+from distlab.core import MS, Timer
 from distlab.grade.mutants import Variants
 from labs.lab5_streaming.eventtime import Due, Window
-from labs.lab5_streaming.stream import Status, Watermark
+from labs.lab5_streaming.stream import Channel, Credit, Status, Watermark
+from labs.lab5_streaming.timed import TimedTask
 from labs.lab5_streaming.timers import Timers
 from labs.lab5_streaming.watermarks import SourceClock
 
@@ -23,6 +27,34 @@ class LooksAtTheLastFirst(SourceClock):
                 self.silent.add(partition)
                 said += self.valve.status(partition, True)
         return said
+
+
+class Flush(Timer, frozen=True):
+    """What was collected leaves now."""
+
+
+@watermarks()
+class CollectsItsOutput(TimedTask):
+    """Collects elements for five milliseconds, and sends them then, in their order."""
+
+    collected: list[tuple[Channel, Any]]
+
+    def on_start(self) -> None:
+        self.collected = []
+        super().on_start()
+
+    def transmit(self, channel: Channel, element: Any) -> None:
+        if isinstance(element, Credit):
+            super().transmit(channel, element)
+            return
+        if not self.collected:
+            self.set_timer(Flush(), 5 * MS)
+        self.collected.append((channel, element))
+
+    def on_flush(self, timer: Flush) -> None:
+        for channel, element in self.collected:
+            super().transmit(channel, element)
+        self.collected = []
 
 
 @windows()

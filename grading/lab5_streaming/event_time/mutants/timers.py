@@ -88,3 +88,14 @@ class NeverTakenBack(Timers):
     def delete(self, due: Due) -> None:
         if sum(d.key == due.key for d in self.alive) == 1:
             super().delete(due)
+
+
+@mutant("ST-S6", kind="liveness")
+class SkipsByRecursion(Timers):
+    """Calls itself for each timer that was taken back: a long session has more of them than calls may be deep."""
+
+    def first(self) -> Due | None:
+        if self.queue and self.alive.get(self.queue[0][2]) != self.queue[0][1]:
+            heapq.heappop(self.queue)
+            return self.first()
+        return self.queue[0][2] if self.queue else None

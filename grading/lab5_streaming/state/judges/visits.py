@@ -78,8 +78,11 @@ def _lists(
         if life:
             found = [restored[life][subtask] for subtask in range(width)]
             shares, last = [output.value[0] for output in found], found[-1].event.id
-            dealt = [Counter(item for o in found for item in o.value[n]) for n in (0, 1)]
-            if dealt != [Counter(journal), Counter(pages[click] for click in journal)]:
+            dealt = [Counter(repr(item) for o in found for item in o.value[n]) for n in (0, 1)]
+            if dealt != [
+                Counter(map(repr, journal)),
+                Counter(repr(pages[click]) for click in journal),
+            ]:
                 reason = f"the items of the split lists, in life {life + 1}"
                 return broken(reason, last, expected=sorted(journal), got=shares)
             sizes = [len(share) for share in shares]
@@ -219,7 +222,7 @@ def _reads_what_it_was_told(run: Run) -> Verdict:
     """Each click sees the notices that came to its subtask before it, or to any subtask in an earlier life."""
     known: dict[str, set[Any]] = {}
     expected: dict[int, list[Any]] = {}
-    for life, config, event in steps(run):
+    for life, _, event in steps(run):
         if event.node not in known:
             known[event.node] = {row[3][0] for past in range(life) for row in rows(run, 1, past)}
         if isinstance(event.what, Heard):
@@ -228,14 +231,15 @@ def _reads_what_it_was_told(run: Run) -> Verdict:
                     known[event.node].add(value[0])
                 else:
                     expected[value[0]] = sorted(known[event.node])
-        for output in outputs_of(event, life, config):
-            if output.what == "click" and output.value[4] != expected[output.value[0]]:
-                return broken(
-                    f"what click {output.value[0]} sees of the broadcast state",
-                    event.id,
-                    expected=expected[output.value[0]],
-                    got=output.value[4],
-                )
+    for output in _clicks(run):
+        click, seen = output.value[0], output.value[4]
+        if click in expected and seen != expected[click]:
+            return broken(
+                f"what click {click} sees of the broadcast state",
+                output.event.id,
+                expected=expected[click],
+                got=seen,
+            )
     return kept()
 
 
