@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from random import Random
+from types import ModuleType
 
 from distlab.core import Address
 from distlab.core.effects import Sent
@@ -31,6 +32,8 @@ RANGES = {
 
 KEYS = 150_000
 """Different keys that a partitioner gets: twice as many as ours ever remembers."""
+SAMPLE = 3000
+"""The first of them, which show whether it remembers keys at all, and with how many entries each."""
 
 
 def batch(first: int, count: int, keys: int) -> Records:
@@ -169,14 +172,34 @@ def forgets_keys(solution: Solution) -> None:
     """Whoever remembers where keys go forgets them, too: there may be more of them than fit into memory."""
     if solution.is_sealed:  # its memory is another process's
         return
-    dealer, random = solution.module("partitioners").partitioner("key_by", 0, 3), Random(3)
-    for first in range(0, KEYS, KEYS // 10):
-        keys = tuple(range(first, first + KEYS // 10))
-        dealer.deal(Records(keys, keys, keys), random)
-    if (kept := entries(dealer)) > KEYS // 2:
-        raise Wrong(
-            f"key_by has dealt out records of {KEYS:,} keys", "few are remembered", f"{kept:,}"
-        )
+    module = solution.module("partitioners")
+    for kind in ("key_by", "partial_key"):
+        dealer = module.partitioner(kind, 0, 3)
+        before = _remembered(module, dealer)
+        # Keys that the module cannot know from an earlier exam.
+        keys = tuple(range(KEYS + before, 2 * KEYS + before))
+        first, rest = keys[:SAMPLE], keys[SAMPLE:]
+        dealer.deal(Records(first, first, first), Random(3))
+        for_each = (_remembered(module, dealer) - before) / SAMPLE
+        if for_each < 0.5:
+            continue
+        dealer.deal(Records(rest, rest, rest), Random(3))
+        if (kept := _remembered(module, dealer) - before) > 0.75 * for_each * KEYS:
+            raise Wrong(
+                f"{kind} has dealt out records of {KEYS:,} keys",
+                "few are remembered",
+                f"{kept:,} entries",
+            )
+
+
+def _remembered(module: ModuleType, dealer: object) -> int:
+    """Entries in a partitioner, and in the tables and boundless caches of its class and its module."""
+    places = (module, *type(dealer).__mro__)
+    things = [v for place in places for name, v in vars(place).items() if not name.startswith("__")]
+    caches = [thing.cache_info() for thing in things if hasattr(thing, "cache_info")]
+    tables = [thing for thing in things if isinstance(thing, (dict, set, list))]
+    cached: int = sum(cache.currsize for cache in caches if cache.maxsize is None)
+    return entries([dealer, *tables]) + cached
 
 
 def _three_outputs(solution: Solution) -> Bench:
