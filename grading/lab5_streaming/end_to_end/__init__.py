@@ -13,6 +13,8 @@ from grading.lab5_streaming.end_to_end.schedules import SINKS, SOURCES, load
 
 PAGE = "labs/lab5-ends.md"
 RECORD = RECORD_MESSAGES | {Kind.STORE}
+ONE_BY_ONE = {"messages sent": 10.0, "timers": 5.0, "lines executed": 400.0}
+"""What a unit of load, five records, may cost a source that hands on each by itself: EE-C2 speaks of bytes read."""
 
 CARRIED_OUT = Situation(
     "a sink died when its checkpoint was complete, before it committed",
@@ -102,7 +104,7 @@ PART_E2 = Part(
             "a source reads what is new, and not again what it has handed on",
             1,
             "only-what-is-new",
-            exams=(under_load("E2", cluster, load),),
+            exams=(under_load("E2", cluster, load, free=ONE_BY_ONE),),
         ),
     ),
 )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass, field
 from typing import Any
 
 from distlab.grade.mutants import Variants
@@ -32,6 +33,27 @@ class CommitsTwice(TransactionalSink):
         super().on_complete(context, checkpoint)
 
 
+@sinks()
+@dataclass
+class WritesAtTheBarrier(TransactionalSink):
+    """Keeps records in memory; begins, writes and prepares a transaction at the barrier, if there are any."""
+
+    held: list[int] = field(default_factory=list)
+
+    def begin(self, context: Any) -> None:
+        self.held = []
+
+    def on_records(self, context: Any, records: Records, edge: int) -> None:
+        self.held += records.values
+
+    def snapshot(self, context: Any) -> Any:
+        if not self.held:
+            return self.prepared
+        super().begin(context)
+        self.outside.write(self.current, self.held)
+        return super().snapshot(context)
+
+
 @sources()
 class SmallBites(HybridSource):
     """Hands on half as many records at a time as it may."""
@@ -42,6 +64,19 @@ class SmallBites(HybridSource):
             return super().poll(context)
         finally:
             self.size = whole
+
+
+@sources()
+class OneForEachPoll(HybridSource):
+    """Hands on one record of a partition at a time, and says before each that it is active."""
+
+    def open(self, context: Any) -> None:
+        super().open(context)
+        self.size = 1
+
+    def hand_on(self, context: Any, partition: int, rows: list[tuple[int, int]]) -> None:
+        self.say_idle(context, False)
+        super().hand_on(context, partition, rows)
 
 
 @sources()

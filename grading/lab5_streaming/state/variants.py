@@ -9,7 +9,7 @@ from msgspec import structs
 
 from distlab.grade.mutants import Variants
 from labs.lab5_streaming import state as reference
-from labs.lab5_streaming.joins import Serving
+from labs.lab5_streaming.joins import Join, Serving
 from labs.lab5_streaming.process import Here, Saved
 from labs.lab5_streaming.state import StateStore
 from labs.lab5_streaming.stream import Key
@@ -64,3 +64,24 @@ class LastComeFirstServed(Serving):
     def on_broadcast(self, here: Here, value: Any) -> None:
         here.split("waiting").reverse()
         super().on_broadcast(here, value)
+
+
+@joins()
+class SweepsOnAGrid(Join):
+    """Forgets payments at multiples of 8 only: fewer timers, and a little more state."""
+
+    def on_element(self, here: Here, value: Any) -> None:
+        super().on_element(here, value)
+        if here.side == 1:
+            over = here.time + self.before
+            here.delete_timer(over, "payment")
+            here.set_timer(over + -over % 8, "payment")
+
+    def on_due(self, here: Here, what: str) -> None:
+        if what == "order":
+            super().on_due(here, what)
+            return
+        payments = here.map("payments")
+        for payment, time in payments.items():
+            if time + self.before <= here.time:
+                payments.remove(payment)
