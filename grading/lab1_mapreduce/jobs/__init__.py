@@ -236,7 +236,7 @@ PARTS = (
                 "a completion that a master has noted survives the master",
                 4,
                 "checkpoint",
-                judge=reexecution.noted_is_remembered,
+                judge=all_of(reexecution.noted_is_remembered, reexecution.names_are_new),
                 needs=(seen.MASTER_BACK,),
             ),
             Promise(

@@ -121,12 +121,15 @@ _ODD = [line if len(line) < 20 else line[:12] for line in cluster.ODD]
 
 
 def merge_of_many_runs(solution: Solution) -> None:
-    """Outputs are those of the sequential run with any size of memory, also in the order of a key's values."""
+    """Outputs are those of the sequential run with any size of memory, also in the order of a key's values.
+
+    A map task spills more than ten times, and a job has more than ten map tasks: as text, 10 comes before 2.
+    """
     random = Random(2)
     for app in ("WordCount", "InvertedIndex", "Sort", "Chronicle"):
-        for memory, ways in ((100, 2), (700, 3), (5000, 2)):
-            texts = cluster.documents({"docs": [40, 30, 50], "text": random.randrange(100)})
-            spec = JobSpec("job", app, tuple(texts), 2, 300)
+        for memory, ways, split_size in ((100, 2, 1000), (700, 3, 300), (5000, 2, 100)):
+            texts = cluster.documents({"docs": [80, 15, 25], "text": random.randrange(100)})
+            spec = JobSpec("job", app, tuple(texts), 2, split_size)
             got, solo = run_alone(spec, texts, Limits(batch=50, memory=memory, ways=ways))
             answer, _ = run_sequentially(solo.objects, spec)
             keys = [part_key("job", part) for part in range(2)]
@@ -169,16 +172,24 @@ _MOST = 8 * _LIMITS.memory
 
 
 def mapped_in_little_memory(solution: Solution) -> None:
-    """Map 1 MB of distinct lines with 32 kB of memory. ``Sort`` cannot combine them; ``WordCount`` saves nothing."""
+    """Map 1 MB of distinct lines with 32 kB of memory. ``Sort`` cannot combine them; ``WordCount`` saves nothing.
+
+    Careful attempts and rows that are spread take other paths. They are slow, and get just more than may be held.
+    """
     lines = _distinct_lines()
-    text = b"\n".join(lines)
-    for app in ("Sort", "WordCount"):
+    for app, count, careful in (
+        ("Sort", len(lines), False),
+        ("WordCount", len(lines), False),
+        ("Repartition", 3_000, True),
+    ):
+        text = b"\n".join(lines[:count])
         solo = Solo(Node)
         solo.objects.put_if_absent("in/0", text)
         spec = JobSpec("job", app, ("in/0",), 1, 10_000_000)
         attempt = Attempt("job", "map", 0, "master-1", 1, 1)
-        order = RunMap((1, 1), attempt, spec, Split("in/0", 0, len(text)))
-        _run_metered(MapAttempt(order, _LIMITS), solo, f"a map attempt of {app}", len(text))
+        order = RunMap((1, 1), attempt, spec, Split("in/0", 0, len(text)), careful)
+        what = f"a {'careful ' if careful else ''}map attempt of {app}"
+        _run_metered(MapAttempt(order, _LIMITS), solo, what, len(text))
 
 
 def reduced_in_little_memory(solution: Solution) -> None:

@@ -8,7 +8,7 @@ from itertools import groupby
 from operator import itemgetter
 from statistics import median
 
-from distlab.core import Address, Disk, Store
+from distlab.core import MS, Address, Disk, Store, Timer
 from distlab.grade.mutants import Variants
 from labs.lab1_mapreduce import (
     backup,
@@ -16,6 +16,7 @@ from labs.lab1_mapreduce import (
     commit,
     protocol,
     records,
+    shuffle,
     skipping,
     spreading,
 )
@@ -34,6 +35,7 @@ records_batches = records.batches
 spreading_deal = spreading.deal
 skipping_blame = skipping.blame
 checkpoint_begin_epoch = checkpoint.begin_epoch
+shuffle_wanted = shuffle.wanted
 backup_straggler = backup.straggler
 
 
@@ -191,3 +193,36 @@ class BeatsWhenItWorks(Worker):
 def leaves_what_came_second(store: Store, attempt: protocol.Attempt) -> bool:
     """Leaves the private object of an attempt that came too late."""
     return store.rename(commit.private_name(attempt), protocol.part_key(attempt.job, attempt.task))
+
+
+@network(replaces="shuffle:wanted")
+def half_pieces(
+    fetching: shuffle.Shuffle, fetches: int, piece: int, retry: int, now: int
+) -> list[tuple[Address, protocol.Fetch]]:
+    """Fetches half a piece at a time."""
+    return shuffle_wanted(fetching, fetches, max(1, piece // 2), retry, now)
+
+
+class Stop(Timer, frozen=True):
+    """Time to stop an attempt that nobody needs."""
+
+    attempt: protocol.Attempt
+
+
+@deaths()
+class StopsInGoodTime(Worker):
+    """Stops an attempt three quarters of a lease after it was told to."""
+
+    told: set[protocol.Attempt]
+
+    def on_start(self) -> None:
+        self.told = set()
+        super().on_start()
+
+    def on_abandon(self, abandon: protocol.Abandon, master: Address) -> None:
+        if abandon.attempt not in self.told:
+            self.told.add(abandon.attempt)
+            self.set_timer(Stop(abandon.attempt), 150 * MS)
+
+    def on_stop(self, stop: Stop) -> None:
+        super().on_abandon(protocol.Abandon(stop.attempt), Address(stop.attempt.master))

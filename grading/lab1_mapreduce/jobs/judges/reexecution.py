@@ -271,3 +271,19 @@ def noted_is_remembered(run: Run) -> Verdict:
                     got=f"an order to {event.peer}",
                 )
     return kept()
+
+
+def names_are_new(run: Run) -> Verdict:
+    """MR-S10. No two incarnations of a master order attempts of one name."""
+    first: dict[p.Attempt, Event] = {}
+    for event in run.trace.sent(p.RunMap, p.RunReduce):
+        before = first.setdefault(event.what.attempt, event)
+        if before.incarnation != event.incarnation:
+            return broken(
+                f"{event.node} was restarted, and named an attempt like one of an earlier life",
+                before.id,
+                event.id,
+                expected="a new epoch at each start, on disk before it is used",
+                got=f"{event.what.attempt.path}, twice",
+            )
+    return kept()

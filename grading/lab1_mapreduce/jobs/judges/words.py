@@ -52,7 +52,7 @@ def _jobs(run: Run) -> set[str]:
 def what_nobody_needs_is_stopped(run: Run) -> Verdict:
     """MR-S5. A master tells who works on a completed reduce task to stop, and who is told to stop does."""
     ended = {event.cause: event for event in run.trace.of(Kind.JOB_END)}
-    begun = {(e.node, attempt): e for phase in _PHASES for e, attempt in executions(run, phase)}
+    begun = {(e.node, e.incarnation, a): e for phase in _PHASES for e, a in executions(run, phase)}
     done: dict[tuple[str, int, str, int], p.Attempt] = {}
     """(master, its incarnation, job, reduce task) -> the attempt that it has accepted."""
     vain = Counter[tuple[str, int, str, p.Attempt]]()
@@ -82,7 +82,8 @@ def what_nobody_needs_is_stopped(run: Run) -> Verdict:
                         got=f"{BEATS} heartbeats without an answer",
                     )
             case Kind.DELIVER, p.Abandon(attempt):
-                start = begun.get((event.node, attempt))
+                # Of two incarnations, only the newer one hears it.
+                start = begun.get((event.node, event.incarnation, attempt))
                 end = ended.get(start.id) if start is not None else None
                 if end is not None and end.time > event.time + LEASE:
                     return broken(
@@ -99,21 +100,26 @@ _PHASES: tuple[p.Phase, ...] = ("map", "reduce")
 
 
 def who_works_says_so(run: Run) -> Verdict:
-    """MR-L1. Who works for as long as a lease tells the master that has ordered it, at least once."""
+    """MR-L1. Who works for as long as a lease tells the master that has ordered it, at least once.
+
+    A reduce attempt begins with its order, not with its job: fetching is work.
+    """
+    ordered = {(e.node, e.what.attempt): e for e in run.trace.delivered(p.RunReduce)}
     ended = {event.cause: event for event in run.trace.of(Kind.JOB_END)}
     told = {(e.node, e.peer, e.what.attempt) for e in run.trace.sent(p.Heartbeat)}
     for phase in _PHASES:
         for start, attempt in executions(run, phase):
             end = ended.get(start.id)
+            first = min(start, ordered.get((start.node, attempt), start), key=lambda e: e.id)
             if (
                 end is not None
-                and end.time > start.time + LEASE
+                and end.time > first.time + LEASE
                 and (start.node, attempt.master, attempt) not in told
                 and not any(e.what.node == start.node for e in _pauses(run))
             ):
                 return broken(
                     f"{start.node} was at {phase_of(attempt)} for longer than a lease, and never told {attempt.master}",
-                    start.id,
+                    first.id,
                     end.id,
                     expected="a heartbeat that names the attempt",
                     got="none",

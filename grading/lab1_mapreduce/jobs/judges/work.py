@@ -180,26 +180,27 @@ def fetches_few(run: Run) -> Verdict:
     faults = [fault.do for fault in run.scenario.plan.faults]
     silence = sum(do.duration for do in faults if isinstance(do, Pause))
     silence += sum(do.by for do in faults if isinstance(do, Delay))
-    for job in jobs(run):
-        if not job.is_ok:
-            continue
-        piece = run.scenario.shape.get("piece", 300)
-        needed = sum(
-            -(-size // piece)
-            for reports in accepted(run, job).values()
-            for r in reports
-            for size in r.sizes
+    submitted = jobs(run)
+    if not all(job.is_ok for job in submitted):
+        return kept()
+    piece = run.scenario.shape.get("piece", 300)
+    needed = sum(
+        -(-size // piece)
+        for job in submitted
+        for reports in accepted(run, job).values()
+        for r in reports
+        for size in r.sizes
+    )
+    lost = sum(isinstance(e.what[0], (Fetch, Gone, Piece)) for e in run.trace.of(Kind.DROP))
+    asked = len(run.trace.sent(Fetch))
+    most = 3 * needed + 3 * lost + silence // (20 * MS) + 10
+    if asked > most:
+        return broken(
+            f"{needed} pieces had to be fetched, {lost} messages about them were lost, and {asked} were asked for",
+            run.trace.sent(Fetch)[-1].id,
+            expected=f"at most {most} requests",
+            got=asked,
         )
-        lost = sum(isinstance(e.what[0], (Fetch, Gone, Piece)) for e in run.trace.of(Kind.DROP))
-        asked = len(run.trace.sent(Fetch))
-        most = 3 * needed + 3 * lost + silence // (20 * MS) + 10
-        if asked > most:
-            return broken(
-                f"{needed} pieces had to be fetched, {lost} messages about them were lost, and {asked} were asked for",
-                run.trace.sent(Fetch)[-1].id,
-                expected=f"at most {most} requests",
-                got=asked,
-            )
     return kept()
 
 

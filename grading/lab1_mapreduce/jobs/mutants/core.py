@@ -278,3 +278,28 @@ class DealsNothing(MapSide):
     def __init__(self, io: JobContext, app: App, folder: str, parts: int, limits: Limits) -> None:
         super().__init__(io, app, folder, parts, limits)
         vars(app)["spreads"] = False
+
+
+@mutant("MR-S1")
+class SpillsByName(MapSide):
+    """Merges its spills in the order of their names: the values of spill 10 come before those of spill 2."""
+
+    def merge_into(self, path: str, runs: list[str]) -> Iterator[int]:
+        return super().merge_into(path, sorted(runs))
+
+
+@mutant("MR-C1")
+class HoldsAllRows(MapSide):
+    """Never spills rows that are to be spread: they wait in memory until all are there."""
+
+    @property
+    def is_full(self) -> bool:
+        return not self.app.spreads and super().is_full
+
+
+@mutant("MR-C1", replaces="map_side:run")
+def careful_reads_all(order: RunMap, limits: Limits, io: JobContext) -> Steps:
+    """Reads the whole split when it is to be careful, and then takes record after record."""
+    if order.careful:
+        limits = structs.replace(limits, batch=order.split.length)
+    return map_run(order, limits, io)

@@ -387,3 +387,28 @@ class BeatsForTheFirst(Worker):
         )
         super().on_beat(_)
         self.config = usual
+
+
+@mutant("MR-L1")
+class FetchesInSilence(Worker):
+    """Names its attempt in heartbeats only while a job runs: a long shuffle outlasts the attempt's lease."""
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, p.Heartbeat) and self.job is None:
+            message = p.Heartbeat(None)
+        super().send(to, message)
+
+
+@mutant("MR-S5", kind="cost")
+class AbandonsOnlyJobs(Worker):
+    """Told that nobody needs an attempt, it finds no job to cancel, and goes on fetching."""
+
+    def on_abandon(self, abandon: p.Abandon, master: Address) -> None:
+        if self.job is not None:
+            super().on_abandon(abandon, master)
+
+
+@mutant("MR-S3", replaces="commit:private_name")
+def private_to_any_master(attempt: p.Attempt) -> str:
+    """Leaves the master out of the private name: attempts of two masters have the same numbers."""
+    return f"private/{attempt.job}/{attempt.task}.{attempt.epoch}.{attempt.number}"

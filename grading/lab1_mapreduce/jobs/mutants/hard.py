@@ -9,7 +9,7 @@ from msgspec import structs
 from distlab.core import Address, Disk, Failed, JobContext, Steps, Store
 from distlab.grade.mutants import Mutants
 from grading.lab1_mapreduce.jobs.mutants import unsynced, without_names
-from labs.lab1_mapreduce import checkpoint, map_side, recovery, skipping
+from labs.lab1_mapreduce import checkpoint, fencing, map_side, recovery, skipping
 from labs.lab1_mapreduce import protocol as p
 from labs.lab1_mapreduce.blocks import Group
 from labs.lab1_mapreduce.master import Master
@@ -20,6 +20,8 @@ mutant = Mutants("E")
 
 # Functions that mutants replace, and call themselves.
 checkpoint_save = checkpoint.save
+checkpoint_restore = checkpoint.restore
+fencing_settle = fencing.settle
 skipping_blame = skipping.blame
 map_run = map_side.run
 
@@ -246,3 +248,25 @@ class StartsAfresh(Master):
     def on_submit(self, submit: p.Submit, client: Address) -> None:
         self.tables.pop(submit.spec.name, None)
         super().on_submit(submit, client)
+
+
+@mutant("MR-S10", replaces="checkpoint:begin_epoch")
+def epoch_of_the_checkpoint(disk: Disk) -> int:
+    """Takes the epoch after that of the newest checkpoint: a life that has saved none is not counted."""
+    names = [name.removeprefix(checkpoint.FOLDER) for name in disk.files(checkpoint.FOLDER)]
+    return 1 + max((int(name) for name in names if name.isdigit()), default=0)
+
+
+@mutant("MR-S10", replaces="checkpoint:restore")
+def restores_one_job(disk: Disk) -> dict[str, JobTable]:
+    """Restores the last job of the checkpoint: the others are handed in again, and begin anew."""
+    return dict(list(checkpoint_restore(disk).items())[-1:])
+
+
+@mutant("MR-S8", replaces="fencing:settle")
+def success_beats_failure(store: Store, record: p.JobRecord) -> p.JobRecord:
+    """Has done a job that another master has given up, and corrects the record: the client has heard otherwise."""
+    before = fencing.outcome(store, record.job)
+    if before is not None and before.failure and not record.failure:
+        store.delete(p.outcome_key(record.job))
+    return fencing_settle(store, record)

@@ -243,3 +243,21 @@ class SaysItOnce(Master):
     def on_submit(self, submit: p.Submit, client: Address) -> None:
         if submit.spec.name not in self.tables:
             super().on_submit(submit, client)
+
+
+@mutant("MR-S4", replaces="shuffle:source_of")
+def piece_of_any_job(fetching: shuffle.Shuffle, about: p.Piece | p.Gone) -> shuffle.Source | None:
+    """Knows a piece by the numbers of its map task and its partition: an echo from another job fits, too."""
+    if about.part != fetching.order.attempt.task:
+        return None
+    return next((s for s in fetching.missing if s.output.attempt.task == about.output.task), None)
+
+
+@mutant("MR-S1")
+class TidiesByPrefix(Master):
+    """Deletes the private objects that begin with the name of a job that is over: also those that ``job2`` writes."""
+
+    def end(self, table: JobTable, record: p.JobRecord) -> None:
+        for key in self.store.keys(f"private/{table.spec.name}"):
+            self.store.delete(key)
+        super().end(table, record)

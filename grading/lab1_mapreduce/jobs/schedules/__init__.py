@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec import structs
+
 from distlab.core import MS
 from distlab.faults import Noise
+from distlab.grade.lab import Schedule
 from distlab.grade.schedules import named
 from grading.lab1_mapreduce.jobs.generate import job
 
@@ -28,3 +31,17 @@ POISON = ["UE9JU09O"]
 
 SLOW_STEPS = Noise(job_step=(20 * MS, 20 * MS))
 """Steps so long that tasks outlast a lease."""
+
+
+def with_more_jobs(one: Schedule, *specs: dict[str, Any]) -> Schedule:
+    """The schedule with more jobs beside its own, each different in these fields of the spec.
+
+    They are named ``job2``, ``job3``, ...: whoever deletes all that begins with ``job`` deletes too much.
+    """
+    (call,) = one.scenario.calls
+    usual = call.arguments["spec"]
+    more = (
+        structs.replace(call, arguments={"spec": {**usual, **spec, "name": f"job{number}"}})
+        for number, spec in enumerate(specs, start=2)
+    )
+    return structs.replace(one, scenario=structs.replace(one.scenario, calls=(call, *more)))

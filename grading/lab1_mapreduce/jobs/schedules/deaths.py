@@ -236,6 +236,29 @@ SCHEDULES = (
             heal_at=5_000 * MS,
         )
     ),
+    exact(
+        death(
+            "a reducer is cut off while it fetches",
+            "another one has its task by now: who is told to stop does so in the shuffle, too",
+            (Doing("worker-1", "send", "Fetch"), Cut("worker-1", "master-1", 450 * MS)),
+            noise=Noise(delay=(8 * MS, 8 * MS)),
+            docs=[60, 60],
+            reduces=2,
+            piece=2,
+        )
+    ),
+    exact(
+        death(
+            "the first master dies for ever, and the worker before it commits",
+            "the second master counts its attempts from 1, too: what the first one's have written is still there",
+            (Doing("worker-1", "store", "out/"), Crash("master-1")),
+            (Doing("worker-1", "store", "out/"), Crash("worker-1", 5 * MS)),
+            masters=2,
+            workers=1,
+            docs=[6],
+            reduces=1,
+        )
+    ),
     death(
         "the master dies and comes back",
         "it must not name attempts as in its first life: their files are still there",

@@ -22,7 +22,13 @@ from distlab.faults import (
 )
 from distlab.grade.lab import Schedule
 from distlab.grade.schedules import nth
-from grading.lab1_mapreduce.jobs.schedules import POISON, SLOW_STEPS, WORDS, schedule
+from grading.lab1_mapreduce.jobs.schedules import (
+    POISON,
+    SLOW_STEPS,
+    WORDS,
+    schedule,
+    with_more_jobs,
+)
 
 ROWS = {"docs": [40, 30, 50], "text": 1, "style": "rows", "workers": 3}
 FRAGILE = {"docs": [12, 9], "text": 1, "workers": 2, "poison": [[0, 5]]}
@@ -124,6 +130,40 @@ SCHEDULES = (
             noise=Noise(delay=(1 * MS, 1 * MS), job_step=(5 * MS, 5 * MS)),
         )
         for n in (2, 3)
+    ),
+    with_more_jobs(
+        hard(
+            "the master dies with two jobs",
+            "it knows what it has noted of both",
+            {**WORDS, "docs": [30, 3], "workers": 4},
+            (Doing("master-1", "send", "Noted", 3), Crash("master-1", 20 * MS, Survival.NOTHING)),
+            reduces=1,
+        ),
+        {},
+    ),
+    hard(
+        "master and worker die three times at the first task",
+        "a life in which nothing was saved has had an epoch, too",
+        {**WORDS, "docs": [6], "workers": 1},
+        *(
+            (Doing("worker-1", "job", "MapAttempt", n), Crash(node, 5 * MS, Survival.NOTHING))
+            for n in (1, 2, 3)
+            for node in ("master-1", "worker-1")
+        ),
+        reduces=1,
+    ),
+    *(
+        hard(
+            f"one master gives the job up, {when} the other one has done it",
+            "the end that came first stands, whether it is a success or a failure",
+            {**WORDS, "docs": [6], "workers": 1, "masters": 2, "max_failures": 1},
+            (Doing("worker-1", "store", "private/"), KillJob("worker-1")),
+            (Doing("worker-1", "send", "AttemptFailed"), Pause("master-1", 800 * MS)),
+            (Doing("worker-1", "send", "ReduceDone"), Pause("master-2", pause * MS)),
+            heal_at=AWAKE,
+            reduces=1,
+        )
+        for when, pause in (("after", 10), ("before", 400))
     ),
     hard(
         "the answer is lost, and the client asks again",

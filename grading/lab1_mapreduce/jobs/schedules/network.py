@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from msgspec import structs
-
 from distlab.core import MS, SECOND
 from distlab.faults import (
     AnyAction,
@@ -19,11 +17,10 @@ from distlab.faults import (
     Plan,
     Trigger,
 )
-from distlab.grade.lab import Schedule
 from distlab.grade.scenario import Scenario
 from distlab.grade.schedules import exact, named, nth
 from grading.lab1_mapreduce.jobs.generate import job
-from grading.lab1_mapreduce.jobs.schedules import schedule
+from grading.lab1_mapreduce.jobs.schedules import schedule, with_more_jobs
 
 QUIET = {"lease": False, "docs": [12, 9, 14], "text": 1, "style": "census", "workers": 2}
 
@@ -48,15 +45,6 @@ def net(
         split_size=100_000,
     )
 
-
-_ONE = job(census(docs=[60, 5], workers=4), app="Census", reduces=2, split_size=100_000)
-_OTHER = job(_ONE.shape, name="other", app="Census", reduces=2, split_size=100_000)
-
-TWO_JOBS = Schedule(
-    "two jobs at once",
-    "each has its own tasks, files and end",
-    structs.replace(_ONE, calls=(*_ONE.calls, *_OTHER.calls)),
-)
 
 SCHEDULES = (
     schedule(
@@ -147,7 +135,38 @@ SCHEDULES = (
         )
         for late in (8, 12, 16, 24)
     ),
-    TWO_JOBS,
+    with_more_jobs(
+        net("two jobs at once", "each has its own tasks, files and end", docs=[60, 5], workers=4),
+        {},
+    ),
+    exact(
+        with_more_jobs(
+            net(
+                "a job ends while another one writes",
+                "what is tidied up is of that job alone",
+                docs=[410, 60],
+                workers=4,
+                memory=400,
+            ),
+            {"app": "Sort", "reduces": 1, "inputs": ["in/1"]},
+        )
+    ),
+    exact(
+        with_more_jobs(
+            net(
+                "four jobs, and echoes of their pieces",
+                "a piece belongs to one job: every job has a map task 0 and a partition 0",
+                *(
+                    (nth(source, to, "Piece", n), Duplicate(late * MS))
+                    for source, to in (("worker-1", "worker-2"), ("worker-2", "worker-1"))
+                    for n, late in ((1, 70), (2, 86), (3, 102))
+                ),
+                noise=Noise(delay=(8 * MS, 8 * MS)),
+                docs=[2, 2],
+            ),
+            *[{}] * 3,
+        )
+    ),
     net(
         "clocks on walls are set back",
         "by ten seconds, when a piece is lost: it must be asked for again all the same",
