@@ -70,6 +70,11 @@ def _round_trip(solution: Solution) -> None:
         expect(framing.unseal(framing.seal(frame)), frame, f"unseal(seal({frame}))")
 
     law()
+    long = protocol.Frame(1, bytes(range(256)) * 257)
+    require(
+        framing.unseal(framing.seal(long)) == long,
+        f"a frame with a body of {len(long.body):,} bytes was sealed, and not unsealed",
+    )
 
 
 def _damage(solution: Solution) -> None:
@@ -129,7 +134,7 @@ def _unsealed(framing: Any, data: bytes) -> Any:
 def _wrong_length(solution: Solution) -> None:
     """Frames with a false length and a correct checksum, which is computed here bit by bit."""
     framing = solution.module("framing")
-    for length in (0, 1, 3, 5, 300, 1 << 31):
+    for length in (0, 1, 3, 5, 300, 4 + (1 << 16), 1 << 31):
         checked = length.to_bytes(4, "little") + (7).to_bytes(8, "little") + b"body"
         register = 0xFFFFFFFF
         for byte in checked:

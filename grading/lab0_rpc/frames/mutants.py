@@ -6,7 +6,7 @@ import zlib
 from itertools import chain
 from struct import Struct as Layout
 
-from distlab.core import Address, Ok, Ticket
+from distlab.core import SECOND, Address, Ok, Ticket, Timer
 from distlab.grade.mutants import Mutants
 from labs.lab0_rpc import framing
 from labs.lab0_rpc.echo import Asker, Echo
@@ -347,3 +347,25 @@ class NothingIsNoQuestion(Echo):
         frame = framing.unseal(query.frame)
         if frame and frame.body:
             super().on_query(query, sender)
+
+
+@mutant("RPC-S1", replaces="framing:unseal")
+def no_more_than_a_datagram(data: bytes) -> Frame | None:
+    """Takes a frame of 64 KiB or more for damaged, though its length has four bytes."""
+    return unseal(data) if len(data) < 1 << 16 else None
+
+
+class Forget(Timer, frozen=True):
+    id: int
+
+
+@mutant("RPC-L1")
+class ForgetsOldQuestions(Asker):
+    """Takes a question for lost after two seconds: an answer that was only slow finds nobody."""
+
+    def on_ask(self, ask: Ask, ticket: Ticket) -> None:
+        super().on_ask(ask, ticket)
+        self.set_timer(Forget(self.last_id), 2 * SECOND)
+
+    def on_forget(self, forget: Forget) -> None:
+        self.asked.pop(forget.id, None)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from distlab.core import MS
+from distlab.core import MS, SECOND
 from distlab.faults import Delay, Flip
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.schedules import named, nth, scenario
@@ -139,6 +139,13 @@ SCHEDULES = (
         "three",
         gap=0,
         faults=[(nth("echo", "switch", "Response"), Delay(20 * MS))],
+    ),
+    asking(
+        "an answer takes eight seconds",
+        "It is whole, and its question is still open.",
+        "one",
+        "two",
+        faults=[(nth("echo", "switch", "Response"), Delay(8 * SECOND))],
     ),
     asking(
         "three hundred questions at once",
