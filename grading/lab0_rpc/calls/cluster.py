@@ -1,6 +1,7 @@
 """From a scenario to the cluster that runs it: clients ``c0``.., one front, servers ``s0``..
 
-A scenario's ``shape`` says how many ``clients`` and ``servers`` there are, and how large a client's ``window`` is.
+A scenario's ``shape`` says how many ``clients`` and ``servers`` there are, how large a client's ``window`` is, and
+how long its ``deadline``.
 """
 
 from __future__ import annotations
@@ -28,9 +29,8 @@ def cluster(solution: Solution, scenario: Scenario, layer: str = "") -> Stage:
 
     shape = scenario.shape
     servers = tuple(Address(f"s{n}") for n in range(shape.get("servers", 1)))
-    client = Member(
-        program("Client"), ClientConfig(Address("front"), window=shape.get("window", 8)), "client"
-    )
+    given = {name: shape[name] for name in ("window", "deadline") if name in shape}
+    client = Member(program("Client"), ClientConfig(Address("front"), **given), "client")
     members = {f"c{n}": client for n in range(shape.get("clients", 1))}
     members["front"] = Member(program("Front"), FrontConfig(servers), "front")
     members |= {name: Member(program("Server"), ServerConfig(), "server") for name in servers}

@@ -11,7 +11,7 @@ from typing import Any
 from distlab.core import MS, SECOND
 from distlab.faults import At, Crash, Cut, Delay, Drop, Duplicate, JumpClock, Partition, Survival
 from distlab.grade.scenario import Call, Scenario
-from distlab.grade.schedules import named, nth, scenario
+from distlab.grade.schedules import exact, named, nth, scenario
 
 
 def add(at_ms: int, client: str, account: str, amount: int) -> Call:
@@ -312,5 +312,39 @@ SCHEDULES = (
         faults=[(At(5 * MS), Cut("front", "s0", 3 * SECOND))],
         heal_at=3000 * MS,
         servers=2,
+    ),
+    exact(
+        adding(
+            "a shorter deadline",
+            "The config gives an operation 900 ms, and nobody answers.",
+            add(10, "c0", "a", 1),
+            faults=[(At(5 * MS), Cut("front", "c0", 1 * SECOND))],
+            heal_at=1005 * MS,
+            deadline=900 * MS,
+        )
+    ),
+    exact(
+        adding(
+            "a straggler after a long silence",
+            "A copy of a call arrives when nothing has been heard of its client for eleven seconds.",
+            add(10, "c0", "a", 1),
+            add(11_100, "c0", "a", 10),
+            faults=[(nth("front", "s0", "Call"), Duplicate(11 * SECOND))],
+        )
+    ),
+    exact(
+        adding(
+            "stragglers after a crowd",
+            "Copies of two calls arrive after 132 calls of 33 other clients, and a crash of the server.",
+            add(10, "c0", "a", 1),
+            add(30, "c0", "a", 10),
+            *(add(50 + 10 * n, f"c{1 + n % 33}", "b", 1) for n in range(132)),
+            faults=[
+                *((nth("front", "s0", "Call", n), Duplicate(1500 * MS)) for n in (1, 2)),
+                (At(1450 * MS), crash("s0")),
+            ],
+            heal_at=1600 * MS,
+            clients=34,
+        )
     ),
 )

@@ -130,3 +130,13 @@ class SparesTheLastAttempt(Client):
     def settle(self, asked: Asked, outcome: Ok | Fail | Info) -> None:
         del self.ends[asked.id.number]
         super().settle(asked, outcome)
+
+
+@variant()
+class SyncsBeforeEachAttempt(Client):
+    """Writes each attempt down before it leaves, so that its waits look longer than they are."""
+
+    def attempt(self, asked: Asked) -> None:
+        self.disk.append("attempts", asked.id)
+        self.disk.sync("attempts", "/")
+        super().attempt(asked)

@@ -6,6 +6,7 @@ The handout publishes the bounds. They leave room for programs that are right an
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from itertools import pairwise
 from typing import Any
 
 from distlab.check import Entry, Verdict, broken, kept
@@ -22,7 +23,7 @@ MOST_ATTEMPTS = 24
 """Attempts per operation. Doubling waits from 50 ms to 800 ms makes about eight in two seconds, with jitter some more:
 drawn from all of the interval, 17 in one operation of 80,000 that nobody answers, and at most 18 in three million."""
 SLACK = 20 * MS
-"""Microseconds after its deadline within which an operation must have ended."""
+"""Microseconds after its deadline within which an operation must have ended; and by which a wait may be too long."""
 LAST_WAIT = ClientConfig(Address("")).longest_wait
 """Microseconds before its deadline in which a client may give an operation up: its next attempt may come too late."""
 STAMPEDE = 3 * MS
@@ -85,12 +86,18 @@ def _windows_are_kept(run: Run) -> Verdict:
     return kept()
 
 
-def attempts_do_no_harm(run: Run) -> Verdict:
-    """RPC-C2. Attempts are few, end with the operation, come ever later, and not from all clients at once."""
+def _attempts(run: Run) -> dict[Any, list[Event]]:
+    """Id of a request -> its client's sends of it."""
     attempts: dict[Any, list[Event]] = defaultdict(list)
     for event in run.trace.sent(Call):
         if role(run, event.node) == "client":
             attempts[event.what.id].append(event)
+    return attempts
+
+
+def attempts_do_no_harm(run: Run) -> Verdict:
+    """RPC-C2. Attempts are few, end with the operation, come ever later, and not from all clients at once."""
+    attempts = _attempts(run)
     for id_, sends in attempts.items():
         if len(sends) > MOST_ATTEMPTS:
             took = (sends[-1].time - sends[0].time) / SECOND
@@ -180,7 +187,7 @@ def _disturbed(run: Run) -> dict[str, list[tuple[int, int]]]:
 def answered_in_time(run: Run) -> Verdict:
     """RPC-L2. Every operation ends by its deadline; with an answer, if the network was well for a second before.
 
-    And none is turned away while there is room for it in the window.
+    And none is turned away while there is room for it in the window, or waits longer than the config allows.
     """
     if (verdict := _none_turned_away(run)).is_broken:
         return verdict
@@ -226,13 +233,64 @@ def answered_in_time(run: Run) -> Verdict:
                 expected=f"not before {(deadline - LAST_WAIT) / MS:.0f} ms",
                 got=f"{entry.ended / MS:.0f} ms",
             )
+    return _waits_keep_their_limits(run, disturbed)
+
+
+def _waits_keep_their_limits(run: Run, disturbed: dict[str, list[tuple[int, int]]]) -> Verdict:
+    """No first wait is longer than ``first_wait``, and no later one than ``longest_wait``.
+
+    A wait is not judged where its client was disturbed, or synced: that holds attempts back.
+    """
+    for id_, sends in _attempts(run).items():
+        client = sends[0].node
+        config: Any = run.cluster.members[Address(client)].config
+        for n, (before, after) in enumerate(pairwise(sends)):
+            name = "longest_wait" if n else "first_wait"
+            limit, waited = getattr(config, name), after.time - before.time
+            if waited <= limit + SLACK:
+                continue
+            synced = ((e.time, e.time) for e in run.trace.of(Kind.SYNCED) if e.node == client)
+            held = (*disturbed[client], *synced)
+            if not any(began <= after.time and before.time < ended for began, ended in held):
+                return broken(
+                    f"{client} waited longer than {name} before it sent its call {id_.number} again",
+                    before.id,
+                    after.id,
+                    expected=f"at most {limit / MS:.0f} ms",
+                    got=f"{waited / MS:.0f} ms",
+                )
     return kept()
 
 
 def is_transparent(run: Run) -> Verdict:
     """RPC-L3, RPC-L4. Under a layer, operations end as they would without it: in time, with an answer, once."""
-    verdict = answered_in_time(run)
-    return verdict if verdict.is_broken else each_effect_once(run)
+    for check in (answered_in_time, _answers_are_handed_on):
+        if (verdict := check(run)).is_broken:
+            return verdict
+    return each_effect_once(run)
+
+
+def _answers_are_handed_on(run: Run) -> Verdict:
+    """No operation ends as unknown whose answer had reached the layer more than a moment before."""
+    entries = run.history.of_type(Add)
+    unknown = [entry for entry in entries if entry.is_open and entry.ended is not None]
+    if not unknown:
+        return kept()
+    requests, disturbed, alike = Requests(run), _disturbed(run), Counter(map(asked, entries))
+    for entry in unknown:
+        if alike[asked(entry)] > 1 or entry.client in disturbed:
+            continue
+        for id_ in sorted(requests.sent[asked(entry)]):
+            answer = requests.answered_at.get(id_)
+            if answer is not None and answer.time + MOMENT < (entry.ended or 0):
+                return broken(
+                    f"{entry.operation!r} was reported as unknown, though its answer had come to the layer",
+                    answer.id,
+                    entry.ret,
+                    expected="Ok or Fail",
+                    got=entry.outcome,
+                )
+    return kept()
 
 
 def _none_turned_away(run: Run) -> Verdict:

@@ -1,1 +1,1 @@
-"""Mutants of part 0B: of the client, and of the server."""
+"""Mutants of part 0B: of the client, of the server, and of its sessions."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import structs
 
-from distlab.core import MS, Fail, Info, Ok, Ticket
+from distlab.core import MS, SECOND, Fail, Info, Ok, Ticket
 from distlab.grade.mutants import Mutants
 from labs.lab0_rpc.client import Asked, Client, Life
 from labs.lab0_rpc.protocol import Add, Answer, Call, Deadline, RequestId, Retry
@@ -298,3 +298,29 @@ class NumberWithoutLife(Client):
     def on_answer(self, answer: Answer) -> None:
         ours = RequestId(self.address, self.incarnation, answer.id.number)
         super().on_answer(Answer(ours, answer.balance, answer.refused))
+
+
+@mutant("RPC-L2")
+class JitterOnTop(Client):
+    """Jitter is added to a wait, not taken off it: waits are longer than the config allows."""
+
+    def wait_after(self, attempts: int) -> int:
+        wait = self.config.first_wait << attempts - 1
+        return min(int(wait * (1 + self.random.random() / 2)), self.config.longest_wait)
+
+
+@mutant("RPC-L2")
+class NoLongestWait(Client):
+    """Waits go on doubling beyond the longest one."""
+
+    def wait_after(self, attempts: int) -> int:
+        return int((self.config.first_wait << attempts - 1) * (1 + self.random.random()) / 2)
+
+
+@mutant("RPC-L2")
+class AlwaysTwoSeconds(Client):
+    """The deadline is the usual one, whatever the config says."""
+
+    def on_add(self, add: Add, ticket: Ticket) -> None:
+        self.config = structs.replace(self.config, deadline=2 * SECOND)
+        super().on_add(add, ticket)
