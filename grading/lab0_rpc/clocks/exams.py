@@ -87,6 +87,21 @@ def _order_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: 
         )
 
 
+def _ties_are_broken(solution: Solution) -> None:
+    """Twelve events on each node of a cluster, whose addresses begin or end alike."""
+    clocks = solution.module("clocks")
+    places = []
+    for node in (*(f"c{n}" for n in range(12)), "front", "s0", "s1"):
+        clock = Stamp()
+        for n in range(1, 13):
+            clock = clocks.ticked(clock, node)
+            places.append((clocks.total_order(clock, node), f"event {n} of {node}"))
+        for (first, a), (second, b) in pairwise(places[-12:]):
+            require(first < second, f"{a} does not come before {b}", "before", (first, second))
+    for (first, a), (second, b) in pairwise(sorted(places)):
+        require(first != second, f"{a} and {b} have the same place in the total order", got=first)
+
+
 def _nothing_is_forgotten(solution: Solution) -> None:
     clocks = solution.module("clocks")
     draw = Random(1)
@@ -144,4 +159,5 @@ EXAMS = (
     exam("what happened before has a smaller number", _pairs(_lamport_law)),
     exam("vectors tell before, after and concurrent", _pairs(_vector_law)),
     exam("the total order is one, and agrees", _pairs(_order_law)),
+    exam("no two nodes share a place in the total order", _ties_are_broken),
 )

@@ -213,3 +213,26 @@ class OneComponentForAllClients(Clocked):
         name = self.address.rstrip("0123456789")
         self.clock = clocks.ticked(self.clock, name)
         super(Clocked, self).send(to, Stamped(self.clock, message))  # type: ignore[arg-type]
+
+
+@mutant("RPC-S8", replaces="clocks:received")
+def vector_of_ten(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
+    """Keeps the ten greatest components: in a larger cluster it forgets what it had known."""
+    after = received(clock, stamp, node)
+    greatest = sorted(after.vector, key=lambda each: (each[0] != node, -each[1]))[:10]
+    return Stamp(after.lamport, tuple(sorted(greatest)))
+
+
+@mutant("RPC-S9", replaces="clocks:total_order")
+def order_by_initial(a: Stamp, node: str) -> tuple[int, str]:
+    """Breaks ties by the first letter of the address, which all clients share."""
+    return a.lamport, node[0]
+
+
+@mutant("RPC-L4")
+class DropsTheOvertaken(Clocked):
+    """Takes a message whose stamp tells nothing new for a copy: it may only have been overtaken."""
+
+    def on_stamped(self, stamped: Stamped, sender: Address) -> None:
+        if not clocks.is_known(stamped.stamp, self.clock):
+            super().on_stamped(stamped, sender)

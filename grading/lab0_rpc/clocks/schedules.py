@@ -5,10 +5,10 @@ from __future__ import annotations
 from random import Random
 
 from distlab.core import MS, SECOND
-from distlab.faults import At, Delay, JumpClock
+from distlab.faults import At, Cut, Delay, JumpClock
 from distlab.grade import draw
 from distlab.grade.scenario import Scenario
-from distlab.grade.schedules import nth
+from distlab.grade.schedules import exact, nth
 from grading.lab0_rpc.calls.generate import draw_calls, swarm_of
 from grading.lab0_rpc.calls.schedules import add, adding
 
@@ -84,5 +84,26 @@ SCHEDULES = (
         faults=[(nth("c1", "front", "Stamped"), Delay(60 * MS))],
         heal_at=200 * MS,
         clients=2,
+    ),
+    exact(
+        adding(
+            "the only answer is overtaken",
+            "Its stamp tells the client nothing new, and no retry gets through.",
+            add(10, "c0", "a", 1),
+            add(12, "c0", "a", 10),
+            faults=[
+                (nth("front", "c0", "Stamped"), Delay(30 * MS)),
+                (At(15 * MS), Cut("c0", "front", 2 * SECOND)),
+            ],
+            heal_at=2050 * MS,
+        )
+    ),
+    exact(
+        adding(
+            "eighteen clients",
+            "The front hears of them all, and its vector must forget none.",
+            *(add(10 + 5 * n, f"c{n}", "a", 1) for n in range(18)),
+            clients=18,
+        )
     ),
 )

@@ -6,7 +6,7 @@ from distlab.core import Address, Message
 from distlab.grade.mutants import Variants
 from labs.lab0_rpc import clocks
 from labs.lab0_rpc.clocks import Clocked
-from labs.lab0_rpc.protocol import Stamp
+from labs.lab0_rpc.protocol import Stamp, Stamped
 
 variant = Variants("D")
 
@@ -57,3 +57,18 @@ class ListsTheFront(Clocked):
     def on_start(self) -> None:
         super().on_start()
         self.clock = Stamp(self.clock.lamport, tuple(sorted({"front": 0, self.address: 0}.items())))
+
+
+@variant()
+class NearTheWallClock(Clocked):
+    """The Lamport number is never behind the wall clock, and the vector counts sends only."""
+
+    def send(self, to: Address, message: Message) -> None:
+        self.clock = Stamp(max(self.clock.lamport, self.now()), self.clock.vector)
+        super().send(to, message)
+
+    def on_stamped(self, stamped: Stamped, sender: Address) -> None:
+        both = received(self.clock, stamped.stamp, self.address)
+        vector = tuple((node, count - (node == self.address)) for node, count in both.vector)
+        self.clock = Stamp(both.lamport, vector)
+        self.dispatch(stamped.message, sender)
