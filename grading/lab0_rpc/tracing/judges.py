@@ -11,6 +11,7 @@ from typing import Any
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import Level
+from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run, Situation
 from distlab.trace import Event, Kind
 from grading.lab0_rpc.calls.facts import inner, name_of, role
@@ -40,6 +41,15 @@ def _lines_by_handler(run: Run) -> dict[int, list[Event]]:
     return found
 
 
+def _for_nobody(run: Run) -> set[int]:
+    """Ids of handled events that belong to no request: a start, an operator's message, the timers that follow."""
+    found = {event.id for event in (*run.trace.of(Kind.START), *run.trace.delivered(SetLevel))}
+    for event in run.trace.of(Kind.TIMER):
+        if event.cause in found:
+            found.add(event.id)
+    return found
+
+
 def _span_lines(lines: list[Event], subsystem: str) -> list[Event]:
     return [
         e for e in lines if e.what.subsystem == subsystem and e.what.text == SPAN_TEXTS[subsystem]
@@ -64,6 +74,7 @@ def logs_tell_the_story(run: Run) -> Verdict:
     """Id of an event -> the first message that its handler sent."""
     for event in run.trace.sent(Traced):
         first_sent.setdefault(event.cause, event)
+    for_nobody = _for_nobody(run)
     for event in run.trace.of(Kind.CALL, Kind.DELIVER, Kind.TIMER):
         if role(run, event.node) not in TRACED:
             continue
@@ -83,6 +94,8 @@ def logs_tell_the_story(run: Run) -> Verdict:
             else:
                 continue
         found = _span_lines(lines[event.id], subsystem)
+        if not found and event.id in for_nobody:
+            continue
         what = f"{event.node} handled {_described(event)}"
         if len(found) != 1:
             return broken(
@@ -218,7 +231,7 @@ def levels_are_obeyed(run: Run) -> Verdict:
     sent_by = defaultdict(list)
     for event in run.trace.sent(Traced, LevelSet):
         sent_by[event.cause].append(event)
-    cut_short = _cut_short(run)
+    cut_short, for_nobody = _cut_short(run), _for_nobody(run)
     levels: dict[tuple[str, str], int] = defaultdict(lambda: Level.INFO)
     changed: dict[tuple[str, str], int] = {}
     for event in run.trace.of(Kind.START, Kind.CALL, Kind.DELIVER, Kind.TIMER):
@@ -233,10 +246,7 @@ def levels_are_obeyed(run: Run) -> Verdict:
         if isinstance(event.what, SetLevel):
             levels[node, event.what.subsystem] = event.what.level
             changed[node, event.what.subsystem] = event.id
-            said = [e for e in sent_by[event.id] if isinstance(e.what, LevelSet)]
-            if event.id not in cut_short and [
-                (e.peer, e.what.subsystem, e.what.level) for e in said
-            ] != [(event.peer, event.what.subsystem, event.what.level)]:
+            if event.id not in cut_short and _is_unanswered(run, event):
                 return broken(
                     f"{node} was told to change a level, and did not say that it had",
                     event.id,
@@ -258,6 +268,8 @@ def levels_are_obeyed(run: Run) -> Verdict:
         sends = None if event.id in cut_short else sent_by[event.id]
         if (verdict := _without_request(node, wrote, sends)).is_broken:
             return verdict
+        if event.id in for_nobody:
+            continue
         for subsystem, level, text, times in _due(event, sent_by[event.id], timers_set[event.id]):
             if level < levels[node, subsystem]:
                 continue
@@ -278,11 +290,19 @@ def levels_are_obeyed(run: Run) -> Verdict:
     return kept()
 
 
+def _is_unanswered(run: Run, told: Event) -> bool:
+    """No plain LevelSet follows this SetLevel. The level changes at once; the word of it may come later."""
+    word = (told.node, told.peer, LevelSet(told.what.subsystem, told.what.level))
+    return told.time + MOMENT < run.time and not any(
+        e.cause >= told.id and (e.node, e.peer, e.what) == word for e in run.trace.sent(LevelSet)
+    )
+
+
 def _cut_short(run: Run) -> set[int]:
     """Ids of handled events whose messages may have died with their node: messages wait for the disk, logs do not.
 
     Messages leave in order. So these are the last events that the node handled before it died, from the last one on of
-    which a message did leave.
+    which a message did leave; and each SetLevel of that life, whose answer may have waited for a timer.
     """
     died = {(e.node, e.incarnation) for e in run.trace.of(Kind.CRASH, Kind.STOP)}
     left: dict[tuple[str, int], int] = {}
@@ -292,7 +312,8 @@ def _cut_short(run: Run) -> set[int]:
     return {
         event.id
         for event in run.trace.of(Kind.CALL, Kind.DELIVER, Kind.TIMER)
-        if (who := (event.node, event.incarnation)) in died and event.id >= left.get(who, 0)
+        if (who := (event.node, event.incarnation)) in died
+        and (event.id >= left.get(who, 0) or isinstance(event.what, SetLevel))
     }
 
 
@@ -353,12 +374,18 @@ def _retried(run: Run) -> bool:
 
 
 def _gathered(run: Run) -> bool:
-    """The front passed on calls of two requests at once."""
-    requests: dict[int, set[str]] = defaultdict(set)
-    for event in run.trace.sent(Traced):
-        if event.node == "front" and isinstance(event.what.message, Call):
-            requests[event.cause].add(event.what.span.request)
-    return any(len(together) > 1 for together in requests.values())
+    """The front held calls of two requests when a timer fired, whenever the layer lets them leave."""
+    held: set[str] = set()
+    for event in run.trace.of(Kind.START, Kind.DELIVER, Kind.TIMER):
+        if event.node != "front":
+            continue
+        if event.kind == Kind.TIMER and len(held) > 1:
+            return True
+        if event.kind != Kind.DELIVER:
+            held.clear()
+        elif isinstance(event.what, Traced) and isinstance(event.what.message, Call):
+            held.add(event.what.span.request)
+    return False
 
 
 def _whole_story(run: Run) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import Address, Level, Ticket, Timer
+from distlab.core import MS, Address, Level, Message, Ticket, Timer
 from distlab.grade.mutants import Variants
 from labs.lab0_rpc.protocol import Carried, SetLevel, Span
 from labs.lab0_rpc.tracing import Tracing
@@ -52,3 +52,46 @@ class SaysMore(Tracing):
     def on_carried(self, carried: Carried) -> None:
         super().on_carried(carried)
         self.log.info("layer", "timers", left=len(self.set_by))
+
+
+class Leave(Timer, frozen=True):
+    """Time for that message to leave."""
+
+    number: int
+
+
+@variant()
+class SendsLater(Tracing):
+    """Each message leaves three milliseconds later, by a timer; so does the answer to the operator."""
+
+    leaving: dict[int, tuple[Address, Message]]
+    queued: int
+
+    def on_start(self) -> None:
+        self.leaving, self.queued = {}, 0
+        super().on_start()
+
+    def send(self, to: Address, message: Message) -> None:
+        self.queued += 1
+        self.leaving[self.queued] = to, message
+        self.set_timer(Leave(self.queued), 3 * MS)
+
+    def on_leave(self, leave: Leave) -> None:
+        super().send(*self.leaving.pop(leave.number))
+
+
+class Sweep(Timer, frozen=True):
+    """Time to look at the layer's own state."""
+
+
+@variant()
+class KeepsHouse(Tracing):
+    """Has a timer of its own from the start, which fires for no request and is no span."""
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.set_timer(Sweep(), 500 * MS)
+
+    def on_sweep(self, sweep: Sweep) -> None:
+        self.log.info("layer", "timers", left=len(self.set_by))
+        self.set_timer(sweep, 500 * MS)
