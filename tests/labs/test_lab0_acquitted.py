@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from grading.lab0_rpc.tracing import judges
+from grading.lab0_rpc.tracing.judges import levels
 from tests.labs.acquittal import assert_acquitted
 
-NOTHING_WAITS_FOR_THE_DISK = (judges, "_cut_short", lambda _: set())
+NOTHING_WAITS_FOR_THE_DISK = (levels, "_cut_short", lambda _: set())
 
 
 @pytest.mark.parametrize(

@@ -6,9 +6,10 @@ from distlab.trace import Kind
 from grading.lab0_rpc.calls.generate import SMALLER
 from grading.lab0_rpc.calls.judges.costs import is_transparent
 from grading.lab0_rpc.calls.judges.situations import HEALED_UNDER_WAY
-from grading.lab0_rpc.tracing import judges
 from grading.lab0_rpc.tracing.exams import EXAMS
 from grading.lab0_rpc.tracing.generate import cluster, generate
+from grading.lab0_rpc.tracing.judges import levels, spans
+from grading.lab0_rpc.tracing.judges import situations as seen
 from grading.lab0_rpc.tracing.schedules import SCHEDULES
 
 PARTS = (
@@ -29,22 +30,22 @@ PARTS = (
                 "OP-S1",
                 "for each request, the spans in all logs form one tree, and no step is missing",
                 4,
-                judge=judges.logs_tell_the_story,
-                needs=(judges.WHOLE_STORY, judges.RETRIED_AT_INFO),
+                judge=spans.logs_tell_the_story,
+                needs=(seen.WHOLE_STORY, seen.RETRIED_AT_INFO),
             ),
             Promise(
                 "RPC-S6",
                 "a request's id stays with its work: over hops, queues, timers and retries",
                 3,
-                judge=judges.ids_stay_with_their_work,
-                needs=(judges.RETRIED, judges.GATHERED),
+                judge=spans.ids_stay_with_their_work,
+                needs=(seen.RETRIED, seen.GATHERED),
             ),
             Promise(
                 "OP-S2",
                 "a log level changes for one subsystem of one node, at once, without a restart",
                 2,
-                judge=judges.levels_are_obeyed,
-                needs=(judges.LOWERED, judges.RAISED),
+                judge=levels.levels_are_obeyed,
+                needs=(seen.LOWERED, seen.RAISED),
             ),
             Promise(
                 "RPC-L3",

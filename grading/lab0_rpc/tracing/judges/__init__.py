@@ -1,0 +1,1 @@
+"""Judges of spans and of log levels, and the situations that they need."""

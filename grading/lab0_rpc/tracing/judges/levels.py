@@ -1,0 +1,162 @@
+"""Judge of log levels, OP-S2: a node writes the lines whose level is on, and no others."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+
+from distlab.check import Verdict, broken, kept
+from distlab.core import Level
+from distlab.grade.exams import MOMENT
+from distlab.grade.lab import Run
+from distlab.trace import Event, Kind
+from grading.lab0_rpc.calls.facts import role
+from grading.lab0_rpc.tracing.facts import (
+    SPAN_TEXTS,
+    TRACED,
+    described,
+    done_for_nobody,
+    fields_of,
+    lines_by_handler,
+)
+from labs.lab0_rpc.protocol import LevelSet, SetLevel, Traced
+
+
+def levels_are_obeyed(run: Run) -> Verdict:
+    """From a SetLevel on, that node logs lines of that level and above in that subsystem, and no others."""
+    lines = lines_by_handler(run)
+    timers_set = Counter(event.cause for event in run.trace.of(Kind.TIMER))
+    """Id of an event -> number of timers that its handler set and that fired. (Others were cancelled, or moved.)"""
+    sent_by = defaultdict(list)
+    for event in run.trace.sent(Traced, LevelSet):
+        sent_by[event.cause].append(event)
+    cut_short, for_nobody = _cut_short(run), done_for_nobody(run)
+    levels: dict[tuple[str, str], int] = defaultdict(lambda: Level.INFO)
+    changed: dict[tuple[str, str], int] = {}
+    for event in run.trace.of(Kind.START, Kind.CALL, Kind.DELIVER, Kind.TIMER):
+        node = event.node
+        if role(run, node) not in TRACED:
+            continue
+        if event.kind == Kind.START:
+            for subsystem in SPAN_TEXTS:
+                levels[node, subsystem] = Level.INFO
+                changed.pop((node, subsystem), None)
+            continue
+        if isinstance(event.what, SetLevel):
+            levels[node, event.what.subsystem] = event.what.level
+            changed[node, event.what.subsystem] = event.id
+            if event.id not in cut_short and _is_unanswered(run, event):
+                return broken(
+                    f"{node} was told to change a level, and did not say that it had",
+                    event.id,
+                    expected="LevelSet with the same fields, for nobody's request",
+                    got=[e.what for e in sent_by[event.id]],
+                )
+        wrote = lines[event.id]
+        for line in wrote:
+            subsystem, level = line.what.subsystem, line.what.level
+            if subsystem in SPAN_TEXTS and level < levels[node, subsystem]:
+                return broken(
+                    f"{node} wrote a line of level {_name(level)} in {subsystem!r}, whose level is "
+                    f"{_name(levels[node, subsystem])}",
+                    *_since(changed, node, subsystem),
+                    line.id,
+                    expected="no such line",
+                    got=str(line.what),
+                )
+        sends = None if event.id in cut_short else sent_by[event.id]
+        if (verdict := _without_request(node, wrote, sends)).is_broken:
+            return verdict
+        if event.id in for_nobody:
+            continue
+        for subsystem, level, text, times in _due(event, sent_by[event.id], timers_set[event.id]):
+            if level < levels[node, subsystem]:
+                continue
+            found = [
+                e.what.level for e in wrote if (e.what.subsystem, e.what.text) == (subsystem, text)
+            ]
+            if found.count(level) < times:
+                others = sorted({_name(each) for each in found if each != level})
+                return broken(
+                    f"{node} handled {described(event)} and wrote too few lines {text!r} of level "
+                    f"{_name(level)} in {subsystem!r}, whose level is {_name(levels[node, subsystem])}",
+                    *_since(changed, node, subsystem),
+                    event.id,
+                    expected=f"{times}",
+                    got=f"{found.count(level)}"
+                    + (f", and some of level {', '.join(others)}" if others else ""),
+                )
+    return kept()
+
+
+def _is_unanswered(run: Run, told: Event) -> bool:
+    """No plain LevelSet follows this SetLevel. The level changes at once; the word of it may come later."""
+    word = (told.node, told.peer, LevelSet(told.what.subsystem, told.what.level))
+    return told.time + MOMENT < run.time and not any(
+        e.cause >= told.id and (e.node, e.peer, e.what) == word for e in run.trace.sent(LevelSet)
+    )
+
+
+def _cut_short(run: Run) -> set[int]:
+    """Ids of handled events whose messages may have died with their node: messages wait for the disk, logs do not.
+
+    Messages leave in order. So these are the last events that the node handled before it died, from the last one on of
+    which a message did leave; and each SetLevel of that life, whose answer may have waited for a timer.
+    """
+    died = {(e.node, e.incarnation) for e in run.trace.of(Kind.CRASH, Kind.STOP)}
+    left: dict[tuple[str, int], int] = {}
+    for event in run.trace.of(Kind.SEND):
+        who = event.node, event.incarnation
+        left[who] = max(event.cause, left.get(who, 0))
+    return {
+        event.id
+        for event in run.trace.of(Kind.CALL, Kind.DELIVER, Kind.TIMER)
+        if (who := (event.node, event.incarnation)) in died
+        and (event.id >= left.get(who, 0) or isinstance(event.what, SetLevel))
+    }
+
+
+def _without_request(node: str, wrote: list[Event], sends: list[Event] | None) -> Verdict:
+    """Lines "sent" and "set" name a request and a span; "sent" those of a message that was sent.
+
+    ``sends`` is None where it is unknown what was sent.
+    """
+    spans = [
+        (e.what.span.request, e.what.span.span) for e in sends or () if isinstance(e.what, Traced)
+    ]
+    for line in wrote:
+        about = (line.what.subsystem, line.what.text)
+        said = tuple(fields_of(line).get(name) for name in ("request", "span"))
+        is_known = None not in said and (sends is None or said in spans)
+        if (about == ("net", "sent") and not is_known) or (
+            about == ("timer", "set") and None in said
+        ):
+            return broken(
+                f"{node} wrote a line {line.what.text!r} that does not say for whom",
+                line.id,
+                expected="the request and the span under way",
+                got=fields_of(line) or "neither",
+            )
+    return kept()
+
+
+def _due(event: Event, sends: list[Event], timers: int) -> list[tuple[str, int, str, int]]:
+    """(subsystem, level, text, least number) of the lines that a handler must write if their level is on."""
+    due = [
+        ("net", int(Level.DEBUG), "sent", sum(isinstance(e.what, Traced) for e in sends)),
+        ("timer", int(Level.DEBUG), "set", timers),
+    ]
+    if event.kind == Kind.CALL:
+        due.append(("op", int(Level.INFO), "begins", 1))
+    elif event.kind == Kind.TIMER:
+        due.append(("timer", int(Level.INFO), "fired", 1))
+    elif isinstance(event.what, Traced):
+        due.append(("net", int(Level.INFO), "received", 1))
+    return due
+
+
+def _name(level: int) -> str:
+    return Level(level).name if level in Level.__members__.values() else str(level)
+
+
+def _since(changed: dict[tuple[str, str], int], node: str, subsystem: str) -> list[int]:
+    return [changed[node, subsystem]] if (node, subsystem) in changed else []

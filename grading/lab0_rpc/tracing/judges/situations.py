@@ -1,0 +1,65 @@
+"""Situations that runs must have met for a promise to count as tested."""
+
+from __future__ import annotations
+
+from distlab.core import Level
+from distlab.grade.lab import Run, Situation
+from distlab.trace import Kind
+from grading.lab0_rpc.calls.facts import role
+from grading.lab0_rpc.tracing.facts import (
+    is_tuned,
+)
+from labs.lab0_rpc.protocol import Call, SetLevel, Traced
+
+
+def _retried(run: Run) -> bool:
+    """A client sent one call twice, from a timer."""
+    timers = {e.id for e in run.trace.of(Kind.TIMER) if role(run, e.node) == "client"}
+    return any(e.cause in timers for e in run.trace.sent(Traced))
+
+
+def _gathered(run: Run) -> bool:
+    """The front held calls of two requests when a timer fired, whenever the layer lets them leave."""
+    held: set[str] = set()
+    for event in run.trace.of(Kind.START, Kind.DELIVER, Kind.TIMER):
+        if event.node != "front":
+            continue
+        if event.kind == Kind.TIMER and len(held) > 1:
+            return True
+        if event.kind != Kind.DELIVER:
+            held.clear()
+        elif isinstance(event.what, Traced) and isinstance(event.what.message, Call):
+            held.add(event.what.span.request)
+    return False
+
+
+def _whole_story(run: Run) -> bool:
+    return not is_tuned(run) and any(entry.is_ok for entry in run.history)
+
+
+def _after_a_change(run: Run, lower: bool) -> bool:
+    """After a level was lowered, or raised, that node handled an event for which the subsystem has a line."""
+    for change in run.trace.delivered(SetLevel):
+        if (change.what.level < Level.INFO) == lower and change.what.level != Level.INFO:
+            later = (
+                e
+                for e in run.trace.of(Kind.DELIVER, Kind.TIMER)
+                if e.node == change.node and e.id > change.id
+            )
+            kind = Kind.DELIVER if change.what.subsystem == "net" else Kind.TIMER
+            others = {e.kind for e in later if not isinstance(e.what, SetLevel)}
+            if len(others) == 2 and kind in others:
+                return True
+    return False
+
+
+WHOLE_STORY = Situation("a request went all the way, with every level at INFO", _whole_story)
+RETRIED = Situation("a timer tried a request again", _retried)
+RETRIED_AT_INFO = Situation(RETRIED.name, lambda run: not is_tuned(run) and _retried(run))
+GATHERED = Situation("the front passed on two requests at once", _gathered)
+LOWERED = Situation(
+    "a level was lowered in the midst of things", lambda run: _after_a_change(run, True)
+)
+RAISED = Situation(
+    "a level was raised in the midst of things", lambda run: _after_a_change(run, False)
+)
