@@ -9,8 +9,8 @@ from distlab.grade.solution import load_lab, load_solution
 from tests.labs.late import put_late
 
 PARTS = (
-    "0A", "0B", "1C", "2B", "2C", "2D2", "2D4", "2E", "2F", "2G2", "3A", "3E2", "3F", "4A", "4B", "4C", "4D", "4E1",
-    "4F2",
+    "0A", "0B", "0C", "0D", "1C", "2B", "2C", "2D2", "2D4", "2E", "2F", "2G2", "3A", "3E2", "3F", "4A", "4B", "4C",
+    "4D", "4E1", "4F2", "5B1", "5C1", "5D1", "5D3", "5E1",
 )  # fmt: skip
 
 
@@ -23,7 +23,7 @@ def test_who_says_everything_a_little_later_passes(part: str) -> None:
     assert {p.code: p.broken.reason for p in result.promises if p.broken is not None} == {}
 
 
-@pytest.mark.parametrize("code", ["0C", "3A", "3F", "5A2"])
+@pytest.mark.parametrize("code", ["3A", "3F", "5A2"])
 def test_exams_wait_for_who_says_everything_a_little_later(code: str) -> None:
     lab = load_lab(code[0])
     part = lab.part(code[1:])
@@ -34,11 +34,17 @@ def test_exams_wait_for_who_says_everything_a_little_later(code: str) -> None:
     assert {name: v.reason for name, v in verdicts.items() if not v.is_kept} == {}
 
 
-def test_a_tuple_that_a_pause_holds_back_was_emitted_before_it() -> None:
+@pytest.mark.parametrize(
+    ("code", "lost"),
+    [
+        ("A1", "CH-S2"),  # its source reads on, and holds more records than the handout allows
+        ("A2", "SM-L1"),  # the handout names a shorter time
+    ],
+)
+def test_who_is_late_loses_only_what_the_handout_bounds(code: str, lost: str) -> None:
     lab = load_lab("5")
-    part = lab.part("A2")
+    part = lab.part(code)
     solution = load_solution(lab, part, "reference")
     put_late(lab, part, solution)
     result = Grading(lab, part, solution, keep=False, runs=7).grade()
-    # SM-L1's handout names a shorter time.
-    assert [p.code for p in result.promises if p.broken is not None] == ["SM-L1"]
+    assert [p.code for p in result.promises if p.broken is not None] == [lost]
