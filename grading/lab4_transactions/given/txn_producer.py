@@ -124,8 +124,17 @@ class Transactor(Node):
         think: int = 0,
         lazily: bool = False,
     ) -> None:
-        """Run a transaction. None must be running. ``lazily``: partitions are added when they are written to."""
+        """Run a transaction. None must be running. ``lazily``: partitions are added when they are written to.
+
+        With ``offsets``, all writes to one partition go as one batch. A batch that overtakes another waits for the next
+        retry, so a transaction of many could time out, and be made again from the same offsets, for ever.
+        """
         assert self.txn is None
+        if offsets is not None:
+            values: dict[str, tuple[str, ...]] = {}
+            for write in writes:
+                values[write.partition] = (*values.get(write.partition, ()), *write.values)
+            writes = tuple(Write(*batch) for batch in values.items())
         self.txn = Txn([writes], offsets, commit, think)
         if lazily:
             self.txn.rounds = [(write,) for write in writes]

@@ -11,6 +11,7 @@ from distlab.grade.mutants import Variants
 from labs.lab4_transactions import logtx as m
 from labs.lab4_transactions.txn_coordinator import PREPARED, Coordinator
 from labs.lab4_transactions.txn_processor import Processor
+from labs.lab4_transactions.txn_producer import Offsets
 
 coordinator, processor = Variants("F2"), Variants("F3")
 
@@ -102,3 +103,19 @@ class LooksAgainSooner(Processor):
     def on_start(self) -> None:
         self.config = structs.replace(self.config, idle=self.config.idle // 2)
         super().on_start()
+
+
+@processor()
+class AWriteForEachRecord(Processor):
+    """Fetches all that there is, and hands the producer each record by itself."""
+
+    def send(self, to: Address, message: Any) -> None:
+        if isinstance(message, m.Fetch):
+            message = structs.replace(message, max_batches=50)
+        super().send(to, message)
+
+    def transact(
+        self, writes: tuple[m.Write, ...], offsets: Offsets | None = None, **options: Any
+    ) -> None:
+        each = tuple(m.Write(w.partition, (value,)) for w in writes for value in w.values)
+        super().transact(each, offsets, **options)
