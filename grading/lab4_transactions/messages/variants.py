@@ -55,3 +55,12 @@ class ChecksInTurns(Broker):
                 if not kept.is_ready:
                     self.send(Address(self.config.seller), m.Check(kept.id))
             self.set_timer(timer, self.config.check_after // 2)
+
+
+@variant()
+class BeginsAtACheck(Seller):
+    """Takes a question about a sale for proof that its half message is stored, and begins it."""
+
+    def on_check(self, check: m.Check, sender: Address) -> None:
+        self.on_half_stored(m.HalfStored(check.id))
+        super().on_check(check, sender)

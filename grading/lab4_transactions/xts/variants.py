@@ -65,3 +65,13 @@ class LooksAgainAtARefusal(Initiator):
         elif refused.xid in self.trying:
             self.doubted.add(refused.xid)
             self.on_try_again(TryAgain(refused.xid))
+
+
+@variant()
+class HalfABatchTwiceAsOften(Initiator):
+    """Keeps the pace in smaller steps: half a batch every half tick."""
+
+    def on_start(self) -> None:
+        config = self.config
+        self.config = structs.replace(config, batch=config.batch // 2, tick=config.tick // 2)
+        super().on_start()
