@@ -138,6 +138,21 @@ HEURISTICS = (
         (At(100 * MS), Crash("rm1", 20 * MS, GONE)),
         heal_at=600 * MS,
     ),
+    schedule(
+        "two are forced, another is in doubt, and both crash",
+        "the next life asks about all of them",
+        (
+            *ONE,
+            transfer(10 * MS, "rm1/b", "rm2/a", 5),
+            interfere(60 * MS, "rm1", commit=True),
+            transfer(80 * MS, "rm1/a", "rm3/a", 5),
+        ),
+        *((nth("rm2", "tm1", "Vote", n), Drop()) for n in range(1, 9)),
+        *((nth("rm3", "tm1", "Vote", n), Drop()) for n in range(1, 4)),
+        *((At(130 * MS), Crash(node, 20 * MS, GONE)) for node in ("tm1", "rm1")),
+        rms=3,
+        heal_at=300 * MS,
+    ),
 )
 
 LISTS = tuple(

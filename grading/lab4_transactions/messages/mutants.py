@@ -345,3 +345,21 @@ class OneCheckUpForAll(Broker):
             self.send(Address(self.config.seller), m.Check(kept.id))
         if halves:
             self.set_timer(CheckUp(0), self.config.check_after)
+
+
+@mutant("TX2-S11")
+class DropsDeadLetters(Broker):
+    """Delivers a message fifty times, and then drops it: a consumer may be away for longer."""
+
+    said: dict[int, int]
+
+    def on_start(self) -> None:
+        self.said = {}
+        super().on_start()
+
+    def on_deliver_again(self, timer: DeliverAgain) -> None:
+        self.said[timer.id] = self.said.get(timer.id, 0) + 1
+        if self.said[timer.id] <= 50:
+            super().on_deliver_again(timer)
+        else:
+            self.on_taken(m.Taken(timer.id))

@@ -17,7 +17,7 @@ from distlab.faults import (
     Nth,
     Survival,
 )
-from distlab.grade.schedules import power_cut
+from distlab.grade.schedules import exact, power_cut
 from grading.lab4_transactions.messages.generate import sell
 from grading.lab4_transactions.saga.schedules import schedule
 
@@ -115,6 +115,16 @@ SCHEDULES = (
         "a message stays until it is taken",
         THREE,
         Fault(At(0), Crash(CONSUMER, 600 * MS)),
+    ),
+    exact(
+        schedule(
+            "the consumer is away for ten seconds, and a sale thinks as long",
+            "no message is too old to be delivered, or to be asked about",
+            [*ONE, sell(6 * MS, 2, think=10_000 * MS)],
+            Fault(At(0), Crash(CONSUMER, 10_000 * MS)),
+            *lost(SELLER, BROKER, "Decide", 2),
+            heal_at=10_100 * MS,
+        )
     ),
     schedule(
         "Taken is lost", "delivered again, taken once", THREE, *lost(CONSUMER, BROKER, "Taken")

@@ -364,3 +364,24 @@ class PutsItOffEachTime(Shop):
     def publish(self) -> None:
         self.is_due = False
         super().publish()
+
+
+@mutant("TX2-L5")
+class BacksOffWithoutALimit(Shop):
+    """Waits twice as long after each repetition without an answer: when the consumer is back, it sleeps on."""
+
+    wait: int
+
+    def on_start(self) -> None:
+        self.wait = self.config.retry
+        super().on_start()
+
+    def on_received(self, received: m.Received) -> None:
+        self.wait = self.config.retry
+        super().on_received(received)
+
+    def on_relay(self, timer: Relay) -> None:
+        super().on_relay(timer)
+        if self.is_due:
+            self.wait *= 2
+            self.set_timer(timer, self.wait)

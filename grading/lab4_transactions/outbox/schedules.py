@@ -18,7 +18,7 @@ from distlab.faults import (
     Survival,
 )
 from distlab.grade.scenario import Scenario
-from distlab.grade.schedules import power_cut, scenario
+from distlab.grade.schedules import exact, power_cut, scenario
 from grading.lab4_transactions.outbox.generate import order
 from grading.lab4_transactions.saga.schedules import schedule
 
@@ -45,6 +45,15 @@ SCHEDULES = (
         "in the order of the commits, not of the ids, also where both are seen at once",
         [order(5 * MS, 1, think=20 * MS), order(6 * MS, 2, think=10 * MS), order(7 * MS, 3)],
         Fault(At(0), Cut(SHOP, POINTS, 200 * MS)),
+    ),
+    exact(
+        schedule(
+            "the consumer is away for ten seconds",
+            "a relay neither gives up, nor waits longer and longer without a limit",
+            FIVE[:2],
+            Fault(At(0), Crash(POINTS, 10_500 * MS)),
+            heal_at=10_600 * MS,
+        )
     ),
     schedule(
         "rolled back",

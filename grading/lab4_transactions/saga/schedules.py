@@ -21,7 +21,7 @@ from distlab.faults import (
     Survival,
 )
 from distlab.grade.scenario import Call, Scenario
-from distlab.grade.schedules import named, power_cut, scenario
+from distlab.grade.schedules import exact, named, power_cut, scenario
 from grading.lab4_transactions.saga.cluster import SERVICES
 from grading.lab4_transactions.saga.generate import HORIZON, book, step
 from labs.lab4_transactions.saga import MAX_AMOUNT
@@ -291,5 +291,18 @@ SCHEDULES = (
         "until it is heard",
         [FAILS_AT_3],
         *(Fault(Nth(HOTEL, ORCHESTRATOR, n, "Undone"), Drop()) for n in range(1, 12)),
+    ),
+    exact(
+        schedule(
+            "the hotel is away for ten seconds: a step to undo, a pivot, and a step behind a pivot",
+            "for none of them is there an end of patience",
+            [
+                book(5 * MS, "back", step(0), step(1), step(2, "unheard of")),
+                book(50 * MS, "pivot", step(0), step(1), pivot=1),
+                book(50 * MS, "behind", step(0), step(1), pivot=0),
+            ],
+            Fault(Doing(ORCHESTRATOR, "send", "Undo"), Cut(ORCHESTRATOR, HOTEL, 10_000 * MS)),
+            heal_at=10_100 * MS,
+        )
     ),
 )

@@ -222,7 +222,7 @@ def nonsense(solution: Solution) -> None:
     bank.require(is_tried, "TX2-S4", "the largest amount is one", "Tried", answers)
     bank.say(m.Cancel(2, 0))
     bank.say(m.Try(1, 0, "alice", -30))
-    for name, amount in (("alice", -20), ("alice", 30), ("bob", 30), ("alice", -60)):
+    for name, amount in (("alice", -20), ("alice", 30), ("bob", -30), ("bob", 30), ("alice", -60)):
         answers = bank.say(m.Try(1, 0, name, amount))
         is_refused = not any(isinstance(answer, m.Tried) for answer in answers)
         reason = "another content, and it was reserved"

@@ -22,6 +22,9 @@ LOG = (
 )
 """The bytes of a log with three records, in hexadecimal."""
 
+LONG = 10_000
+"""Bytes of a record that is longer than a page or two."""
+
 Script = tuple[str | None, ...]
 """Records to append, in order. None: force."""
 
@@ -198,6 +201,26 @@ def _nothing_wrong(solution: Solution) -> None:
         expect(found, [b"aaaa"], f"bit {bit}, in the last record, is flipped")
 
 
+def _long(solution: Solution) -> None:
+    """A long record is read back; and where it rots, the record that proves it is found, however far away."""
+    module, disk = solution.module("wal"), CrashingDisk()
+    wal, _ = module.open_wal(disk, PATH)
+    _run(wal, disk, ("a" * LONG, None, "bbbb", None))
+    disk.complete(len(disk.under_way))
+    _, found = module.open_wal(disk, PATH)
+    expect([len(body) for body in found], [LONG, 4], "the lengths of two forced records")
+    disk.model.flip(PATH, 100 * 8)
+    try:
+        _, found = module.open_wal(disk, PATH)
+    except DamagedFile:
+        return
+    raise Wrong(
+        f"a bit is flipped in a forced record of {LONG} bytes, with a record behind it",
+        "DamagedFile",
+        f"a log of {len(found)} records",
+    )
+
+
 EXAMS_S1 = (
     exam("the format", _format, "wal"),
     exam("every crash of a small script", _survives, "wal"),
@@ -206,4 +229,5 @@ EXAMS_S1 = (
 EXAMS_S2 = (
     exam("every bit of what was forced", _rot, "wal"),
     exam("every bit of the last record", _nothing_wrong, "wal"),
+    exam("a long record", _long, "wal"),
 )

@@ -382,3 +382,14 @@ class OnePaymentOfABuyer(Initiator):
     def objection(self, op: Pay) -> str:
         is_busy = any(self.activity(other).buyer == op.buyer for other in self.trying)
         return "another payment is under way" if is_busy else super().objection(op)
+
+
+@mutant("TX2-S12")
+class ComparesTotals(Initiator):
+    """Takes a payment for a repetition where buyer and total are the same, whoever is to get the money."""
+
+    def on_pay(self, op: Pay, ticket: Ticket) -> None:
+        known = self.db.get(Activity, op.id)
+        if known is not None and known.amount == sum(share.amount for share in op.shares):
+            op = structs.replace(op, shares=known.shares)
+        super().on_pay(op, ticket)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.core import MS
 from distlab.faults import At, Crash, Cut, Delay, Doing, Drop, Fault, FillDisk, Nth, Survival
-from distlab.grade.schedules import power_cut
+from distlab.grade.schedules import exact, power_cut
 from grading.lab4_transactions.saga.schedules import schedule
 from grading.lab4_transactions.xts.cluster import BANKS
 from grading.lab4_transactions.xts.generate import pay, peak, share
@@ -55,6 +55,9 @@ SCHEDULES = (
             pay(6 * MS, 1, share(3, 7)),
             pay(200 * MS, 1, share(1), share(2)),
             pay(210 * MS, 1, share(1), share(2), buyer="bob"),
+            pay(220 * MS, 1, share(1), share(3)),
+            pay(230 * MS, 1, share(1), share(2, 5, "cafe")),
+            pay(240 * MS, 1, share(1, 4), share(2, 6)),
         ],
     ),
     schedule(
@@ -201,5 +204,14 @@ SCHEDULES = (
         MANY[:8],
         deaf("bank-2", 0, 700),
         patient=True,
+    ),
+    exact(
+        schedule(
+            "a bank is away for ten seconds in phase 2",
+            "no number of repetitions is enough",
+            ONE,
+            Fault(Doing(INITIATOR, "send", "Confirm"), Cut(INITIATOR, "bank-2", 10_000 * MS)),
+            heal_at=10_100 * MS,
+        )
     ),
 )

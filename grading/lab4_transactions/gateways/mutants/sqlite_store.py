@@ -230,3 +230,12 @@ class ConnectsOutsideItsTry(SqliteStore):
         sqlite3.connect(self.path).close()
         with super().local() as connection:
             yield connection
+
+
+@mutant("DB-S1")
+class ForgetsTheOlderToo(SqliteStore):
+    """Takes ``forget`` for a horizon: an older transaction goes with it, and its report may not be noted yet."""
+
+    def forget(self, txn: Txn) -> None:
+        with self.local() as db:
+            db.execute("DELETE FROM forced WHERE txn <= ?", (str(txn),))

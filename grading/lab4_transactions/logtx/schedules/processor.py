@@ -36,6 +36,14 @@ PROCESSING = (
     schedule(
         "many records, two processors", "nothing goes wrong", RECORDS, fine=True, processors=2
     ),
+    exact(
+        schedule(
+            "a batch of 120 records",
+            "the position goes as far as what was processed, and no further",
+            [transact(100, "a3", f"in-0={','.join(map(str, range(120)))}")],
+            processors=1,
+        )
+    ),
     schedule(
         "transactions that were aborted, one after the other",
         "there is nothing to process, and something to pass",

@@ -326,3 +326,18 @@ class SkipsAhead(Orchestrator):
         if saga.is_forward and saga.at + 1 < len(saga.steps):
             step = saga.steps[saga.at + 1]
             self.send(Address(step.service), Do(saga.name, saga.at + 1, step.item, step.amount))
+
+
+@mutant("TX2-S8")
+class LongPatienceGoingBack(Orchestrator):
+    """Waits ten times as long for a compensation as for a step, and then goes on without it."""
+
+    def go_on(self, saga: Saga) -> None:
+        super().go_on(saga)
+        if not saga.is_forward and not saga.is_over:
+            # ~: a timer apart from the one that the step had going forward
+            self.set_timer(GiveUp(saga.name, ~saga.at), 10 * self.config.patience)
+
+    def on_give_up(self, timer: GiveUp) -> None:
+        self.on_undone(Undone(timer.saga, ~timer.step))
+        super().on_give_up(timer)

@@ -90,6 +90,17 @@ CALM = (
     ),
     exact(
         schedule(
+            "a key is used again after forty others",
+            "it means its transfer for ever, also when the banks have forgotten it",
+            [
+                *(pay_across(5 * MS + n * 10 * MS, f"t{n}", 1) for n in range(41)),
+                pay_across(900 * MS, "t0", 1),
+                pay_across(910 * MS, "t1", 2),
+            ],
+        )
+    ),
+    exact(
+        schedule(
             "twenty transfers, and then the manager dies twice",
             "what is over is over in its next life, too",
             [pay_across(5 * MS + n * 60 * MS, f"t{n}", 1) for n in range(20)],

@@ -18,7 +18,7 @@ from distlab.faults import (
     Nth,
     Survival,
 )
-from distlab.grade.schedules import power_cut
+from distlab.grade.schedules import exact, power_cut
 from grading.lab4_transactions.tcc.generate import leg, look, pay, pay_across
 from grading.lab4_transactions.tcc.schedules.common import (
     FIRST,
@@ -245,6 +245,19 @@ DANGERS = (
         "an abort is said until it is heard",
         [pay(5 * MS, "no", leg(1, "carol", -30), leg(2, "alice", -10), leg(2, "bob", 40))],
         *(Fault(Nth(MANAGER, SECOND_BANK, n, "Cancel"), Drop()) for n in range(1, 12)),
+    ),
+    exact(
+        schedule(
+            "a bank is away for ten seconds, with one branch to confirm and one to cancel",
+            "no number of repetitions is enough",
+            [
+                *ONE,
+                pay(5 * MS, "no", leg(1, "carol", -30), leg(2, "alice", -10), leg(2, "bob", 40)),
+            ],
+            Fault(Nth(MANAGER, SECOND_BANK, 1, "Cancel"), Drop()),
+            Fault(Doing(MANAGER, "send", "Confirm"), Cut(MANAGER, SECOND_BANK, 10 * SECOND)),
+            heal_at=10_100 * MS,
+        )
     ),
     schedule(
         "answers are lost",

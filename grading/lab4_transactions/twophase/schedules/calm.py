@@ -280,10 +280,10 @@ def _steps(*steps: tuple[str, int]) -> list[dict[str, Any]]:
     return [{"account": account, "amount": amount} for account, amount in steps]
 
 
-def _forged(at: int, after: int, amount: int, *, made_up: bool = False) -> Call:
+def _forged(at: int, after: int, amount: int, *, other: str = "b", made_up: bool = False) -> Call:
     arguments = {
         "steps": _steps(("rm1/a", -amount), ("rm2/a", amount)),
-        "other": _steps(("rm1/b", -50), ("rm2/b", 50)),
+        "other": _steps((f"rm1/{other}", -50), (f"rm2/{other}", 50)),
         "after": after,
         "made_up": made_up,
     }
@@ -343,6 +343,16 @@ NONSENSE = (
         )
         for after in (1 * MS, 6 * MS, 100 * MS)
         for amount in (20, 200)
+    ),
+    *(
+        schedule(
+            f"two transactions under one name ({after // MS} ms apart, {what})",
+            "a transaction is its accounts and its amounts",
+            (_forged(10 * MS, after, amount, other=other), audit(900 * MS, TWO)),
+            ends=["first", "ok"],
+        )
+        for after in (1 * MS, 100 * MS)
+        for what, amount, other in (("the same accounts", 20, "a"), ("the same amounts", 50, "b"))
     ),
     schedule(
         "under a name that nobody gave",

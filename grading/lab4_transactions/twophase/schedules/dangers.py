@@ -17,7 +17,7 @@ from distlab.faults import (
     Noise,
     Survival,
 )
-from distlab.grade.schedules import nth
+from distlab.grade.schedules import exact, nth
 from grading.lab4_transactions.twophase.generate import audit, transact, transfer
 from grading.lab4_transactions.twophase.schedules.common import GONE, ONE, THREE, TWO, schedule
 
@@ -48,6 +48,21 @@ DANGERS = (
             heal_at=2_000 * MS,
         )
         for down in (5, 300, 1_500)
+    ),
+    *(
+        exact(
+            schedule(
+                f"the coordinator is away for six seconds, and {what}",
+                "no time in doubt is long enough to decide",
+                (*ONE, audit(7_500 * MS, TWO)),
+                (trigger, Crash("tm1", 6_000 * MS, GONE)),
+                heal_at=6_100 * MS,
+            )
+        )
+        for what, trigger in (
+            ("has not decided", Doing("rm2", "send", "Vote")),
+            ("has committed", Doing("tm1", "send", "Decision")),
+        )
     ),
     *(
         schedule(
@@ -90,6 +105,23 @@ DANGERS = (
             tms=2,
         )
         for rm in ("rm1", "rm2")
+    ),
+    *(
+        schedule(
+            f"rm1 dies in doubt about two accounts, and somebody else wants {account}",
+            "all its locks are there again",
+            (
+                transact(10 * MS, ("rm1/a", -30), ("rm1/b", -5), ("rm2/b", 35)),
+                transfer(60 * MS, account, "rm2/a", 7, "ap2"),
+                audit(1_000 * MS, TWO),
+            ),
+            (Doing("tm1", "send", "Decision"), Cut("tm1", "rm1", 200 * MS)),
+            (At(40 * MS), Crash("rm1", 5 * MS, GONE)),
+            aps=2,
+            tms=2,
+            heal_at=400 * MS,
+        )
+        for account in ("rm1/a", "rm1/b")
     ),
     *(
         schedule(
