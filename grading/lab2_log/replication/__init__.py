@@ -76,7 +76,10 @@ PART_B = Part(
             "long-poll",
             judge=waiting.nobody_waits_too_long,
             needs=(WAITED,),
-            exams=(exam("two consumers wait", answering.each_in_its_time),),
+            exams=(
+                exam("two consumers wait", answering.each_in_its_time),
+                exam("one consumer waits twice", answering.one_waits_twice),
+            ),
         ),
         _in_sync(
             6,

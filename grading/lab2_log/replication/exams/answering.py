@@ -44,6 +44,20 @@ def each_in_its_time(solution: Solution) -> None:
     broker.require(broker.answer(late) is not None, why, "an answer after 600 ms", "none")
 
 
+def one_waits_twice(solution: Solution) -> None:
+    """One consumer has two fetches open, and another consumer has one. A record comes."""
+    broker = Broker(solution, min_insync=1, lag_time=NEVER)
+    broker.leads("b1", 0, "b1")
+    waiting = [broker.poll(consumer, 0, 600 * MS) for consumer in ("one", "other", "one")]
+    broker.produce(ALL)
+    broker.wait(PROMPT)
+    for number, request in enumerate(waiting, 1):
+        answer = broker.answer(request)
+        got = "no answer" if answer is None else answer.error or "no record"
+        why = f"three fetches wait, two of them of one consumer, and a record is committed: fetch {number}"
+        broker.require(answer is not None and answer.records, why, "the record", got)
+
+
 def each_has_its_own_time(solution: Solution) -> None:
     """Two producers wait, and b2 fetches nothing. The second one has less patience."""
     broker = Broker(solution, min_insync=2, lag_time=NEVER)

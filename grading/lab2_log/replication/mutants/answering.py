@@ -34,6 +34,15 @@ class SetsNoSecondAlarm(Broker):
         partition.fetches = [w for w in partition.fetches if not self.try_fetch(partition, w)]
 
 
+@mutant("LOG-L1", part="B")
+class OneFetchForEachSender(Broker):
+    """Keeps only the newest fetch of each consumer, as it does for followers: the one before is never answered."""
+
+    def wait(self, partition: Partition) -> None:
+        partition.fetches = list({w.sender: w for w in partition.fetches}.values())
+        super().wait(partition)
+
+
 @mutant("RL-S10", part="B", kind="liveness")
 class AnybodysTimeIsUp(Broker):
     """One producer's time is up, and the one that has waited longest is told so."""
