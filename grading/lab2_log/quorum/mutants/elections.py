@@ -168,6 +168,14 @@ def answered_once(server: Raft) -> None:
         election.become_follower(server, None)
 
 
+@mutant("RF-L1", replaces="election:on_quorum_check")
+def one_answer_is_a_quorum(server: Raft) -> None:
+    """Leads on as long as any follower answers. Of three servers that is a majority, of five it is not."""
+    if server.answered:
+        server.answered = set(server.peers)
+    on_quorum_check(server)
+
+
 @mutant("RF-S6", replaces="election:stand")
 def own_vote_in_memory(server: Raft) -> None:
     """Saves its term when it stands, and not that it voted for itself."""

@@ -85,9 +85,9 @@ BOTH = (put(400 * MS, "r1", "v1"), put(500 * MS, "r1", "v2"), get(600 * MS, "r1"
 
 
 def _followers_to_leader(servers: int) -> list[tuple[Trigger, AnyAction]]:
-    return [
-        (At(700 * MS), Cut(f"@follower:{n}", "@leader", 60 * SECOND)) for n in range(servers - 1)
-    ]
+    """The leader hears one follower too few for a majority: of three servers none, of five one."""
+    unheard = range(servers // 2 + 1)
+    return [(At(700 * MS), Cut(f"@follower:{n}", "@leader", 60 * SECOND)) for n in unheard]
 
 
 PART_D1 = (
@@ -105,15 +105,15 @@ PART_D1 = (
     cluster("a server alone", "it is a majority of one", BOTH, servers=1, well_from=0, brief=True),
     *(
         cluster(
-            f"nobody hears the followers ({servers} servers)",
-            "a leader that nobody answers keeps the others from electing one that works",
+            f"{what} ({servers} servers)",
+            "a leader that too few answer keeps the others from electing one that works",
             (*BOTH, append(900 * MS, "l1", "a1")),
             *_followers_to_leader(servers),
             servers=servers,
             well_from=700 * MS,
             brief=True,
         )
-        for servers in (3, 5)
+        for what, servers in (("nobody hears the followers", 3), ("one follower is heard", 5))
     ),
     *(
         cluster(
