@@ -27,6 +27,7 @@ EXAMS = {
             "controller",
         ),
         exam("the operator is answered", controller.the_operator_is_answered, "controller"),
+        exam("the operator waits in line", controller.the_operator_waits_in_line, "controller"),
     ),
     "RL-L1": (exam("the answer names another leader", news_of_another_epoch),),
     "RL-L2": (

@@ -82,6 +82,27 @@ def the_operator_is_answered(solution: Solution) -> None:
     expect(answered, Ok("b1"), "b1 was elected, and the operator who asked for it is not told")
 
 
+def the_operator_waits_in_line(solution: Solution) -> None:
+    """The quorum is slow. A leader's request is being written when two operators ask for an election."""
+    controller = Controller(solution)
+    _b2_leads(controller)
+    state = controller.state
+    assert state is not None
+    followers, controller.followers = controller.followers, {}  # what k1 sends now is lost
+    controller.deliver(AlterPartition(2, P, state.leader_epoch, ALL3[:2], state.version), "b2")
+    tickets = [controller.call(ElectPreferred(P))[0] for _ in range(2)]
+    controller.pass_time(40 * MS)
+    for ticket in tickets:
+        if isinstance(early := controller.outcome(ticket), Ok):
+            why = "no other controller has the election, and the operator is answered"
+            raise Wrong(why, "no answer yet", early)
+    controller.followers = followers
+    controller.pass_time(400 * MS)
+    for ticket in tickets:
+        why = "an operator asked for b1, which is in sync, while another decision was being written"
+        expect(controller.outcome(ticket) or "no answer", Ok("b1"), why)
+
+
 def _in_office(solution: Solution) -> tuple[Controller, PartitionState]:
     """k1 has decided for a second, and all is well; what it has decided."""
     controller = Controller(solution)

@@ -187,6 +187,23 @@ class TellsTheOperatorAtOnce(Controller):
             super().on_elect_preferred(wanted, ticket)
 
 
+@mutant("RL-L4", kind="safety")
+class AnyDecisionWillDo(Controller):
+    """Answers the operator when the decision that was under way is written: the election is still to come."""
+
+    has_written: bool
+
+    def decide(self) -> None:
+        if self.written is None and self.electing and self.has_written:
+            self.answer()
+        super().decide()
+        self.has_written = self.written is not None
+
+    def leave_office(self) -> None:
+        super().leave_office()
+        self.has_written = False
+
+
 @mutant("RL-L2")
 class BlamesTheBrokers(Controller):
     """Stands still for a moment, has heard nobody in that time, and fences everybody."""
