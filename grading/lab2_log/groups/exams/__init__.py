@@ -13,6 +13,7 @@ EXAMS = {
         exam("Javadoc: sticky", assignors.javadoc_sticky),
         exam("KAFKA-7026", assignors.kafka_7026),
         exam("range cuts each topic", assignors.cuts_each_topic),
+        exam("round-robin deals in order", assignors.deals_in_order),
         exam("sticky is balanced", assignors.balanced),
         exam("sticky moves little", assignors.moves_little),
     ),

@@ -17,7 +17,7 @@ _range, _round_robin, _sticky = (
     assignors.round_robin,
     assignors.sticky,
 )
-_rightful = assignors.rightful
+_rightful, _wanted = assignors.rightful, assignors.wanted
 
 
 @mutant("CG-S5", replaces="assignors:range_assign")
@@ -59,6 +59,12 @@ def starts_anew_with_each_topic(members: list[Member], sizes: Mapping[str, int])
         for member, parts in _round_robin(members, {topic: sizes[topic]}).items():
             answer[member] += parts
     return answer
+
+
+@mutant("CG-S5", replaces="assignors:wanted")
+def ordered_as_texts(members: list[Member], sizes: Mapping[str, int]) -> list[Part]:
+    """Orders partitions by their names: 10 comes before 2."""
+    return sorted(_wanted(members, sizes), key=str)
 
 
 @mutant("CG-S1", replaces="assignors:round_robin")
