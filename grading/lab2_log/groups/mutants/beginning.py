@@ -23,7 +23,7 @@ from labs.lab2_log.groups import (
     RecordsFetched,
 )
 from labs.lab2_log.member import IN, OUT, Member, PollDue
-from labs.lab2_log.places import Place
+from labs.lab2_log.places import Place, begin_at
 
 mutant = Mutants("G3")
 
@@ -53,6 +53,17 @@ class OutOfRangeIsNothing(Member):
     def on_records_fetched(self, answer: RecordsFetched, sender: Address) -> None:
         found = tuple(structs.replace(f, error="") for f in answer.found if f.error != OUT_OF_RANGE)
         super().on_records_fetched(structs.replace(answer, found=found), sender)
+
+
+@mutant("CG-S3")
+class GoesOnWithWhatIsLeft(Member):
+    """What is committed is deleted, and it goes on at the oldest record, whatever ``reset`` says."""
+
+    def on_records_fetched(self, answer: RecordsFetched, sender: Address) -> None:
+        for found in answer.found if answer.id in self.open else ():
+            if found.error == OUT_OF_RANGE and found.partition in self.places:
+                begin_at(self.places[found.partition], found.log_start, is_committed=False)
+        super().on_records_fetched(answer, sender)
 
 
 @mutant("CG-L1")

@@ -12,6 +12,7 @@ from distlab.faults import (
     Pause,
     Survival,
 )
+from distlab.grade.schedules import exact
 from grading.lab2_log.groups.cluster import add_partitions, elect, produce, stall, trim
 from grading.lab2_log.groups.schedules.common import at, nth, schedule
 from grading.lab2_log.groups.schedules.coordinating import (
@@ -199,6 +200,24 @@ CONSUMING = (
         members=[{"stop": 300}, {"at": 520}],
         records=3,
         feed=0,
+    ),
+    *(
+        exact(
+            schedule(
+                f"what was committed is gone, reset {reset}",
+                "`reset` decides, as if nothing were committed",
+                produce(500, 0, 12),
+                trim(505, 0, 9),
+                produce(900, 0, 2),
+                members=[{"stop": 300, "reset": first}, {"at": 520}],
+                config={"reset": reset},
+                topics={"orders": 1},
+                records=3,
+                feed=0,
+                end=1_100,
+            )
+        )
+        for first, reset in (("latest", "latest"), ("earliest", "none"))
     ),
     schedule(
         "another coordinates, while members join",
