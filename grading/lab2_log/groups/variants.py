@@ -79,6 +79,16 @@ class HandsOutOne(Member):
 
 
 @member()
+class CommitsAtEachPoll(Member):
+    """With auto-commit, commits whenever the program polls, and does not wait for the timer."""
+
+    def on_poll(self, poll: Poll, ticket: Ticket) -> None:
+        super().on_poll(poll, ticket)
+        if self.config.auto_commit:
+            self.commit()
+
+
+@member()
 class CountsFromAThousand(Member):
     """Its first question has the number 1,001, and each second number is left out."""
 

@@ -17,7 +17,7 @@ from labs.lab2_log.quorum import (
 )
 from labs.lab2_log.raft import Raft
 from labs.lab2_log.raft_log import RaftLog
-from labs.lab2_log.raft_state import Election, Heartbeat, QuorumCheck, Server
+from labs.lab2_log.raft_state import Election, Heartbeat, QuorumCheck, Reading, Server
 
 elections, entries, files, short = Variants("D1"), Variants("D2"), Variants("D3"), Variants("D4")
 changes = Variants("D5")
@@ -170,6 +170,16 @@ def leaves_out_rounds(server: Server, command: Command, client: Address) -> None
     """Each second number of a round is left out."""
     server.round += 1
     _on_read(server, command, client)
+
+
+@short(replaces="reads:on_read")
+def reads_with_the_next_heartbeat(server: Server, command: Command, client: Address) -> None:
+    """Sends nothing for a read: its round begins with the next message that goes out anyway."""
+    if all(reading.command != command for reading in server.readings):
+        server.round += 1
+        index = max(server.commit, server.began)
+        server.readings.append(Reading(client, command, index, server.round))
+        reads.answer(server)
 
 
 @changes(replaces="members:changed")

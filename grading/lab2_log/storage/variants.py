@@ -7,6 +7,7 @@ from typing import Any
 from distlab.core import MS, Address, Disk, Timer
 from distlab.grade.mutants import Variants
 from labs.lab2_log import commitlog
+from labs.lab2_log.batches import head_at
 from labs.lab2_log.brokers import Fetch, LogConfig
 from labs.lab2_log.commitlog import CommitLog
 from labs.lab2_log.segment import Segment
@@ -32,6 +33,23 @@ class OneBatchAtATime(CommitLog):
 
     def read(self, disk: Disk, offset: int, max_bytes: int) -> bytes:
         return super().read(disk, offset, 1)
+
+
+@variant()
+class ReadsAcrossSegments(CommitLog):
+    """A read goes on in the next segment, as long as batches fit."""
+
+    def read(self, disk: Disk, offset: int, max_bytes: int) -> bytes:
+        data, at = super().read(disk, offset, max_bytes), 0
+        while (head := head_at(data, at)) is not None:
+            at += head.size
+            if at == len(data) < max_bytes and self._is_last_of_segment(head.next_offset):
+                more = super().read(disk, head.next_offset, max_bytes - at)
+                data += more if at + len(more) <= max_bytes else b""
+        return data
+
+    def _is_last_of_segment(self, next_offset: int) -> bool:
+        return any(segment.base == next_offset for segment in self.segments)
 
 
 @variant(replaces="commitlog:open_log")
