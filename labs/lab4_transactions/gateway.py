@@ -57,7 +57,7 @@ class Gateway(Hosted):
     # TODO 4B: your own state
 
     def on_start(self) -> None:
-        """Open the database, number this life, lock what is in doubt; ask about that and about all that was forced."""
+        """Open the database, number this life on our own disk, lock what is in doubt; ask about that and the forced."""
         raise NotImplementedError("4B: open_database, recover, forced")
 
     # -- work, and phase 1 ----------------------------------------------------------------------------------

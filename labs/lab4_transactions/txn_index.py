@@ -64,8 +64,8 @@ class TransactionIndex:
         )
 
     def aborted(self, start: int, end: int) -> tuple[Aborted, ...]:
-        """The aborted transactions that have something in offsets ``start`` to ``end`` (exclusive), in order of their
-        first offsets; also those that began before ``start``."""
+        """The aborted transactions that, from first batch to marker, overlap offsets ``start`` to ``end`` (exclusive),
+        in order of their first offsets; also those that began before ``start``."""
         raise NotImplementedError("4F1: those that overlap")
 
     def expire(self, before: int) -> None:
