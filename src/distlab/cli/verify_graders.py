@@ -229,7 +229,7 @@ def _what_is_wrong(kill: object) -> list[str]:
     assert isinstance(kill, Kill)
     wrong = []
     if not kill.passes_smoke_test:
-        wrong.append("it shows without any fault")
+        wrong.append("it shows in the first schedule of its part, which a known bug must pass")
     if kill.is_witnessed is False:
         wrong.append("its recorded witness does not show it: record it anew")
     if not kill.caught_by:
