@@ -336,6 +336,16 @@ def blames_the_task(table: JobTable, attempt: p.Attempt) -> bool:
     return died
 
 
+@mutant("MR-L1")
+class BlamesForSilence(Master):
+    """Counts an attempt whose lease has ended among the failures of its task, though its order may never have come."""
+
+    def on_attempt_silent(self, timer: AttemptSilent) -> None:
+        if self.is_running(timer.attempt):
+            self.tables[timer.attempt.job].task(timer.attempt).failures += 1
+        super().on_attempt_silent(timer)
+
+
 @mutant("MR-L1", replaces="shuffle:take")
 def patience_from_the_first_piece(
     fetching: shuffle.Shuffle, piece: p.Piece, disk: Disk, now: int

@@ -303,6 +303,19 @@ SCHEDULES = (
             max_failures=3,
         )
     ),
+    exact(
+        death(
+            "two leases end at one task, then its program dies once",
+            "an order does not arrive, and a worker stays away: the task is to blame for neither",
+            (At(0), Cut("master-1", "worker-1", 300 * MS)),
+            (Doing("worker-1", "job", "MapAttempt"), Crash("worker-1", 300 * MS)),
+            (Doing("worker-1", "sync", "job/"), KillJob("worker-1")),
+            docs=[6],
+            reduces=1,
+            workers=1,
+            max_failures=2,
+        )
+    ),
     death(
         "many small pieces, none late",
         "patience is for who sends nothing new, not for who has much to send",
