@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import Address
+from distlab.core import MS, Address
 from distlab.grade.mutants import Mutants
 from labs.lab1_mapreduce import backup
 from labs.lab1_mapreduce.master import Master
@@ -69,6 +69,16 @@ def waits_for_the_slowest(table: JobTable, worker: Address, now: int, factor: fl
     oldest = min(alone, key=lambda t: min(r.since for r in t.running.values()))
     age = now - min(r.since for r in oldest.running.values())
     return oldest if age > factor * 4 * max(took) else None
+
+
+@mutant("MR-L2", replaces="backup:straggler", kind="cost")
+def slow_by_the_clock(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
+    """Calls a task slow after a fixed time, whatever the others take: in a job of long tasks, all are slow."""
+    for task in table.tasks:
+        ages = [now - running.since for running in task.running.values()]
+        if len(ages) == 1 and ages[0] > 90 * MS:
+            return task
+    return None
 
 
 @mutant("MR-L2", replaces="backup:straggler")

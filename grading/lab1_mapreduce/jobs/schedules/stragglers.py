@@ -13,6 +13,8 @@ from grading.lab1_mapreduce.jobs.schedules import schedule
 
 MANY = {"docs": [24] * 48, "text": 1, "workers": 9, "backups": True, "style": "census", "batch": 90}
 TASKS = Noise(job_step=(4 * MS, 4 * MS))
+LONG_TASKS = Noise(job_step=(20 * MS, 20 * MS))
+"""Steps at which a usual task takes as long as a straggler of ``TASKS``: no fixed time tells both apart."""
 GRANTED = 4
 """Number of needless executions that a policy may cause: one for every twenty of the 64 tasks, rounded up."""
 
@@ -24,12 +26,14 @@ Ours takes 1.5 times as long; with one backup at a time, 2.8 times.
 
 
 @named
-def many(*faults: tuple[Trigger, AnyAction], reduces: int = 16, **shape: Any) -> Scenario:
+def many(
+    *faults: tuple[Trigger, AnyAction], reduces: int = 16, noise: Noise = TASKS, **shape: Any
+) -> Scenario:
     """A job of 64 tasks on nine workers."""
     return job(
         {**MANY, **shape},
         plan=Plan.of(*faults),
-        noise=TASKS,
+        noise=noise,
         app="Census",
         reduces=reduces,
         split_size=100_000,
@@ -46,7 +50,8 @@ SCHEDULES = (
     ),
     many(
         "nine equally fast workers",
-        "nobody is slow, so hardly anything is done twice",
+        "nobody is slow, so hardly anything is done twice, however long a task takes",
+        noise=LONG_TASKS,
         extra=GRANTED,
     ),
     many(
