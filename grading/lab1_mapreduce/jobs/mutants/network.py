@@ -49,6 +49,13 @@ def inputs_as_they_come(fetching: shuffle.Shuffle, piece: p.Piece, disk: Disk, n
     fetching.files = [path for path in fetching.files if path not in complete] + complete
 
 
+@mutant("MR-S1", replaces="shuffle:begin")
+def inputs_by_name(order: p.RunReduce, me: Address, disk: Disk) -> shuffle.Shuffle:
+    """Orders the inputs by the names of their attempts: as text, map task 10 comes before map task 2."""
+    inputs = tuple(sorted(order.inputs, key=lambda output: output.attempt.path))
+    return shuffle_begin(structs.replace(order, inputs=inputs), me, disk)
+
+
 @mutant("MR-L1")
 class TaskForEveryAsk(Master):
     """Does not look at the request's number: a repeated Ask gets another task, and the first one is never done."""

@@ -213,4 +213,13 @@ SCHEDULES = (
         )
         for late in (50, 80, 110, 140)
     ),
+    exact(
+        schedule(
+            "twelve map tasks, and the order of values counts",
+            "inputs are merged in the order of their tasks, wherever they lie and whatever their files are called",
+            {**QUIET, "style": "words", "docs": [12] * 12},
+            app="Chronicle",
+            split_size=100_000,
+        )
+    ),
 )
