@@ -6,7 +6,7 @@ import heapq
 from collections.abc import Iterator
 from itertools import groupby
 from operator import itemgetter
-from statistics import median
+from statistics import median, median_low
 
 from distlab.core import MS, Address, Disk, Store, Timer
 from distlab.grade.mutants import Variants
@@ -16,6 +16,7 @@ from labs.lab1_mapreduce import (
     commit,
     protocol,
     records,
+    runs,
     shuffle,
     skipping,
     spreading,
@@ -32,6 +33,7 @@ stragglers, hard = Variants("D"), Variants("E")
 
 # Functions that variants replace, and call themselves.
 records_batches = records.batches
+runs_merge_all = runs.merge_all
 spreading_deal = spreading.deal
 skipping_blame = skipping.blame
 checkpoint_begin_epoch = checkpoint.begin_epoch
@@ -64,6 +66,14 @@ class SpillsEarly(MapSide):
     @property
     def held(self) -> int:
         return 2 * super().held
+
+
+@core(replaces="runs:merge_all")
+def merges_in_pairs(
+    disk: Disk, paths: list[str], ways: int, block_size: int, folder: str
+) -> Iterator[list[Group] | None]:
+    """Merges two runs at a time, in more passes, where there are too many for one."""
+    return runs_merge_all(disk, paths, ways if len(paths) <= ways else 2, block_size, folder)
 
 
 @hard(replaces="spreading:deal")
@@ -175,6 +185,20 @@ def once_three_quarters_are_done(
     tasks = table.reduces if table.maps_are_over else table.maps
     done = sum(task.accepted is not None for task in tasks)
     return backup_straggler(table, worker, now, factor) if 4 * done >= 3 * len(tasks) else None
+
+
+@stragglers(replaces="backup:straggler")
+def last_straggler_first(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
+    """Backs up the last of the slow tasks, not the oldest, and compares with the lower median."""
+    tasks = table.reduces if table.maps_are_over else table.maps
+    took = [task.took for task in tasks if task.took is not None]
+    took = took or [task.took for task in table.maps if task.took is not None]
+    for task in reversed(tasks):
+        if took and len(task.running) == 1:
+            (running,) = task.running.values()
+            if running.worker != worker and now - running.since > factor * median_low(took):
+                return task
+    return None
 
 
 @deaths()
