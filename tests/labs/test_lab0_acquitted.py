@@ -4,7 +4,16 @@ from __future__ import annotations
 
 import pytest
 
+from distlab.core import MS
+from distlab.faults import Delay
+from distlab.grade.perform import perform
+from distlab.grade.schedules import nth
+from distlab.grade.solution import load_lab, load_solution
+from grading.lab0_rpc.calls.facts import Requests
+from grading.lab0_rpc.calls.judges.effects import outcomes_are_true
+from grading.lab0_rpc.calls.schedules import add, adding
 from grading.lab0_rpc.tracing.judges import levels
+from labs.lab0_rpc.protocol import Add
 from tests.labs.acquittal import assert_acquitted
 
 NOTHING_WAITS_FOR_THE_DISK = (levels, "_cut_short", lambda _: set())
@@ -25,3 +34,23 @@ def test_a_correct_program_is_not_accused(
 ) -> None:
     excuse = NOTHING_WAITS_FOR_THE_DISK
     assert_acquitted(monkeypatch, name, "lab0", "C", whose, "OP-S2", excuse)
+
+
+@pytest.mark.parametrize("name", ["reports-later", "syncs-before-each-attempt"])
+def test_an_answer_may_come_while_unknown_waits_to_be_reported(name: str) -> None:
+    lab = load_lab("lab0")
+    part = lab.part("B")
+    schedule = adding(
+        "an answer right after the deadline",
+        "It comes at 30.5 ms, while the second operation's attempt may still be synced.",
+        add(10, "c0", "a", 1),
+        add(29, "c0", "b", 1),
+        faults=[(nth("front", "c0", "Answer"), Delay(13_500 if "later" in name else 11_500))],
+        deadline=20 * MS,
+    )
+    run = perform(part, load_solution(lab, part, f"variant:{name}"), schedule.scenario).run
+    assert run is not None
+    entry, answer = run.history.of_type(Add)[0], min(Requests(run).answered_at.values())
+    assert entry.is_open
+    assert answer.id < entry.ret
+    assert not outcomes_are_true(run).is_broken

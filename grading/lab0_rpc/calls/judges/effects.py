@@ -10,6 +10,7 @@ from collections import defaultdict
 from itertools import combinations
 
 from distlab.check import Entry, Verdict, broken, kept, unknown
+from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
 from grading.lab0_rpc.calls.facts import Asked, Requests, asked, balances_of, by_account, role
@@ -115,7 +116,7 @@ def outcomes_are_true(run: Run) -> Verdict:
         if len(entries) == 1 and entries[0].outcome is not None and entries[0].is_open:
             for id_ in requests.sent[what]:
                 answer = requests.answered_at.get(id_)
-                if answer is not None and answer.id < entries[0].ret:
+                if answer is not None and _came_in_time(run, answer, entries[0]):
                     return broken(
                         f"{entries[0].operation!r} was reported as unknown, though its answer had come",
                         entries[0].call,
@@ -125,6 +126,19 @@ def outcomes_are_true(run: Run) -> Verdict:
                         got=entries[0].outcome,
                     )
     return kept()
+
+
+def _came_in_time(run: Run, answer: Event, entry: Entry) -> bool:
+    """The answer came before the outcome was decided.
+
+    An outcome that waited for a sync, or a moment for a timer, was decided before it was reported.
+    """
+    if answer.id > entry.ret:
+        return False
+    story = run.trace.story(entry.ret)
+    report = story[-1]
+    is_long_before = answer.id < report.cause and answer.time + MOMENT < report.time
+    return is_long_before or any(event.id == answer.id for event in story)
 
 
 def _fails_without_effect(run: Run) -> Verdict:
