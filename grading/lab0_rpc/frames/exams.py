@@ -71,8 +71,14 @@ def _round_trip(solution: Solution) -> None:
 
     law()
     long = protocol.Frame(1, bytes(range(256)) * 257)
+    sealed = framing.seal(long)
+    expect(
+        _by_field(sealed[:16]).strip(),
+        "a381c81e 00010100 0100000000000000",
+        f"checksum, length and id of a frame with a body of {len(long.body):,} bytes",
+    )
     require(
-        framing.unseal(framing.seal(long)) == long,
+        framing.unseal(sealed) == long,
         f"a frame with a body of {len(long.body):,} bytes was sealed, and not unsealed",
     )
 

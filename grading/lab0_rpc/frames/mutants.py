@@ -355,6 +355,12 @@ def no_more_than_a_datagram(data: bytes) -> Frame | None:
     return unseal(data) if len(data) < 1 << 16 else None
 
 
+@mutant("RPC-S1", replaces="framing:crc32c")
+def crc_of_a_datagram(data: bytes) -> int:
+    """Covers the first 64 KiB only. Its own two ends agree with each other, and damage further on does not show."""
+    return crc32c(data[: 1 << 16])
+
+
 class Forget(Timer, frozen=True):
     id: int
 
