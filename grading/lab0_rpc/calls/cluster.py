@@ -1,7 +1,7 @@
 """From a scenario to the cluster that runs it: clients ``c0``.., one front, servers ``s0``..
 
 A scenario's ``shape`` says how many ``clients`` and ``servers`` there are, how large a client's ``window`` is, and
-how long its ``deadline``.
+how long its ``deadline``, its ``first_wait`` and its ``longest_wait``.
 """
 
 from __future__ import annotations
@@ -29,7 +29,8 @@ def cluster(solution: Solution, scenario: Scenario, layer: str = "") -> Stage:
 
     shape = scenario.shape
     servers = tuple(Address(f"s{n}") for n in range(shape.get("servers", 1)))
-    given = {name: shape[name] for name in ("window", "deadline") if name in shape}
+    settings = ("window", "deadline", "first_wait", "longest_wait")
+    given = {name: shape[name] for name in settings if name in shape}
     client = Member(program("Client"), ClientConfig(Address("front"), **given), "client")
     members = {f"c{n}": client for n in range(shape.get("clients", 1))}
     members["front"] = Member(program("Front"), FrontConfig(servers), "front")

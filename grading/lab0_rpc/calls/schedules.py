@@ -91,10 +91,11 @@ SCHEDULES = (
     adding("a refusal", "There is nothing to take away.", add(10, "c0", "m", -5)),
     adding(
         "an account is emptied",
-        "To the last coin, which is no reason to refuse; and then by one more, which is.",
+        "To the last coin, which is no reason to refuse; then by one more, which is; then by nothing, which is not.",
         add(10, "c0", "m", 10),
         add(50, "c0", "m", -10),
         add(90, "c0", "m", -1),
+        add(130, "c0", "m", 0),
     ),
     adding(
         "a refused call comes again",
@@ -325,6 +326,17 @@ SCHEDULES = (
     ),
     exact(
         adding(
+            "shorter waits",
+            "The config allows 20 ms before the first retry and 200 ms before any, and for a while nobody answers.",
+            *(add(10, "c0", "a", 10**n) for n in range(8)),
+            faults=[(At(5 * MS), Cut("front", "c0", 600 * MS))],
+            heal_at=605 * MS,
+            first_wait=20 * MS,
+            longest_wait=200 * MS,
+        )
+    ),
+    exact(
+        adding(
             "a straggler after a long silence",
             "A copy of a call arrives when nothing has been heard of its client for eleven seconds.",
             add(10, "c0", "a", 1),
@@ -335,10 +347,10 @@ SCHEDULES = (
     exact(
         adding(
             "stragglers after a crowd",
-            "Copies of two calls arrive after 132 calls of 33 other clients, and a crash of the server.",
-            add(10, "c0", "a", 1),
-            add(30, "c0", "a", 10),
-            *(add(50 + 10 * n, f"c{1 + n % 33}", "b", 1) for n in range(132)),
+            "Copies of two calls arrive after 132 calls of 33 other clients to the same account, and a server's crash.",
+            add(10, "c0", "a", 1000),
+            add(30, "c0", "a", 10_000),
+            *(add(50 + 10 * n, f"c{1 + n % 33}", "a", 1) for n in range(132)),
             faults=[
                 *((nth("front", "s0", "Call", n), Duplicate(1500 * MS)) for n in (1, 2)),
                 (At(1450 * MS), crash("s0")),

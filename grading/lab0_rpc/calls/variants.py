@@ -6,7 +6,7 @@ from distlab.core import MS, Address, Fail, Info, Ok, Ticket, Timer
 from distlab.grade.mutants import Variants
 from labs.lab0_rpc.client import Asked, Client, Life
 from labs.lab0_rpc.protocol import Answer, Call, Deadline, Retry
-from labs.lab0_rpc.server import Server
+from labs.lab0_rpc.server import Entry, Server
 
 variant = Variants("B")
 
@@ -140,3 +140,36 @@ class SyncsBeforeEachAttempt(Client):
         self.disk.append("attempts", asked.id)
         self.disk.sync("attempts", "/")
         super().attempt(asked)
+
+
+class Commit(Timer, frozen=True):
+    """Time to sync, and to answer."""
+
+
+@variant()
+class SyncsInGroups(Server):
+    """Applies calls at once; syncs five milliseconds later, and then answers them all, the newest first."""
+
+    owed: dict[Answer, Address]
+
+    def on_start(self) -> None:
+        self.owed = {}
+        super().on_start()
+
+    def on_call(self, call: Call, sender: Address) -> None:
+        session = self.session_of(call)
+        if session is None:
+            return
+        if call.id.number not in session.answers:
+            entry = Entry(call, self.decide(call))
+            self.disk.append("ledger", entry)
+            self.enter(entry)
+        if not self.owed:
+            self.set_timer(Commit(), 5 * MS)
+        self.owed[session.answers[call.id.number]] = sender
+
+    def on_commit(self, _: Commit) -> None:
+        self.disk.sync("ledger", "/")
+        while self.owed:
+            answer, to = self.owed.popitem()
+            self.send(to, answer)

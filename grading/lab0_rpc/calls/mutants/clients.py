@@ -324,3 +324,12 @@ class AlwaysTwoSeconds(Client):
     def on_add(self, add: Add, ticket: Ticket) -> None:
         self.config = structs.replace(self.config, deadline=2 * SECOND)
         super().on_add(add, ticket)
+
+
+@mutant("RPC-L2")
+class AlwaysTheUsualWaits(Client):
+    """Waits are those of the usual config, whatever its own says."""
+
+    def wait_after(self, attempts: int) -> int:
+        self.config = structs.replace(self.config, first_wait=50 * MS, longest_wait=800 * MS)
+        return super().wait_after(attempts)

@@ -384,3 +384,13 @@ class KeepsTheLastCoin(Server):
         if before + call.amount <= 0:
             return Answer(call.id, before, refused=True)
         return super().decide(call)
+
+
+@mutant("RPC-S4")
+class EmptyAccountTakesDepositsOnly(Server):
+    """Refuses all but a deposit to an empty account: an amount of zero too, which takes nothing away."""
+
+    def decide(self, call: Call) -> Answer:
+        if call.amount <= 0 and not self.balances.get(call.account):
+            return Answer(call.id, 0, refused=True)
+        return super().decide(call)

@@ -47,3 +47,17 @@ class SnapshotWithoutSessions(Server):
         for entry in entries[len(entries) // 100 * 100 :]:
             self.session_of(entry.call)
             self.enter(entry)
+
+
+@mutant("RPC-S3")
+class CompactsByAccount(Server):
+    """Of a long ledger only the last record of each account is recovered: all balances, and few of the clients."""
+
+    def on_start(self) -> None:
+        super().on_start()
+        entries = self.disk.recover("ledger", Entry)
+        if len(entries) >= 64:
+            self.sessions = {}
+            for entry in {entry.call.account: entry for entry in entries}.values():
+                if self.session_of(entry.call) is not None:
+                    self.enter(entry)
