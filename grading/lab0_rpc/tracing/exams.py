@@ -1,10 +1,10 @@
-"""Exam of part 0C: the layer of a client, without a cluster."""
+"""Exams of part 0C: the layer of a client, without a cluster."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from distlab.core import Address
+from distlab.core import MS, Address
 from distlab.grade.exams import Bench, exam, require, sent
 from distlab.grade.solution import Solution
 from labs.lab0_rpc import protocol
@@ -31,4 +31,24 @@ def _nothing_is_kept(solution: Solution) -> None:
     )
 
 
-EXAMS = (exam("the layer keeps nothing of what is over", _nothing_is_kept),)
+def _nothing_is_kept_of_the_unanswered(solution: Solution) -> None:
+    """Nor does one whose operations all meet their deadlines: their timers fire, where others' are cancelled."""
+    config = protocol.ClientConfig(Address("front"), deadline=200 * MS)
+    node = Bench(solution.module("traced").TracedClient, config, "c0")
+    sizes = []
+    for _ in range(40):
+        node.call(protocol.Add("a", 1))
+        node.advance(2 * config.deadline)
+        sizes.append(protocol.entries_in(node.node.state()))
+    require(
+        min(sizes[30:]) <= max(sizes[:10]) + 20,
+        "a traced client remembers more after 40 operations, all past their deadlines, than after 10",
+        f"about {sizes[9]} things",
+        sizes[-1],
+    )
+
+
+EXAMS = (
+    exam("the layer keeps nothing of what is over", _nothing_is_kept),
+    exam("the layer keeps nothing of what was given up", _nothing_is_kept_of_the_unanswered),
+)

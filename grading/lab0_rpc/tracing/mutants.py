@@ -338,3 +338,27 @@ class CancelledTimerFires(Tracing):
             Node.cancel_timer(self, timer)
         else:
             super().cancel_timer(timer)
+
+
+@mutant("OP-S1")
+class SpanNumbersWrapRound(Tracing):
+    """Spans are counted in one byte: a busy node uses its names again."""
+
+    def new_span(self, request: str) -> Span:
+        self.spans %= 256
+        return super().new_span(request)
+
+
+@mutant("RPC-L3", kind="cost")
+class FiredTimersStay(Tracing):
+    """Notes the span of each timer that fires, for ever: it grows only where requests go unanswered."""
+
+    fired: dict[Timer, Span | None]
+
+    def on_start(self) -> None:
+        self.fired = {}
+        super().on_start()
+
+    def on_carried(self, carried: Carried) -> None:
+        self.fired[carried.timer] = self.set_by[carried.timer]
+        super().on_carried(carried)

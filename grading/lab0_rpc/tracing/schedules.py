@@ -5,7 +5,7 @@ from __future__ import annotations
 from distlab.core import MS, Level
 from distlab.faults import At, Crash, Cut, Delay
 from distlab.grade.scenario import Call
-from distlab.grade.schedules import nth
+from distlab.grade.schedules import exact, nth
 from grading.lab0_rpc.calls.schedules import add, adding, crash
 
 
@@ -91,5 +91,12 @@ SCHEDULES = (
             (At(245 * MS), Cut("front", "c0", 100 * MS)),
         ],
         heal_at=400 * MS,
+    ),
+    exact(
+        adding(
+            "ninety requests",
+            "One life of the front begins 270 spans, and each needs a name of its own.",
+            *(add(10 + 10 * n, "c0", "a", 1) for n in range(90)),
+        )
     ),
 )
