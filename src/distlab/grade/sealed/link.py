@@ -28,6 +28,9 @@ STILL_LOOKS = 1200
 STILL_AGAIN = 40
 """The same for a program that has hung before."""
 
+SILENCE_AGAIN = 1.0
+"""Processor seconds for a call of what has hung before. Any other call has those of a whole run, also in an exam."""
+
 LAST_WORDS = 1.0
 """Processor seconds that a process has to send its stack before it is killed."""
 
@@ -68,6 +71,12 @@ class Link:
         self._still = 0
         """Samples in a row without activity."""
         self._burnt_last = -1.0
+        self._sent: fr.Frame | None = None
+        """The frame that gave the inside its turn."""
+        self._burnt_at_silence: float | None = None
+        """Processor seconds of the inside at the first sample of its turn."""
+        self._hanging: set[tuple[type, str]] = set()
+        """Callees that have used up half a run's limit in one turn, and were killed."""
 
     def open(self) -> None:
         """Start a process."""
@@ -106,7 +115,7 @@ class Link:
     def send(self, frame: fr.Frame) -> None:
         """Send a frame; the inside has the turn then."""
         assert self.channel is not None
-        self._still = 0
+        self._still, self._sent, self._burnt_at_silence = 0, frame, None
         self.is_in_flight = True
         try:
             self.channel.send(frame)
@@ -149,6 +158,21 @@ class Link:
         if self._still >= (STILL_AGAIN if self._was_silent else STILL_LOOKS):
             self._was_silent = True
             self.give_up()
+        if self._burnt_at_silence is None:
+            self._burnt_at_silence = self._burnt_last
+        if self._silence() > (SILENCE_AGAIN if self._callee() in self._hanging else RUN_LIMIT):
+            self.give_up()
+
+    def _silence(self) -> float:
+        """Processor seconds of the inside's turn so far, as on the machine for which the limits were chosen."""
+        if self._burnt_at_silence is None:
+            return 0.0
+        return (self._burnt_last - self._burnt_at_silence) / slowness()
+
+    def _callee(self) -> tuple[type, str]:
+        """What the inside was asked to run: the kind of frame, and the name of the handler, function or class."""
+        names = (getattr(self._sent, field, "") for field in ("handler", "name", "program"))
+        return type(self._sent), "".join(names)
 
     def _sample(self) -> None:
         assert self.child is not None
@@ -175,6 +199,8 @@ class Link:
         self.is_lost = True
         child = self.child
         self._sample()
+        if 2 * self._silence() > RUN_LIMIT:
+            self._hanging.add(self._callee())
         self._still, burnt_before = 0, self._burnt_last
 
         def waiting() -> None:
