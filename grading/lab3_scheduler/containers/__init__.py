@@ -172,6 +172,7 @@ PART_E1 = Part(
             "given-back",
             judge=liveness.given_back,
             needs=(REPLACED,),
+            exams=manager.EXAMS_REPLACED,
         ),
     ),
     record=RECORD_MESSAGES,

@@ -4,7 +4,14 @@ from __future__ import annotations
 
 from distlab.core import MS, Address, Message, Timer
 from distlab.grade.mutants import Variants
-from labs.lab3_scheduler.cluster import Allocate, NodeAnswer, NodeHeartbeat, Resync, StartContainer
+from labs.lab3_scheduler.cluster import (
+    Allocate,
+    Completed,
+    NodeAnswer,
+    NodeHeartbeat,
+    Resync,
+    StartContainer,
+)
 from labs.lab3_scheduler.failover import AppRecord
 from labs.lab3_scheduler.inheritance import applications
 from labs.lab3_scheduler.manager import Application, Ask, Denied, Recovered, ResourceManager
@@ -36,6 +43,17 @@ class GrantsOnlyWhenAsked(GrantsInItsAnswer):
         self.scheduler.allocate = lambda *_: []  # type: ignore[method-assign]
         super().on_node_heartbeat(beat, sender)
         del self.scheduler.allocate
+
+
+@variant()
+class GrantsEachSecondBeat(ResourceManager):
+    """Fills a node at every second heartbeat only."""
+
+    def on_node_heartbeat(self, beat: NodeHeartbeat, sender: Address) -> None:
+        if beat.number % 2:
+            self.scheduler.allocate = lambda *_: []  # type: ignore[method-assign]
+        super().on_node_heartbeat(beat, sender)
+        vars(self.scheduler).pop("allocate", None)
 
 
 @variant()
@@ -176,6 +194,14 @@ class LooksBeforeEachAnswer(ResourceManager):
     def on_allocate(self, wish: Allocate, sender: Address) -> None:
         if self.leads():
             super().on_allocate(wish, sender)
+
+
+@failover()
+class NotesAfterItsRecovery(ResourceManager):
+    """Lets nodes repeat every end until its recovery is over, also one that it can match to an application."""
+
+    def note(self, completed: Completed) -> bool:
+        return super().note(completed) and self.is_recovered
 
 
 @failover(replaces="inheritance:applications")

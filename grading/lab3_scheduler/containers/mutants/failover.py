@@ -336,6 +336,18 @@ class ConfirmsTooSoon(ResourceManager):
         super().watch()
 
 
+@mutant("SC-L2")
+class LooksBeforeItWrites(ResourceManager):
+    """Looks whether it leads, then writes that an application is over: a successor that came between keeps it for
+    ever."""
+
+    def on_finish_master(self, finish: p.FinishMaster, sender: Address) -> None:
+        if self.leads():
+            self.leads = lambda: True  # type: ignore[method-assign]
+            super().on_finish_master(finish, sender)
+            del self.leads
+
+
 # -- what is written down ---------------------------------------------------------------------------------------------
 
 
