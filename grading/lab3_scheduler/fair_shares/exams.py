@@ -23,10 +23,16 @@ CASES: tuple[Case, ...] = (
     ((79, 75), {"A": (1, 4), "B": (6, 4)}, (10, 8)),
 )
 
+NEAR_TIES: tuple[Case, ...] = (
+    ((4_000_003, 1_000), {"A": (1_332_001, 0), "B": (1, 333)}, (3, 3)),
+    ((4_000_997, 1_000), {"A": (1_332_332, 0), "B": (1, 333)}, (3, 3)),
+)
+"""The shares of two containers differ by 1 / (memory x vcores): once A's is the larger, once B's."""
+
 
 def dominant_shares(solution: Solution) -> None:
     """Two users share a node as dominant resource fairness has it, container by container."""
-    for total, needs, expected in CASES:
+    for total, needs, expected in (*CASES, *NEAR_TIES):
         queues = (Queue("root"), *(Queue(name, "root") for name in needs))
         scheduler = solution.module("fair").FairScheduler(queues)
         scheduler.add_node(NodeView("node", Resources(*total)))
