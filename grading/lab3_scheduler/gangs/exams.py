@@ -40,6 +40,19 @@ def one_way_only(solution: Solution) -> None:
             require(len(got) == 2, gang, "both, at once", got)
 
 
+def far_apart(solution: Solution) -> None:
+    """Of 200 nodes only two, far from both ends of the row, hold a member: a sample of the nodes misses them."""
+    large = Resources(8, 8)
+    for gang in ("g", ""):
+        packing = floor(
+            solution, *(large if n in (80, 120) else Resources(4, 4) for n in range(200))
+        )
+        packing.ask("app", [Ask(large, 2, gang=gang)])
+        got = placed(packing) + placed(packing)
+        what = "a gang of two containers" if gang else "two containers"
+        require(len(got) == 2, f"{what} of {large}, and 2 of 200 nodes hold one", "both", got)
+
+
 def two_gangs(solution: Solution) -> None:
     """Two gangs of 100, on 100 nodes that hold one container each: one runs after the other, whichever comes first."""
     packing = floor(solution, *[Resources(8, 8)] * 100)
@@ -181,4 +194,7 @@ EXAMS_L4 = (
     exam(f"{CONTAINERS} containers, {NODES} nodes", many),
     exam("a gang that fits nowhere", no_way_at_all),
 )
-EXAMS_L5 = (exam("a gang that fits in one way only", one_way_only),)
+EXAMS_L5 = (
+    exam("a gang that fits in one way only", one_way_only),
+    exam("two places among many nodes", far_apart),
+)

@@ -64,6 +64,12 @@ def one_on_each(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[
     return [place for _, place in sorted(zip(order, places, strict=True))]
 
 
+@mutant("SC-L5", replaces="gangs:assign")
+def a_sample_only(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
+    """Looks at 64 nodes, or one for each member, and no further: a gang waits though there is room behind them."""
+    return _assign(members, dict(list(rooms.items())[: max(64, len(members))]))
+
+
 @mutant("SC-L4", replaces="gangs:assign")
 def every_way_there_is(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
     """Looks for a place for a gang until it has tried every way there is. All others wait for the end of that."""
