@@ -311,6 +311,24 @@ class AllAtOnce(AppAttempt):
         return found
 
 
+@mutant("SC-S15", kind="cost")
+class CountsItsOwnTasks(AppAttempt):
+    """Counts against a worker's slots only the tasks that it has started itself, not those of the master before."""
+
+    mine: set[str]
+
+    def on_start_attempt(self, start: p.StartAttempt, rm: Address) -> None:
+        if start.attempt > self.attempt:
+            self.mine = set()
+        super().on_start_attempt(start, rm)
+
+    def next_for(self, view: View) -> tuple[Task, ...]:
+        own = tuple(name for name in view.running if name in self.mine)
+        found = super().next_for(structs.replace(view, running=own))
+        self.mine.update(task.name for task in found)
+        return found
+
+
 @mutant("SC-S16")
 class BackInTime(AppAttempt):
     """Becomes what it was last told to be: an old StartAttempt, come late, makes the third master the first one."""

@@ -23,8 +23,8 @@ SCHEDULES = (
     schedule("six tasks", "nothing fails; one master is enough", run_tasks(tasks(6))),
     schedule(
         "the master dies",
-        "two tasks are done, four run; the next master finds them",
-        run_tasks([*tasks(2, 30), *(task(f"long-{n}", 300) for n in range(4))]),
+        "two tasks are done, four run, one waits; the next master finds them, and no free slot",
+        run_tasks([*tasks(2, 30), *(task(f"long-{n}", 300) for n in range(4)), task("last", 10)]),
         faults=[(At(150 * MS), Crash("am-1"))],
         heal_at=900 * MS,
         ends_well=True,
