@@ -31,6 +31,7 @@ class Master(Bench):
         self.revoked: list[str] = []
         self.to_lose = 0
         """Number of orders to revoke that are still to be lost."""
+        self.life = 1
         self.epoch = self.number = 0
         config = p.OfferMasterConfig(guarantees=guarantees)
         super().__init__(solution.module("offer_master").OfferMaster, config, "master")
@@ -56,7 +57,7 @@ class Master(Bench):
         """Deliver a heartbeat of the machine."""
         self.number += 1
         running = tuple(p.Reported(each, p.State.RUNNING, False) for each in self.running.values())
-        self.deliver(p.AgentReport(1, self.epoch, self.number, ROOM, "", running), "node-1")
+        self.deliver(p.AgentReport(self.life, self.epoch, self.number, ROOM, "", running), "node-1")
 
     def wait(self, duration: int) -> None:
         for _ in range(duration // BEAT):
@@ -289,6 +290,28 @@ def a_report_for_the_master_before(solution: Solution) -> None:
     )
 
 
+def a_report_of_the_life_before(solution: Solution) -> None:
+    """A late report of an earlier life frees nothing, though its number is the highest."""
+    master = Master(solution)
+    master.wait(10 * BEAT)
+    late = p.AgentReport(1, master.epoch, master.number + 1, ROOM, "", ())
+    master.life, master.number = 2, 0
+    master.report()
+    master.subscribe("fw-1")
+    master.wait(2 * BEAT)
+    master.accept("fw-1", master.offer("fw-1"), ROOM)
+    master.wait(2 * BEAT)
+    before = len(master.effects)
+    master.deliver(late, "node-1")
+    offers = sent(master.effects[before:], p.Offer)
+    require(
+        not (master.running and offers),
+        "a machine is full in its second life; now comes a late report of the first, in which nothing runs",
+        "no offer",
+        f"offered: {offers[0].room if offers else ''}",
+    )
+
+
 def orders_of_others(solution: Solution) -> None:
     """An agent takes no orders of a master that was replaced, and none for a life before."""
     agent = Bench(solution.module("agent").Agent, p.AgentConfig("master", ROOM), "node-1")
@@ -343,7 +366,10 @@ def _starts_nothing(agent: Bench, orders: p.Orders, why: str) -> None:
     require(not agent.jobs, why, "it runs nothing of them", "started")
 
 
-EXAMS_S1 = (exam("a report for the master before", a_report_for_the_master_before, "offer_master"),)
+EXAMS_S1 = (
+    exam("a report for the master before", a_report_for_the_master_before, "offer_master"),
+    exam("a report of the life before", a_report_of_the_life_before, "offer_master"),
+)
 EXAMS_S2 = (
     exam("more than was offered", too_much, "offer_master"),
     exam("an offer of somebody else", somebody_elses, "offer_master"),
