@@ -8,7 +8,7 @@ from distlab.core import Address, Message
 from distlab.grade.mutants import Variants
 from labs.lab4_transactions import twophase as m
 from labs.lab4_transactions.coordinator import Coordinator
-from labs.lab4_transactions.participant import Participant
+from labs.lab4_transactions.participant import Branch, Participant
 
 variant = Variants("A")
 
@@ -80,3 +80,19 @@ class RefusesInFewWords(Participant):
 
     def refuse(self, txn: m.Txn, reason: str) -> None:
         super().refuse(txn, "no")
+
+
+@variant()
+class UnlocksLooksAtItsYes(Participant):
+    """Keeps locked in doubt only what it would write: at the vote all locks are held, everywhere."""
+
+    def prepare(self, txn: m.Txn, branch: Branch) -> None:
+        super().prepare(txn, branch)
+        for account in (step.account for step in branch.steps if step.is_look):
+            self.locks.places[txn].remove(account)
+            left = [claim for claim in self.locks.queues.pop(account) if claim.txn != txn]
+            if left:
+                self.locks.queues[account] = left
+            for claim in left:
+                if claim.txn in self.branches:
+                    self.proceed(claim.txn)

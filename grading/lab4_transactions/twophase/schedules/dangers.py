@@ -1,4 +1,4 @@
-"""Schedules of part 4A with crashes, partitions, full disks, and lost, late or repeated messages. 4B has them, too."""
+"""Schedules of part 4A with crashes, partitions, full disks, and lost, late or repeated messages."""
 
 from __future__ import annotations
 
@@ -449,3 +449,24 @@ DANGERS = (
         heal_at=1_000 * MS,
     ),
 )
+"""Part 4B has these, too."""
+
+MEMORY = (
+    exact(
+        schedule(
+            "the answer is lost, seventy others commit, and the coordinator dies twice",
+            "a commit is remembered behind its END, behind newer ones, and in every later life",
+            (
+                *ONE,
+                *(transfer((100 + 25 * n) * MS, "rm1/b", "rm2/a", 1, "ap2") for n in range(70)),
+            ),
+            (nth("tm1", "ap1", "Outcome"), Drop()),
+            (Doing("tm1", "send", "Outcome"), Cut("tm1", "ap1", 2_200 * MS)),
+            (Doing("tm1", "send", "Outcome"), Cut("ap1", "tm1", 2_200 * MS)),
+            *((At(ms * MS), Crash("tm1", 5 * MS, GONE)) for ms in (2_000, 2_100)),
+            aps=2,
+            heal_at=2_400 * MS,
+        )
+    ),
+)
+"""For coordinators alone, which are not graded in part 4B."""
