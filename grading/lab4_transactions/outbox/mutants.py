@@ -52,6 +52,16 @@ class RemovesById(Shop):
 
 
 @mutant("TX2-L5")
+class SortsAPageOfIds(Shop):
+    """Reads a page by id, and sorts it by commit: behind a long backlog the next commit is not on that page."""
+
+    def publish(self) -> None:
+        page = sorted(self.outbox.by_id(0), key=lambda event: event.commit)
+        if page[:1] == self.outbox.by_commit(0, limit=1):  # else the consumer applies nothing of it
+            super().publish()
+
+
+@mutant("TX2-L5")
 class WaitsForGaps(Shop):
     """Reads by id without leaving one out: it waits for a transaction that was rolled back."""
 

@@ -91,6 +91,17 @@ SCHEDULES = (
         ],
         Fault(At(0), Crash(POINTS, 600 * MS)),
     ),
+    exact(
+        schedule(
+            "the consumer is away, and the first commit has the greatest of 105 ids",
+            "a page of rows by id need not hold the next commit, however it is sorted afterwards",
+            [
+                *(order(5 * MS, n, ["ann", "bob"][n % 2], think=50 * MS) for n in range(1, 105)),
+                order(10 * MS, 105),
+            ],
+            Fault(At(0), Crash(POINTS, 100 * MS)),
+        )
+    ),
     schedule("an event is lost", "it is said again", FIVE, Fault(Nth(SHOP, POINTS, 2), Drop())),
     schedule(
         "the last event is lost",
