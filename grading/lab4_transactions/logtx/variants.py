@@ -1,7 +1,8 @@
-"""Right coordinators and processors of another build."""
+"""Right indexes, coordinators and processors of another build."""
 
 from __future__ import annotations
 
+from itertools import takewhile
 from typing import Any
 
 from msgspec import structs
@@ -10,10 +11,26 @@ from distlab.core import Address, Message
 from distlab.grade.mutants import Variants
 from labs.lab4_transactions import logtx as m
 from labs.lab4_transactions.txn_coordinator import PREPARED, Coordinator
+from labs.lab4_transactions.txn_index import TransactionIndex
 from labs.lab4_transactions.txn_processor import Processor
 from labs.lab4_transactions.txn_producer import Offsets
 
-coordinator, processor = Variants("F2"), Variants("F3")
+index, coordinator, processor = Variants("F1"), Variants("F2"), Variants("F3")
+
+
+@index()
+class KeepsEndedInOrder(TransactionIndex):
+    """Keeps ended transactions in the order of their first offsets, and so need not sort the aborted ones."""
+
+    def apply(self, batch: m.Batch) -> None:
+        super().apply(batch)
+        self.ended.sort(key=lambda ended: ended.first)
+
+    def aborted(self, start: int, end: int) -> tuple[m.Aborted, ...]:
+        begun = takewhile(lambda ended: ended.first < end, self.ended)
+        return tuple(
+            m.Aborted(e.producer_id, e.first) for e in begun if e.is_aborted and e.marker >= start
+        )
 
 
 @coordinator()

@@ -150,6 +150,15 @@ LOGS: tuple[Log, ...] = (
 )
 
 
+def long_log() -> Log:
+    """Seventy transactions of as many producers, most of them aborted, within one that is aborted behind them all."""
+    steps = []
+    for pid in range(2, 72):
+        steps += ["1.0 a"] * (pid % 4 == 2)
+        steps += [f"{pid}.0 b", f"{pid}.1 {m.ABORT if pid % 20 else m.COMMIT}"]
+    return written(*steps, "1.1 ABORT")
+
+
 def draw(random: Random) -> Log:
     """A random log. Each batch in it is one that may be appended there."""
     log: Log = []

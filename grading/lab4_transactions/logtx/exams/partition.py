@@ -83,6 +83,18 @@ def lists_aborted(solution: Solution) -> None:
                 )
 
 
+def lists_all_aborted(solution: Solution) -> None:
+    """However many transactions end later, an aborted one stays in the list."""
+    log = oracle.long_log()
+    index, end = filled(solution, log), oracle.end_of(log)
+    for start, stop in ((0, 4), (end // 2, end // 2 + 4), (0, end)):
+        expect(
+            list(index.aborted(start, stop)),
+            oracle.aborted(log, start, stop),
+            f"A log of {end} offsets begins with {oracle.listed(log[:5])}. Aborted in offsets {start} to {stop}:",
+        )
+
+
 # -- appending --------------------------------------------------------------------------------------------------------
 
 
@@ -226,6 +238,7 @@ def lags(solution: Solution) -> None:
 READING = (
     exam("logs in pieces of every size", reads_rightly, "txn_reader"),
     exam("what was aborted, in every piece of a log", lists_aborted, "txn_index"),
+    exam("what was aborted long ago", lists_all_aborted, "txn_index"),
     exam("what a forgotten producer had aborted", still_told, "txn_index"),
 )
 APPENDING = (

@@ -239,3 +239,12 @@ class StableAtTheMarker(TransactionIndex):
 
     def last_stable_offset(self, high_watermark: int) -> int:
         return min(super().last_stable_offset(high_watermark), self.marker_behind)
+
+
+@mutant("TX-S2")
+class KeepsTheLatestEnded(TransactionIndex):
+    """Keeps the last 64 transactions that have ended: a reader that is further behind is handed what was aborted."""
+
+    def apply(self, batch: Batch) -> None:
+        super().apply(batch)
+        del self.ended[:-64]
