@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
@@ -14,11 +15,15 @@ from hypothesis import strategies as st
 from distlab.core import Node
 from distlab.core.errors import Halt
 from distlab.core.solo import Solo
+from distlab.grade.cpu_limit import Stuck
 from distlab.grade.result import State
 from distlab.grade.sealed import frames as fr
+from distlab.grade.sealed import link
 from distlab.grade.sealed.channel import Channel
 from distlab.grade.sealed.errors import Crossed, IsolationBroken, crossed
 from distlab.grade.sealed.outside import Outside
+from distlab.grade.sealed.solution import load_sealed
+from distlab.grade.solution import load_lab, load_solution
 from tests.grade.sealedcompare import Outcome, compare
 from tests.grade.test_sealed import with_line
 from tests.grade.toygrader import grade, promise, tree
@@ -119,6 +124,38 @@ def test_a_handler_that_does_not_return_is_stuck_and_its_line_is_shown(
     assert first.problem.frames[-1].line >= 18
     assert second.problem is not None
     assert second.problem.state is State.STUCK
+
+
+def test_a_call_that_hangs_gets_a_runs_limit_in_an_exam_and_less_the_next_time(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    lab = load_lab("0")
+    (tmp_path / "grading").symlink_to(Path(__file__).parents[2] / "grading")
+    (tmp_path / "labs" / lab.name).mkdir(parents=True)
+    (tmp_path / "labs" / lab.name / "framing.py").write_text(
+        "import time\n"
+        "def burn(seconds):\n"
+        "    end = time.process_time() + seconds\n"
+        "    while time.process_time() < end: pass\n"
+        "def other(seconds): burn(seconds)\n"
+    )
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+    monkeypatch.setattr(link, "slowness", lambda: 1.0)
+    monkeypatch.setattr(link, "RUN_LIMIT", 1.0)
+    monkeypatch.setattr(link, "SILENCE_AGAIN", 0.1)
+    with closing(load_sealed(lab, lab.part("A"))) as solution:
+
+        def returns(function: str, seconds: float) -> bool:
+            with suppress(Stuck), solution.limited(30):
+                getattr(solution.module("framing"), function)(seconds)
+                return True
+            return False
+
+        assert returns("burn", 0.7)
+        assert not returns("burn", 10)
+        assert not returns("burn", 0.7)
+        assert returns("other", 0.7)
+    load_solution(lab, lab.part("A"), "reference")  # no stand-ins stay behind
 
 
 def test_it_cannot_refuse_to_be_stopped(tmp_path: Path) -> None:
