@@ -9,6 +9,7 @@ from functools import cache
 import msgspec
 import pytest
 
+from distlab.grade.known_failures import listed
 from distlab.grade.result import State
 from distlab.grade.runner import Request, grade
 from distlab.grade.solution import lab_names, load_lab, load_solution, root
@@ -63,6 +64,21 @@ def test_every_known_bug_is_caught_by_the_promise_it_breaks(lab: str) -> None:
 def test_a_fair_share_of_the_bugs_is_about_liveness_or_cost(lab: str) -> None:
     kinds = [result.kind for result in results(lab) if isinstance(result, Kill)]
     assert sum(kind != "safety" for kind in kinds) >= len(kinds) // 4
+
+
+@pytest.mark.parametrize("lab", LABS)
+def test_no_known_bug_needs_luck_with_the_seed(lab: str) -> None:
+    """If this fails, delete the witness of the bug, record it anew, and `make skeleton`."""
+    always = {(one.bug, f"run {one.run[1]}") for one in listed(load_lab(lab)) if one.run}
+    kills = [result for result in results(lab) if isinstance(result, Kill)]
+    found = {(kill.mutant, kill.caught_by.get(kill.expected, "")) for kill in kills}
+    assert {(bug, how) for bug, how in found if how.startswith("run ")} <= always
+
+
+def test_a_bug_that_only_a_random_run_shows_is_caught_with_another_seed() -> None:
+    asked = Request(labs=("1",), part="A", seed=27, runs=1, solution="mutant:sizes-of-memory")
+    found = {p.broken.found for p in grade(asked).labs[0].parts[0].promises if p.broken}
+    assert "run 18 of seed 1" in found
 
 
 def test_every_skeleton_is_not_started_and_earns_nothing() -> None:

@@ -6,6 +6,8 @@ if all situations that it needs have occurred, and *unknown* otherwise. What a c
 :mod:`~distlab.grade.crashes`. If the program is not deterministic, or breaks out of its process, the whole part earns
 nothing.
 
+Random runs of seed 1 that show a known bug are run with every seed, so that no known bug passes by luck.
+
 Budgets count runs, never seconds, and all randomness comes from the seed: so the result is the same on every machine.
 The verdict is final before scenarios are minimised (:mod:`~distlab.grade.explain`).
 """
@@ -32,7 +34,7 @@ from distlab.grade.explain import Explainer, Found, as_break
 from distlab.grade.garbage import uncollected
 from distlab.grade.hidden_state import DIFFERENT, HiddenStateCheck
 from distlab.grade.known_bugs import likeness
-from distlab.grade.known_failures import tested_by_schedules
+from distlab.grade.known_failures import telling_runs, tested_by_schedules
 from distlab.grade.lab import Exam, Lab, Part, Promise, Run
 from distlab.grade.one_more_fault import POINTS, OneMoreFault
 from distlab.grade.perform import (
@@ -100,6 +102,7 @@ class Grading:
         self._like: dict[str, str] = {}
         """Code of a broken promise -> story and name of the known bug that the program behaves like."""
         self._crashes = CrashedRuns(part, len(part.directed) + self.runs, tested_by_schedules(lab))
+        self._telling = telling_runs(lab, part) if self.runs else []
         self._judged: Counter[str] = Counter()
         self._unseen = {p.code: {s.name for s in p.needs} for p in self._promises}
         self._seen: Counter[str] = Counter()
@@ -201,6 +204,13 @@ class Grading:
         if self.part.stage is not None and self.part.draw is not None:
             for number in range(1, self.runs + 1):
                 yield f"run {number}", random_scenario(self.lab, self.part, self.seed, number)
+            for number in self._of_seed_1():
+                yield f"run {number} of seed 1", random_scenario(self.lab, self.part, 1, number)
+
+    def _of_seed_1(self) -> list[int]:
+        """Numbers of the runs that show known bugs, and that this seed and budget would leave out."""
+        done = self.runs if self.seed == 1 else 0
+        return [number for number in self._telling if number > done]
 
     def _open(self) -> list[Promise]:
         """The promises that are not broken yet, and that runs can judge."""
@@ -331,7 +341,8 @@ class Grading:
         return next(iter(explained.values()), None)
 
     def _progressed(self) -> None:
-        self._progress(self._performed, len(self.part.directed) + self._more + self.runs)
+        random_runs = self.runs + len(self._of_seed_1())
+        self._progress(self._performed, len(self.part.directed) + self._more + random_runs)
         self._tell_lost()
 
     def _tell_lost(self) -> None:

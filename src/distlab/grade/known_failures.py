@@ -1,4 +1,5 @@
-"""Known failures: how each mutant breaks its promise, for what a crash costs and for the naming of known bugs.
+"""Known failures: how each mutant breaks its promise, for what a crash costs, for the naming of known bugs, and so that
+no seed misses one.
 
 The list is derived from the mutants' witnesses and stories, which a student's release does not have, and is kept in
 ``grading/LAB/known_failures.json``.
@@ -12,11 +13,11 @@ from pathlib import Path
 import msgspec
 from msgspec import Struct
 
-from distlab.grade.lab import Lab
+from distlab.grade.lab import Lab, Part
 from distlab.grade.solution import root
 
 
-class KnownFailure(Struct, frozen=True):
+class KnownFailure(Struct, frozen=True, omit_defaults=True):
     """How a mutant fails, with its name and story."""
 
     promise: str
@@ -24,6 +25,8 @@ class KnownFailure(Struct, frozen=True):
     reason: str
     bug: str
     story: str
+    run: tuple[str, int] | None = None
+    """(part, number) of the random run of seed 1 that shows it, if no schedule does."""
 
 
 def file_of(lab: Lab) -> Path:
@@ -48,3 +51,8 @@ def tested_by_schedules(lab: Lab) -> dict[str, frozenset[str]]:
         if one.found:
             found.setdefault(one.found, set()).add(one.promise)
     return {schedule: frozenset(codes) for schedule, codes in found.items()}
+
+
+def telling_runs(lab: Lab, part: Part) -> list[int]:
+    """Numbers of the part's random runs of seed 1 that show a known bug which no schedule shows."""
+    return sorted({one.run[1] for one in listed(lab) if one.run and one.run[0] == part.code})

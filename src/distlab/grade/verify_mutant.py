@@ -7,6 +7,7 @@ known scenario that shows it, which is kept beside the lab and replayed by the t
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import msgspec
@@ -157,8 +158,15 @@ def known_failures(lab: Lab) -> list[KnownFailure]:
             witness.reason,
             mutant.name,
             mutant.story,
+            _random_run(witness),
         )
         for mutant, witness in told
         if witness is not None
     ]
     return sorted(found, key=lambda failure: failure.bug)
+
+
+def _random_run(witness: Counterexample) -> tuple[str, int] | None:
+    """(part, number) of the run of seed 1 from which the witness was made, if it was."""
+    found = re.fullmatch(r"run (\d+)", witness.found)
+    return (witness.part, int(found[1])) if found and witness.seed == 1 else None

@@ -203,7 +203,8 @@ class FailureScreen:
     def _found(self, broken: Break, width: int) -> list[Text]:
         if not broken.found:
             return []
-        text = f"Found: {found_by(broken.found)} (seed {self.report.seed})"
+        seed = "" if broken.found.endswith(" of seed 1") else f" (seed {self.report.seed})"
+        text = f"Found: {found_by(broken.found)}{seed}"
         if broken.was and broken.was != broken.size:
             text += f", cut down from {broken.was}"
         return [Text(), *(styled(x, "dim") for x in wrapped(text + ".", width))]
