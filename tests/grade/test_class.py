@@ -16,6 +16,7 @@ import msgspec
 import pytest
 
 from distlab.core.overlay import packed
+from distlab.grade.classroom import work
 from distlab.grade.classroom.course import Record
 from distlab.grade.classroom.seeds import Seeds, WeakSecret
 from distlab.grade.classroom.submissions import Submission
@@ -434,3 +435,14 @@ def _below(pid: int) -> list[int]:
             continue
     found = [child for child, parent in parents.items() if parent == pid]
     return found + [below for child in found for below in _below(child)]
+
+
+def test_a_child_that_is_slow_to_start_gets_its_whole_task(
+    place: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("DISTLAB_ROOT", str(place / "project"))
+    monkeypatch.setattr(work, "LOOK_EVERY", 0.02)
+    more_than_a_pipe_holds = reference() + "#\n" * 100_000
+    files = {"lab9_toy/keeper.py": more_than_a_pipe_holds.encode()}
+    asked = work.Work("slow", files, seed=1, runs=1)
+    assert work.decoded(work.carry_out(msgspec.json.encode(asked))).report.earned

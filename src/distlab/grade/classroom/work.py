@@ -12,6 +12,7 @@ import os
 import signal
 import subprocess
 import sys
+import tempfile
 import threading
 from functools import lru_cache
 from pathlib import Path
@@ -91,12 +92,15 @@ def carry_out(work: bytes) -> bytes:
         "DISTLAB_ROOT": str(root()),
         "PYTHONPATH": str(Path(distlab.__file__).parents[1]),
     }
-    with _under_way.lock:
+    # A file, not a pipe: after a time-out, ``communicate`` never sends the rest to a child that was slow to start.
+    with tempfile.TemporaryFile() as file, _under_way.lock:
         if _under_way.is_over:
             raise GradingFailed("stopped")
+        file.write(task)
+        file.seek(0)
         child = subprocess.Popen(
             command,
-            stdin=subprocess.PIPE,
+            stdin=file,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             env=environment,
@@ -104,7 +108,7 @@ def carry_out(work: bytes) -> bytes:
         )
         _under_way.children.add(child)
     try:
-        said, complaint = _heard(child, task)
+        said, complaint = _heard(child)
     finally:
         _end(child)
         with _under_way.lock:
@@ -115,14 +119,13 @@ def carry_out(work: bytes) -> bytes:
     return said
 
 
-def _heard(child: subprocess.Popen[bytes], task: bytes | None) -> tuple[bytes, bytes]:
+def _heard(child: subprocess.Popen[bytes]) -> tuple[bytes, bytes]:
     """Wait for the child's output, unless it hangs; returns standard output and error."""
     detector = HangDetector(child.pid, most=math.inf)
     while True:
         try:
-            return child.communicate(task, timeout=LOOK_EVERY)
+            return child.communicate(timeout=LOOK_EVERY)
         except subprocess.TimeoutExpired:
-            task = None  # has been sent
             if detector.hangs():
                 raise GradingFailed(
                     "the grading process waits for something that never comes"
