@@ -84,8 +84,9 @@ def _bugs(lab: Lab) -> Iterator[tuple[Mutant, str, str]]:
     load_solution(lab, lab.parts[0], "reference")
     for mutant in lab.mutants():
         module, _, name = mutant.replaces.partition(":")
-        written = _as_text(mutant, module, name, lab)
-        if written:
+        # In the module of another part it would not be graded: there ours stands in.
+        is_graded = module in lab.part(mutant.part).modules
+        if is_graded and (written := _as_text(mutant, module, name, lab)):
             yield mutant, f"{module}.py", written
 
 
@@ -116,7 +117,8 @@ def mutant_names(thing: object) -> set[str]:
     found: set[str] = set()
     waiting = [getattr(thing, "__code__", None)]
     if isinstance(thing, type):
-        waiting = [getattr(value, "__code__", None) for value in vars(thing).values()]
+        members = (getattr(value, "fget", value) for value in vars(thing).values())
+        waiting = [getattr(member, "__code__", None) for member in members]
         found |= {base.__name__ for base in thing.__bases__}
     while waiting:
         code = waiting.pop()
