@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import os
-import selectors
 import socket
 from collections.abc import Callable, Container, Iterator
 from contextlib import suppress
 from typing import Any
 
 import msgspec
+import zmq
 
 from distlab.core.codec import decoder, encode
 from distlab.core.errors import BadValue
@@ -81,14 +81,14 @@ class Jobs:
         self,
         host: socket.socket,
         shared_state: SharedState,
-        selector: selectors.BaseSelector,
+        poller: zmq.Poller,
         ended: Callable[[Running, JobOutcome], None],
         about: Callable[[Running, str, str], None],
     ) -> None:
         self._host = host
         self._shared_state = shared_state
-        self._selector = selector
-        """The node's selector; the sockets of host and jobs are registered with it."""
+        self._poller = poller
+        """The node's poller; the sockets of host and jobs are registered with it."""
         self._ended = ended
         self._about = about
         self._free = list(range(SLOTS - 1, -1, -1))
@@ -97,7 +97,7 @@ class Jobs:
         self._slots: dict[int, Running] = {}
         """Slot -> its job, until the host has reaped the process."""
         self._number = 0
-        selector.register(host.fileno(), selectors.EVENT_READ)
+        poller.register(host.fileno(), zmq.POLLIN)
 
     def __len__(self) -> int:
         return len(self._running)
@@ -122,7 +122,7 @@ class Jobs:
         self._host.sendall(request)
         theirs.close()
         self._running[job] = self._slots[slot] = Running(job, slot, started, ours)
-        self._selector.register(ours.fileno(), selectors.EVENT_READ)
+        self._poller.register(ours.fileno(), zmq.POLLIN)
 
     def cancel(self, job: Job) -> None:
         """Kill a job if it runs, and wait for its end. Its node gets no event, even if the job had just ended."""
@@ -190,7 +190,7 @@ class Jobs:
             self._ended(running, running.outcome or Failed(how, progress))
 
     def _close_link(self, running: Running) -> None:
-        self._selector.unregister(running.link.fileno())
+        self._poller.unregister(running.link.fileno())
         running.link.close()
         running.is_over = True
 

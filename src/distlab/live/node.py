@@ -16,7 +16,6 @@ from __future__ import annotations
 
 import gc
 import os
-import selectors
 import socket
 import sys
 import time
@@ -26,6 +25,7 @@ from pathlib import Path
 from typing import Any, Final, NoReturn
 
 import msgspec
+import zmq
 
 from distlab.core.codec import decoder
 from distlab.core.errors import (
@@ -39,7 +39,7 @@ from distlab.core.errors import (
 from distlab.core.job import Job
 from distlab.core.node import Node
 from distlab.core.overlay import overlay
-from distlab.core.values import MS, SECOND, Address, Message
+from distlab.core.values import MS, Address, Message
 from distlab.live import child_protocol as protocol
 from distlab.live.context import LiveContext
 from distlab.live.envelope import (
@@ -66,8 +66,8 @@ _BATCH: Final = 256
 """Messages handled in one turn of the loop; the last packet's are always completed."""
 _FRESH: Final = 1 * MS
 """Microseconds after which datagrams are flushed while a batch of messages is being handled."""
-_LONGEST_WAIT: Final = 3600 * SECOND
-"""Microseconds that one turn waits at most: the system refuses time-outs of many days."""
+_HOUR_MS: Final = 3_600_000
+"""Milliseconds that one turn waits at most: the system refuses time-outs of many days."""
 _LINGER_MS: Final = 100
 """Milliseconds that the last messages of a node that stops itself have to leave."""
 
@@ -141,17 +141,17 @@ class _Loop:
             self._node = program()
         except Exception as error:
             self._raised(error)
-        self._selector = selectors.DefaultSelector()
+        self._poller = zmq.Poller()
         for source in (
-            self._context.transport.fileno,
+            self._context.transport.incoming,
             channel.fileno(),
             self._context.syncer.fileno(),
             self._context.mailbox.fileno(),
         ):
-            self._selector.register(source, selectors.EVENT_READ)
+            self._poller.register(source, zmq.POLLIN)
         if host is not None:
             self._context.jobs = Jobs(
-                host, shared_state, self._selector, self._job_ended, self._job_about
+                host, shared_state, self._poller, self._job_ended, self._job_about
             )
         self._handlers: dict[type, tuple[Callable[..., None], int]] = {
             cls: (getattr(self._node, name), count)
@@ -201,9 +201,8 @@ class _Loop:
         transport = context.transport
         transport.flush()
         context.syncer.begin()
-        self._handle_all_control()  # messages read together with an awaited one: no descriptor reports them
-        has_packets = transport.has_unannounced()
-        ready = [key.fd for key, _ in self._selector.select(0 if has_packets else self._timeout())]
+        self._handle_all_control()  # messages read together with an awaited one: poll does not report them
+        ready = dict(self._poller.poll(self._poll_timeout()))
         if self._channel.fileno() in ready:
             self._receive_control()
         if context.syncer.fileno() in ready:
@@ -217,20 +216,20 @@ class _Loop:
         if context.mailbox.fileno() in ready:
             for work in context.mailbox.take():
                 self._handle(0, work)
-        if has_packets or transport.fileno in ready:
+        if transport.incoming in ready:
             self._receive()
         if transport.is_backed_up:
             transport.send_backlog()
         context.sessions.give_credit()
 
-    def _timeout(self) -> float | None:
-        """Seconds until the next timer or retry; None if there is none."""
+    def _poll_timeout(self) -> int:
+        """Milliseconds until the next timer or retry; -1 for none."""
         if self._context.pending or self._asks:
             return 0
         if self._context.transport.is_backed_up:
-            return 0.001
+            return 1
         due = self._context.timers.next_due()
-        return None if due is None else min(due - self._recorder.now(), _LONGEST_WAIT) / SECOND
+        return -1 if due is None else min(max(0, -((self._recorder.now() - due) // 1000)), _HOUR_MS)
 
     # -- events ---------------------------------------------------------------------------------------------------
 

@@ -159,10 +159,6 @@ class Transport:
             self.incoming = self._socket(zmq.PULL, server=True)
             self.incoming.bind(config.bind)
             self.endpoint = self.incoming.getsockopt_string(zmq.LAST_ENDPOINT)
-        self.fileno = self.incoming.fileno()
-        """Descriptor that becomes readable when a packet may have come; see :meth:`has_unannounced`."""
-        self._is_drained = False
-        """Whether the socket was empty when it was last asked."""
 
     def _socket(self, kind: int, server: bool = False) -> Socket:
         socket = self._context.socket(kind)
@@ -258,22 +254,11 @@ class Transport:
 
     # -- receiving ------------------------------------------------------------------------------------------------
 
-    def has_unannounced(self) -> bool:
-        """Whether packets wait that :attr:`fileno` will not announce. Ask before waiting for it.
-
-        ZeroMQ's descriptor announces only what comes after the socket was found empty, and sending on the socket may
-        swallow that. ``zmq.Poller`` hides this, for twice as many system calls.
-        """
-        return (self._through_proxy or not self._is_drained) and self._is_readable()
-
-    def _is_readable(self) -> bool:
-        self._is_drained = not int(self.incoming.getsockopt(zmq.EVENTS)) & _READABLE
-        return not self._is_drained
-
     def receive(self) -> Iterator[Sequence[Frame]]:
-        """The frames of each packet for this incarnation that has come. Does not block."""
+        """The frames of each packet for this incarnation. Blocks for the first packet, and for no other."""
         incoming, mine = self.incoming, (self._incarnation, ANY_INCARNATION)
-        while self._is_readable():
+        is_readable = True
+        while is_readable:
             packet = incoming.recv()
             apart: Blob = b""
             if incoming.getsockopt(zmq.RCVMORE):
@@ -294,6 +279,7 @@ class Transport:
             else:
                 self.messages_in += len(frames)
                 yield frames
+            is_readable = bool(int(incoming.getsockopt(zmq.EVENTS)) & _READABLE)
 
     def close(self, linger_ms: int) -> None:
         """Close all sockets; queued packets have ``linger_ms`` milliseconds to leave."""
