@@ -23,17 +23,21 @@ from typing import Any
 
 WORKERS = 2
 BATCH = 8 << 20
+WORDS_BATCH = 64 << 10
+"""Bytes of text that are split into words at a time: about as many as in lab 1's programs."""
 
 # -- the work, for systems that spread functions over processes ------------------------------------
 
 
-def batches(path: str, start: int = 0, end: int | None = None) -> Iterator[bytes]:
-    """Some megabytes of whole lines at a time."""
+def batches(
+    path: str, start: int = 0, end: int | None = None, size: int = BATCH
+) -> Iterator[bytes]:
+    """Whole lines, about ``size`` bytes at a time."""
     end = os.path.getsize(path) if end is None else end
     with open(path, "rb") as file:
         file.seek(start)
         while start < end:
-            text = file.read(min(BATCH, end - start))
+            text = file.read(min(size, end - start))
             text += file.readline() if start + len(text) < end else b""
             start += len(text)
             yield text
@@ -41,14 +45,14 @@ def batches(path: str, start: int = 0, end: int | None = None) -> Iterator[bytes
 
 def count_words(path: str) -> Counter[bytes]:
     counts: Counter[bytes] = Counter()
-    for text in batches(path):
+    for text in batches(path, size=WORDS_BATCH):
         counts.update(text.split())
     return counts
 
 
 def words_in(path: str) -> set[bytes]:
     words: set[bytes] = set()
-    for text in batches(path):
+    for text in batches(path, size=WORDS_BATCH):
         words.update(text.split())
     return words
 

@@ -70,9 +70,9 @@ class App:
 
 
 def _words(lines: list[bytes]) -> Iterator[list[bytes]]:
-    """All words, some megabytes of lines at a time: a word weighs ten times as much as its text."""
-    for start in range(0, len(lines), 50_000):
-        yield b"\n".join(lines[start : start + 50_000]).split()
+    """All words, a thousand lines at a time: so the words that are kept lie close together in memory."""
+    for start in range(0, len(lines), 1000):
+        yield b"\n".join(lines[start : start + 1000]).split()
 
 
 class WordCount(App):
