@@ -80,6 +80,7 @@ nav:
       - reference/explore.md
   - Benchmarks:
       - benchmarks/index.md
+      - benchmarks/waiting.md
       - benchmarks/simulator.md
       - benchmarks/explorer.md
       - benchmarks/mapreduce.md
