@@ -104,9 +104,8 @@ class Children:
     @contextlib.contextmanager
     def _child(self, ask: Ask, hash_seed: str) -> Iterator[tuple[int, int, int]]:
         """Context manager: (process id, pipe of answers, pipe of last words) of a child that has been asked."""
-        lab = (
-            "" if isinstance(ask, TrySlips) else ask.lab
-        )  # slips load it in a project of their own
+        # Slips load their lab in a project of their own, so their server must not have loaded it.
+        lab = "" if isinstance(ask, TrySlips) else ask.lab
         server = self._server(lab, hash_seed)
         with contextlib.ExitStack() as ours:
             with contextlib.ExitStack() as theirs:
@@ -141,10 +140,9 @@ class Children:
 
 def _pipe(reads: contextlib.ExitStack, writes: contextlib.ExitStack) -> tuple[BinaryIO, BinaryIO]:
     """The two ends of a new pipe, each closed with its stack."""
-    reader, writer = os.pipe()
-    return reads.enter_context(os.fdopen(reader, "rb")), writes.enter_context(
-        os.fdopen(writer, "wb")
-    )
+    read_end, write_end = os.pipe()
+    reader, writer = os.fdopen(read_end, "rb"), os.fdopen(write_end, "wb")
+    return reads.enter_context(reader), writes.enter_context(writer)
 
 
 def _kill(child: int) -> None:

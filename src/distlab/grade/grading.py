@@ -242,9 +242,8 @@ class Grading:
                     break
                 self._judged[promise.code] += 1
                 found = f"exam: {exam.name}"
-                Bench.latest = (
-                    None  # an exam without a node must not tell the story of the one before
-                )
+                # An exam without a node must not tell the story of the one before.
+                Bench.latest = None
                 try:
                     with self.solution.limited(
                         EXAM_LIMIT if self.solution.is_sealed else RUN_LIMIT

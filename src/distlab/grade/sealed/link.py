@@ -29,7 +29,7 @@ STILL_AGAIN = 40
 """The same for a program that has hung before."""
 
 SILENCE_AGAIN = 1.0
-"""Processor seconds for a call of what has hung before. Any other call has those of a whole run, also in an exam."""
+"""Processor seconds that a handler or function which has hung before may be silent; others have ``RUN_LIMIT``."""
 
 LAST_WORDS = 1.0
 """Processor seconds that a process has to send its stack before it is killed."""
