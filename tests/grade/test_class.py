@@ -446,3 +446,27 @@ def test_a_child_that_is_slow_to_start_gets_its_whole_task(
     files = {"lab9_toy/keeper.py": more_than_a_pipe_holds.encode()}
     asked = work.Work("slow", files, seed=1, runs=1)
     assert work.decoded(work.carry_out(msgspec.json.encode(asked))).report.earned
+
+
+def test_a_child_that_is_told_to_end_again_and_again_still_removes_its_folder(place: Path) -> None:
+    endless = reference().replace(
+        "def on_start(self) -> None:", "def on_start(self) -> None:\n        while True: pass"
+    )
+    files = {f"lab9_toy/notes{n}.txt": b"" for n in range(2000)}
+    task = work.Task(work.Work("x", files | {"lab9_toy/keeper.py": endless.encode()}, 1), {})
+    (place / "task").write_bytes(msgspec.json.encode(task))
+    module = [sys.executable, "-m", "distlab.grade.classroom.child"]
+    with (
+        (place / "task").open("rb") as file,
+        subprocess.Popen(
+            module, stdin=file, stderr=subprocess.DEVNULL, env=environment(place)
+        ) as child,
+    ):
+        while not _below(child.pid):
+            assert child.poll() is None
+            time.sleep(0.05)
+        assert list(place.glob("distlab-*"))
+        while child.poll() is None:
+            child.terminate()
+            time.sleep(0.002)
+    assert not list(place.glob("distlab-*"))

@@ -13,6 +13,8 @@ import sys
 import tempfile
 import time
 from pathlib import Path
+from types import FrameType
+from typing import NoReturn
 
 import msgspec
 
@@ -34,7 +36,7 @@ MEMORY_LIMIT = 6 << 30
 
 def main() -> int:
     die_with_parent()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    signal.signal(signal.SIGTERM, _stop_once)
     lower(resource.RLIMIT_AS, MEMORY_LIMIT)
     task = msgspec.json.decode(sys.stdin.buffer.read(), type=Task)
     work = task.work
@@ -69,6 +71,12 @@ def main() -> int:
     answer = Graded(report, found, _burnt(), traces, extra)
     sys.stdout.buffer.write(msgspec.json.encode(answer))
     return 0
+
+
+def _stop_once(number: int, frame: FrameType | None) -> NoReturn:
+    """Signal handler: stop as Ctrl-C does, and ignore the signal from now on, so that the folder is removed whole."""
+    signal.signal(number, signal.SIG_IGN)
+    raise KeyboardInterrupt
 
 
 def lay_out(task: Task, project: Path, place: Path) -> None:
