@@ -2,7 +2,8 @@
 
 Rule: no recursion over what is read, so no nesting can overflow a stack; every refusal names a line. Read are nil,
 booleans, integers, decimals, strings, characters, keywords, symbols, vectors, lists, sets, maps, comments, ``#_`` and
-tagged elements (the tag is passed over: ``#jepsen.history.Op{...}`` is its map). Ratios and metadata are not.
+tagged elements (the tag is passed over: ``#jepsen.history.Op{...}`` is its map). Clojure's printer adds more forms,
+which are read too: ``#object[Socket 0x1f "closed"]``, ratios, ``##Inf``, ``#"regex"``, ``#'var``, ``#:ns{...}``.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterator
+from fractions import Fraction
 from typing import Any
 
 from distlab.core.errors import ScenarioError
@@ -52,22 +54,32 @@ _PASSED_OVER = re.compile(r"(?:[\s,]+|;[^\n]*)*+")
 _TOKEN = re.compile(
     r"""(?: [\s,]+ | ;[^\n]* )*+
     (?: (?P<atom> [^\s,;"()\[\]{}\\\#][^\s,;"()\[\]{}]* )
+    | (?P<opaque> \#"(?:[^"\\]|\\.)*" | \#[\#'][^\s,;"()\[\]{}]+ | \#<[^\n>]*> )
     | (?P<string> "(?:[^"\\]|\\.)*" )
     | (?P<open> \#\{ | [(\[{] )
     | (?P<close> [)\]}] )
     | (?P<discard> \#_ )
-    | (?P<tag> \#[A-Za-z][^\s,;"()\[\]{}]* )
+    | (?P<tag> \#[A-Za-z:][^\s,;"()\[\]{}]* )
     | (?P<char> \\(?:[^\s,;"()\[\]{}]+|.) )
     | (?P<end> \Z )
     )""",
     re.VERBOSE | re.DOTALL,
 )
 _INTEGER = re.compile(r"[+-]?\d+N?")
+_HEX = re.compile(r"[+-]?0[xX][0-9a-fA-F]+")
+_RATIO = re.compile(r"[+-]?\d+/[1-9]\d*")
 _DECIMAL = re.compile(r"[+-]?\d+(\.\d*)?([eE][+-]?\d+)?M?")
 _CLOSES = {"(": ")", "[": "]", "{": "}", "#{": "}"}
 _ESCAPE = re.compile(r"\\(u[0-9a-fA-F]{4}|.)", re.DOTALL)
 _ESCAPED = {"n": "\n", "t": "\t", "r": "\r", "b": "\b", "f": "\f", '"': '"', "\\": "\\", "/": "/"}
-_CHARACTERS = {"newline": "\n", "space": " ", "tab": "\t", "return": "\r"}
+_CHARACTERS = {
+    "newline": "\n",
+    "space": " ",
+    "tab": "\t",
+    "return": "\r",
+    "formfeed": "\f",
+    "backspace": "\b",
+}
 _NAMED = {"nil": None, "true": True, "false": False}
 
 
@@ -157,6 +169,8 @@ def _atom(kind: str, token: str, line: int) -> Any:
         return _ESCAPE.sub(lambda match: _unescaped(match.group(1), line), token[1:-1])
     if kind == "char":
         name = token[1:]
+        if re.fullmatch("u[0-9a-fA-F]{4}", name):
+            return _unescaped(name, line)
         if len(name) > 1 and name not in _CHARACTERS:
             raise BadHistory(line, f"no such character: {token[:20]!r}")
         return _CHARACTERS.get(name, name)
@@ -167,10 +181,14 @@ def _atom(kind: str, token: str, line: int) -> Any:
     return Symbol(token)
 
 
-def _number(token: str, line: int) -> int | float:
+def _number(token: str, line: int) -> int | float | Fraction:
     try:
         if _INTEGER.fullmatch(token):
             return int(token.rstrip("N"))
+        if _HEX.fullmatch(token):
+            return int(token, 16)
+        if _RATIO.fullmatch(token):
+            return Fraction(token)
         if _DECIMAL.fullmatch(token) and math.isfinite(number := float(token.rstrip("M"))):
             return number
     except ValueError:  # more digits than Python reads
@@ -199,7 +217,7 @@ def write_edn(form: Any) -> str:
             return str(form)
         case str():
             return '"' + form.translate(_TO_ESCAPE) + '"'
-        case int():
+        case int() | Fraction():
             return str(form)
         case float() if math.isfinite(form):
             return repr(form)

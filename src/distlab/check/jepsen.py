@@ -26,6 +26,8 @@ TYPES = ("invoke", "ok", "fail", "info")
 NEMESIS = "nemesis"
 TXN = "txn"
 """What a transaction is called in a file."""
+STEPS = ("r", "read", "w", "write", "append")
+"""What the steps of a transaction are called."""
 
 
 class Recorded(Struct):
@@ -69,7 +71,7 @@ def read_recorded(text: str, *, form: str = "") -> list[Recorded]:
             raise BadHistory(
                 line, f"an event's type is invoke, ok, fail or info, not {_shown(kind)}"
             )
-        if f is None and _is_transaction(event.get("value")):
+        if f is None and is_transaction(event.get("value")):
             f = TXN
         if process is None and f == TXN and kind != "invoke":
             one = Recorded(
@@ -112,10 +114,10 @@ def read_recorded(text: str, *, form: str = "") -> list[Recorded]:
     return found
 
 
-def _is_transaction(value: Any) -> bool:
+def is_transaction(value: Any) -> bool:
     """Whether the value is a list of steps, as only transactions have it."""
     return isinstance(value, tuple) and all(
-        isinstance(step, tuple) and step[:1] in (("r",), ("append",), ("w",)) for step in value
+        isinstance(step, tuple) and bool(step) and step[0] in STEPS for step in value
     )
 
 

@@ -2,13 +2,15 @@
 
 ``:f`` is ``:send``, ``:poll`` or ``:txn``, the value a list of steps: ``[:send 5 "a"]``, completed with the offset as
 ``[:send 5 [0 "a"]]``; ``[:poll]``, completed as ``[:poll {5 [[0 "a"]]}]``. ``:assign`` and ``:subscribe`` may move a
-consumer.
+consumer. After ``:subscribe``, a rebalance may also move it between any two polls.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from typing import Any
+
+from msgspec import structs
 
 from distlab.check.edn import BadHistory
 from distlab.check.history import Entry, History
@@ -23,7 +25,11 @@ PASSED_OVER = {"crash", "debug-topic-partitions"}
 def is_log(recorded: Sequence[Recorded]) -> bool:
     """Whether these are operations on a log."""
     names = {one.f for one in recorded}
-    return bool(names & {"send", "poll"}) and names <= SENDS_AND_POLLS | MOVES | PASSED_OVER
+    steps = (step for one in recorded if isinstance(one.value, tuple) for step in one.value)
+    uses_log = bool(names & {"send", "poll"}) or any(
+        isinstance(step, tuple) and step[:1] in (("send",), ("poll",)) for step in steps
+    )
+    return uses_log and names <= SENDS_AND_POLLS | MOVES | PASSED_OVER
 
 
 def to_history(recorded: Sequence[Recorded]) -> History:
@@ -39,9 +45,14 @@ def to_history(recorded: Sequence[Recorded]) -> History:
         """The judge wants a value once in the whole log; here it is once in each partition."""
         return f"{value} of {partition}" if value in repeated else value
 
+    # The keys of a JSON object are strings, even where sends name the partition by a number.
+    sent_to = {partition for found in partitions.values() for partition in found}
+    aliases = {str(partition): partition for partition in sent_to if str(partition) not in sent_to}
+    subscribed: dict[Any, bool] = {}
     entries: list[Entry] = []
     for one in recorded:
         if one.f in MOVES:
+            subscribed[one.process] = one.f == "subscribe"
             entries.append(entry_of(len(entries) + 1, one, Assign(), None))
         elif one.f in SENDS_AND_POLLS:
             answered = one.value if one.answer is None else one.answer
@@ -49,11 +60,16 @@ def to_history(recorded: Sequence[Recorded]) -> History:
             for step in _steps(one, answered):
                 if step[0] == "poll":
                     polls = True
-                    read += list(_read(one, step))
+                    read += [(aliases.get(p, p), at, value) for p, at, value in _read(one, step)]
                 else:
                     partition, value, offset = _placed(one, step, next(sent, None))
                     operation = Send(partition, named(partition, value))
                     entries.append(entry_of(len(entries) + 1, one, operation, offset))
+            if polls and subscribed.get(one.process):
+                rebalance = structs.replace(
+                    one, type="ok", ended=one.began, completed_at=one.position
+                )
+                entries.append(entry_of(len(entries) + 1, rebalance, Assign(), None))
             if polls:
                 records = tuple(Record(p, offset, named(p, value)) for p, offset, value in read)
                 entries.append(entry_of(len(entries) + 1, one, Poll(), records))

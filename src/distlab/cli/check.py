@@ -9,9 +9,10 @@ from pathlib import Path
 import click
 from msgspec import structs
 
-from distlab.check import Finding, log_recorded
+from distlab.check import Finding, ambiguity, log_recorded
 from distlab.check.edn import BadHistory, read_edn
 from distlab.check.isolation import Level, as_text, isolation, to_svg
+from distlab.check.isolation.recorded import are_transactions
 from distlab.check.isolation.recorded import to_history as to_transactions
 from distlab.check.jepsen import TXN, Recorded, read_recorded
 from distlab.check.linear import BUDGET, MODELS, Examination, examine
@@ -19,6 +20,7 @@ from distlab.check.linear.drawing import Timeline, timeline
 from distlab.check.linear.recorded import NAMES, guess_model, to_history
 from distlab.check.log_recorded import is_log
 from distlab.check.logs import PHENOMENA, judge_log
+from distlab.check.workloads import WORKLOADS, guess_workload
 from distlab.cli.paths import Typed
 from distlab.cli.program import FAILED, PASSED, NotReady, usage
 from distlab.cli.screen import Screen, joined, plural, rule, styled
@@ -56,11 +58,19 @@ class Asked:
         self.screen.lines(rule(self.file.name, counted, self.screen.width))
         self.screen.say(f"judged as  {judged_as}", "dim")
 
+    def report_ambiguity(self, why: str) -> int:
+        """Report that the verdict would depend on a guess; returns the exit code."""
+        self.screen.lines([joined(("unknown", "odd"), ": the history is ambiguous")])
+        self.screen.say(why)
+        return FAILED
+
 
 @click.command()
 @click.argument("file", type=Typed(exists=True, dir_okay=False, path_type=Path))
 @click.option(
-    "--model", type=click.Choice([*NAMES, "log"]), help="what the object is; default: a guess"
+    "--model",
+    type=click.Choice([*NAMES, *WORKLOADS, "log"]),
+    help="what the object is; default: a guess",
 )
 @click.option(
     "--initial", metavar="VALUE", help="the object's first value, as the file would write it"
@@ -90,7 +100,10 @@ def check(file: Path, **options: object) -> int:
     """
     try:
         recorded = read_recorded(_text(file))
-        return JUDGES[form_of(recorded)](Asked(file, recorded, options))
+        form = form_of(recorded)
+        if form == "objects" and not options["model"] and are_transactions(recorded):
+            form = "transactions"
+        return JUDGES[form](Asked(file, recorded, options))
     except (BadHistory, ScenarioError) as error:
         raise NotReady(f"{file} is no history that can be judged: {error}") from None
 
@@ -121,15 +134,21 @@ def _objects(asked: Asked) -> int:
         asked.head("nothing: it is empty")
         screen.lines([joined(("unknown", "odd"), ": there is no operation to judge")])
         return FAILED
-    name = asked.model or guess_model(asked.recorded)
+    name = asked.model or guess_model(asked.recorded) or guess_workload(asked.recorded)
+    names = {one.f for one in asked.recorded}
     if not name:
-        names = ", ".join(sorted({one.f for one in asked.recorded}))
-        usage(f"no model knows all of these operations: {names}. Say which with --model")
+        usage(
+            f"no model knows all of these operations: {', '.join(sorted(names))}. "
+            "distlab cannot check this workload, so the history may or may not be valid"
+        )
     if name == "log":
         usage("a log has the operations send, poll, txn and assign: this history has others")
-    if stray := sorted({one.f for one in asked.recorded} - NAMES[name]):
-        usage(f"a {name} has no operation {stray[0]}: it knows {', '.join(sorted(NAMES[name]))}")
+    known = WORKLOADS[name].names if name in WORKLOADS else NAMES[name]
+    if stray := sorted(names - known):
+        usage(f"a {name} has no operation {stray[0]}: it knows {', '.join(sorted(known))}")
     guessed = "" if asked.model else ", guessed from the names of its operations"
+    if name in WORKLOADS:
+        return _workload(asked, name, guessed)
     model = MODELS[name]
     if asked.initial is not None:
         model = structs.replace(model, initial=_value(str(asked.initial)))
@@ -137,6 +156,14 @@ def _objects(asked: Asked) -> int:
     examination = examine(history, model, budget=asked.budget)
     asked.head(f"a {name}{guessed}")
     screen.say("")
+    if examination.verdict.is_broken:
+        why = ambiguity.ambiguous_shape(asked.recorded, model, asked.budget)
+        if not why and not asked.model and asked.initial is None:
+            why = ambiguity.ambiguous_initial(history, model, asked.budget)
+        if not why and not asked.model:
+            why = ambiguity.ambiguous_model(asked.recorded, model, asked.budget)
+        if why:
+            return asked.report_ambiguity(why)
     _say_verdict(screen, examination)
     drawn = timeline(examination, model)
     if drawn is not None:
@@ -149,6 +176,24 @@ def _objects(asked: Asked) -> int:
         screen.say("")
         screen.say(shown(asked.svg))
     return PASSED if examination.verdict.is_kept else FAILED
+
+
+def _workload(asked: Asked, name: str, guessed: str) -> int:
+    """Check a workload that promises less than linearizability; returns the exit code."""
+    if asked.initial is not None:
+        usage(f"--initial does not apply to the model {name}")
+    workload, screen = WORKLOADS[name], asked.screen
+    verdict = workload.check(asked.recorded)
+    asked.head(f"{name}{guessed}")
+    screen.say(f"checked    {workload.requirement}", "dim")
+    screen.say("")
+    word = {Finding.KEPT: "valid", Finding.BROKEN: "NOT valid"}.get(verdict.finding, "unknown")
+    screen.lines([styled(word, WORDS[verdict.finding][1])])
+    if verdict.reason:
+        screen.say(verdict.reason)
+    if asked.svg is not None:
+        screen.say(f"--svg was ignored: there is no picture for the model {name}", "dim")
+    return PASSED if verdict.is_kept else FAILED
 
 
 def _value(typed: str) -> object:
@@ -177,10 +222,18 @@ def _transactions(asked: Asked) -> int:
     screen, level = asked.screen, asked.level
     if asked.model:
         usage("--model is for operations on objects; this is a history of transactions: --level")
-    found = isolation(to_transactions(asked.recorded))
+    initial = None if asked.initial is None else _value(str(asked.initial))
+    history = to_transactions(asked.recorded, initial)
+    found = isolation(history)
     verdict = found.verdict(level)
     asked.head(f"transactions, held to {level}")
     screen.say("")
+    if verdict.is_broken and asked.initial is None:
+        candidate = ambiguity.unwritten_value(history)
+        if candidate is not None:
+            other = isolation(to_transactions(asked.recorded, candidate), only=level)
+            if not other.verdict(level).is_broken:
+                return asked.report_ambiguity(ambiguity.initial_value_advice(candidate, None))
     match verdict.finding:
         case Finding.KEPT:
             screen.lines([styled(str(level), "good")])

@@ -11,21 +11,33 @@ from typing import Any
 
 from distlab.check.edn import BadHistory
 from distlab.check.history import History
-from distlab.check.jepsen import TXN, Recorded, entry_of
+from distlab.check.jepsen import TXN, Recorded, entry_of, is_transaction
 from distlab.check.transactions import Append, Read, Step, Transaction, Write
 
 
-def to_history(recorded: Sequence[Recorded]) -> History:
-    """The transactions of a file. Raises :class:`~distlab.check.edn.BadHistory` with the line."""
+def are_transactions(recorded: Sequence[Recorded]) -> bool:
+    """Whether every value is a list of steps. Some workloads, such as long fork, call them ``read`` and ``write``."""
+    return bool(recorded) and all(one.value and is_transaction(one.value) for one in recorded)
+
+
+def to_history(recorded: Sequence[Recorded], initial: Any = None) -> History:
+    """The transactions of a file. Raises :class:`~distlab.check.edn.BadHistory` with the line.
+
+    A read of ``initial`` counts as a read of a key that has not been written.
+    """
     entries = []
     for ticket, one in enumerate(recorded, 1):
-        if one.f != TXN:
+        if one.f != TXN and not are_transactions([one]):
             raise BadHistory(one.line, f"{one.f} among transactions: every operation must be a txn")
         asked = tuple(_step(one.line, step) for step in _steps(one.line, one.value))
         # What a read was to answer, some drivers leave in the invocation; nobody knew it then.
         asked = tuple(Read(step.key) if isinstance(step, Read) else step for step in asked)
         answered = one.value if one.answer is None else one.answer
         done = tuple(_step(one.line, step) for step in _steps(one.line, answered))
+        if initial is not None:
+            done = tuple(
+                Read(step.key) if step == Read(step.key, initial) else step for step in done
+            )
         entries.append(entry_of(ticket, one, Transaction(asked), done))
     return History(entries)
 
@@ -38,11 +50,11 @@ def _steps(line: int, value: Any) -> tuple[Any, ...]:
 
 def _step(line: int, step: Any) -> Step:
     match step:
-        case ("r", Hashable() as key, value):
+        case ("r" | "read", Hashable() as key, value):
             return Read(key, value)
         case ("append", Hashable() as key, Hashable() as value) if value is not None:
             return Append(key, value)
-        case ("w", Hashable() as key, Hashable() as value) if value is not None:
+        case ("w" | "write", Hashable() as key, Hashable() as value) if value is not None:
             return Write(key, value)
     raise BadHistory(
         line, f"a step is [:r key value], [:append key value] or [:w key value], not {step!r}"

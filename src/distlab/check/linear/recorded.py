@@ -1,6 +1,6 @@
 """Translates operations that other systems recorded into those of our models, and back.
 
-The rule for a guess: the names of the operations decide, and where they do not, nothing is guessed.
+The rule for a guess: the names of the operations decide, then the types that reads return.
 """
 
 from __future__ import annotations
@@ -32,6 +32,8 @@ NAMES = {
     "key-value": {"get", "put", "append", "read", "write"},
 }
 """Model -> names of its operations in a file. If several models know all names of a file, the first one counts."""
+READS = ("read", "get", "dequeue", "pop", "drain")
+"""Operations that take no argument."""
 
 
 def guess_model(recorded: Sequence[Recorded]) -> str:
@@ -40,6 +42,11 @@ def guess_model(recorded: Sequence[Recorded]) -> str:
     fitting = [model for model, known in NAMES.items() if names and names <= known]
     if fitting[:1] == ["counter"] and "fetch-add" not in names and not _are_numbers(recorded):
         return "growing-set"
+    if fitting[:1] == ["list"] and any(
+        one.f == "read" and type(answer) is str
+        for one, (_, _, answer) in zip(recorded, split_keys(recorded), strict=True)
+    ):
+        return "key-value"
     return fitting[0] if fitting else ""
 
 
@@ -86,12 +93,24 @@ def _taken(one: Recorded, answer: Any, most: int) -> tuple[Any, ...]:
     return (None,) * (0 if one.type == "fail" else most)  # nobody knows what it has taken
 
 
+def split_keys(recorded: Sequence[Recorded]) -> list[tuple[Any, Any, Any]]:
+    """The key, argument and result of each operation. Raises :class:`~distlab.check.edn.BadHistory`."""
+    keyed = _has_pairs(recorded)
+    return [_unpaired(one, keyed) for one in recorded]
+
+
+def _is_pair(value: Any) -> bool:
+    return isinstance(value, tuple) and len(value) == 2
+
+
 def _has_pairs(recorded: Sequence[Recorded]) -> bool:
     """Whether every value is a pair [key value], as in histories of independent keys: then reads invoke [key nil]."""
-    reads = [one for one in recorded if one.f in ("read", "dequeue", "pop")]
-    return bool(reads) and all(
-        isinstance(one.value, tuple) and len(one.value) == 2 for one in recorded
-    )
+    if not all(_is_pair(one.value) for one in recorded):
+        return False
+    swaps = [one.value for one in recorded if one.f == "cas"]
+    if swaps and all(_is_pair(new) and not _is_pair(old) for old, new in swaps):
+        return True  # [key [old new]]
+    return any(one.f in (*READS, "acquire", "release") for one in recorded)
 
 
 def _unpaired(one: Recorded, keyed: bool) -> tuple[Any, Any, Any]:
@@ -109,7 +128,7 @@ def _unpaired(one: Recorded, keyed: bool) -> tuple[Any, Any, Any]:
 
 
 def _read(one: Recorded, model: str, key: Any, value: Any, answer: Any) -> Translated:
-    if model == "list" and answer is None:
+    if model in ("list", "growing-set") and answer is None:
         answer = ()
     if model == "growing-set":
         members = frozenset(answer) if isinstance(answer, tuple | frozenset) else answer

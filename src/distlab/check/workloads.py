@@ -1,0 +1,183 @@
+"""Checks for Jepsen and Maelstrom workloads that promise less than linearizability.
+
+Each check takes the operations on one object. *Final reads* are those marked ``:final? true``, or else the last read.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from msgspec import Struct, structs
+
+from distlab.check.edn import BadHistory
+from distlab.check.jepsen import Recorded
+from distlab.check.linear.recorded import split_keys
+from distlab.check.verdict import Verdict, broken, kept, unknown
+
+Operations = Sequence[Recorded]
+
+
+class Workload(Struct, frozen=True):
+    """A workload's operation names, and the property that it is checked for."""
+
+    names: frozenset[str]
+    requirement: str
+    check_object: Callable[[Operations], Verdict]
+
+    def check(self, recorded: Operations) -> Verdict:
+        """Check every object. Raises :class:`~distlab.check.edn.BadHistory` for a value of the wrong shape."""
+        objects: dict[Any, list[Recorded]] = defaultdict(list)
+        for one, (key, value, answer) in zip(recorded, split_keys(recorded), strict=True):
+            objects[key].append(structs.replace(one, value=value, answer=answer))
+        verdicts = [self.check_object(operations) for operations in objects.values()]
+        return min(verdicts, key=lambda verdict: (not verdict.is_broken, verdict.is_kept))
+
+
+def _completed(operations: Operations, *names: str) -> list[Recorded]:
+    return [one for one in operations if one.f in names and one.type == "ok"]
+
+
+def _final_reads(operations: Operations) -> list[Recorded]:
+    reads = _completed(operations, "read")
+    return [one for one in reads if one.fields.get("final?")] or reads[-1:]
+
+
+def _precedes(update: Recorded, read: Recorded) -> bool:
+    return update.type == "ok" and update.completed_at < read.position
+
+
+def _elements(one: Recorded) -> Sequence[Any]:
+    if not isinstance(one.answer, tuple | frozenset | None):
+        raise BadHistory(one.line, f"{one.f} must return a list or a set, not {one.answer!r}")
+    return tuple(one.answer or ())
+
+
+def _integer(one: Recorded, value: Any) -> int:
+    if type(value) is not int:
+        raise BadHistory(one.line, f"{one.f} needs an integer, not {value!r}")
+    return value
+
+
+def _balances(read: Recorded) -> list[int]:
+    """From a map of accounts, which JSON gives as pairs, or from a list."""
+    items = read.answer.items() if isinstance(read.answer, dict) else _elements(read)
+    return [
+        _integer(read, item[-1] if isinstance(item, tuple) and item else item) for item in items
+    ]
+
+
+def _bank(operations: Operations) -> Verdict:
+    totals = [(one, sum(_balances(one))) for one in _completed(operations, "read") if one.answer]
+    if len(totals) < 2:
+        return unknown("Fewer than two reads returned balances, so no totals can be compared.")
+    first, expected = totals[0]
+    for read, total in totals:
+        if total != expected:
+            return broken(
+                f"The read on line {read.line} has a total of {total}, but the one on line {first.line} has {expected}."
+            )
+    return kept()
+
+
+def _eventual_set(operations: Operations) -> Verdict:
+    adds = [one for one in operations if one.f != "read" and one.type != "fail"]
+    first_added = {one.value: one.position for one in reversed(adds)}
+    for read in _completed(operations, "read"):
+        for element in sorted(_elements(read), key=repr):
+            if first_added.get(element, read.completed_at) >= read.completed_at:
+                return broken(
+                    f"The read on line {read.line} returned {element!r}, which had not been added."
+                )
+    finals = _final_reads(operations)
+    for read in finals:
+        present = set(_elements(read))
+        for add in adds:
+            if _precedes(add, read) and add.value not in present:
+                return broken(
+                    f"The final read (line {read.line}) lacks the acknowledged element {add.value!r} (line {add.line})."
+                )
+    return kept() if finals else unknown("No read completed.")
+
+
+def _eventual_counter(operations: Operations) -> Verdict:
+    adds = [one for one in operations if one.f == "add" and one.type != "fail"]
+    finals = _final_reads(operations)
+    for read in finals:
+        certain = sum(_integer(add, add.value) for add in adds if _precedes(add, read))
+        possible = [
+            _integer(add, add.value)
+            for add in adds
+            if not _precedes(add, read) and add.position < read.completed_at
+        ]
+        low = certain + sum(amount for amount in possible if amount < 0)
+        high = certain + sum(amount for amount in possible if amount > 0)
+        if not low <= _integer(read, read.answer) <= high:
+            return broken(
+                f"The final read (line {read.line}) returned {read.answer}, but the sum is between {low} and {high}."
+            )
+    return kept() if finals else unknown("No read completed.")
+
+
+def _unordered_queue(operations: Operations) -> Verdict:
+    enqueues = [one for one in operations if one.f == "enqueue" and one.type != "fail"]
+    drains = _completed(operations, "drain")
+    taken = Counter(
+        one.answer for one in _completed(operations, "dequeue") if one.answer is not None
+    )
+    taken.update(element for drain in drains for element in _elements(drain))
+    attempted = {one.value for one in enqueues}
+    for element in taken:
+        if element not in attempted:
+            return broken(f"{element!r} was dequeued, but never enqueued.")
+    if drains:
+        lost = Counter(one.value for one in enqueues if _precedes(one, drains[-1])) - taken
+        pending = [one.f for one in operations if one.f != "enqueue" and one.type in ("", "info")]
+        if "drain" not in pending and lost.total() > len(pending):
+            return broken(
+                f"{next(iter(lost))!r} was enqueued, but never dequeued, even by the drain."
+            )
+    return kept() if taken else unknown("Nothing was dequeued.")
+
+
+def _unique_ids(operations: Operations) -> Verdict:
+    first: dict[Any, Recorded] = {}
+    for one in _completed(operations, "generate"):
+        if one.answer is None:
+            raise BadHistory(one.line, "generate must return the ID as its value")
+        if (earlier := first.setdefault(one.answer, one)) is not one:
+            return broken(
+                f"The ID {one.answer!r} was generated on lines {earlier.line} and {one.line}."
+            )
+    return kept() if first else unknown("No ID was generated.")
+
+
+WORKLOADS = {
+    "bank": Workload(
+        frozenset({"transfer", "read"}), "every read has the same total balance", _bank
+    ),
+    "eventual-set": Workload(
+        frozenset({"broadcast", "add", "insert", "read"}),
+        "reads contain only added elements, and final reads contain all acknowledged ones",
+        _eventual_set,
+    ),
+    "eventual-counter": Workload(
+        frozenset({"add", "read"}),
+        "final reads include all acknowledged additions",
+        _eventual_counter,
+    ),
+    "unordered-queue": Workload(
+        frozenset({"enqueue", "dequeue", "drain"}),
+        "only enqueued elements are dequeued, and a drain leaves none behind",
+        _unordered_queue,
+    ),
+    "unique-ids": Workload(frozenset({"generate"}), "all generated IDs are distinct", _unique_ids),
+}
+"""Name, as in ``distlab check --model NAME`` -> workload."""
+
+
+def guess_workload(recorded: Operations) -> str:
+    """The first workload that has all these operations; empty if there is none."""
+    names = {one.f for one in recorded}
+    return next((name for name, workload in WORKLOADS.items() if names <= workload.names), "")
