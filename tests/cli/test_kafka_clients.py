@@ -74,6 +74,20 @@ def read(count, *members):
     return sorted(found)
 
 
+@pytest.mark.parametrize("mode", ["alone", "group"])
+def test_consume_reads_gzip_and_names_a_codec_that_it_cannot_read(log, mode):
+    topic = f"compressed-{mode}"
+    create(log, topic)
+    for codec in ("none", "gzip", "snappy"):
+        producer = Producer(log.config | {"compression.type": codec})
+        producer.produce(topic, codec * 100)
+        assert producer.flush(PATIENCE) == 0
+    group = ["--group", topic] if mode == "group" else []
+    shown = log.log("consume", topic, "--from-beginning", *group, code=1)
+    assert shown.splitlines()[:2] == ["none" * 100, "gzip" * 100]
+    assert "UNSUPPORTED_COMPRESSION_TYPE" in shown
+
+
 @pytest.mark.skipif(shutil.which("kcat") is None, reason="there is no kcat here")
 def test_kcat_lists_writes_and_reads_in_a_group(log):
     def kcat(words, given=""):

@@ -30,6 +30,10 @@ WORDS: Final = {
     "OFFSET_OUT_OF_RANGE": "there is nothing at that offset: it was deleted, or not written yet",
     "INVALID_RECORD": "a record is a line of text in UTF-8",
     "CORRUPT_MESSAGE": "what is stored there does not fit its checksum; another broker has it: crash the leader",
+    "UNSUPPORTED_COMPRESSION_TYPE": "the batch is intact, but compressed with snappy, lz4 or zstd; "
+    "read it with a Kafka client such as kcat, or produce with gzip",
+    "RECORD_LIST_TOO_LARGE": "the batch is intact, but decompresses to more than 16 MB; read it with a Kafka client",
+    "INVALID_COMPRESSED_DATA": "the batch matches its checksum, but its producer sent invalid gzip data",
     "NOT_LEADER_OR_FOLLOWER": "whoever was asked does not lead the partition, and a leader could not be found in time",
     "LEADER_NOT_AVAILABLE": "nobody leads the partition: all that were in sync are down",
     "NOT_ENOUGH_REPLICAS": "fewer replicas are in sync than min.insync.replicas asks for; nothing was written",
@@ -43,6 +47,13 @@ WORDS: Final = {
     "SEAT_TAKEN": "all members, or producers, are in use; one is free a moment after whoever uses it ends",
 }
 """Kafka error code -> its meaning, and what to do."""
+
+UNREADABLE: Final = (
+    "UNSUPPORTED_COMPRESSION_TYPE",
+    "RECORD_LIST_TOO_LARGE",
+    "INVALID_COMPRESSED_DATA",
+)
+"""Error codes for an intact batch that ``consume`` cannot decompress."""
 
 
 class Cluster:

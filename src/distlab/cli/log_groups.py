@@ -12,7 +12,7 @@ from typing import Any, Final
 import click
 from msgspec import Struct
 
-from distlab.cli.log_cluster import Cluster, Refusal
+from distlab.cli.log_cluster import UNREADABLE, Cluster, Refusal
 from distlab.cli.program import INTERRUPTED, NotReady
 from distlab.cli.screen import Screen, plural, styled
 from distlab.core.values import SECOND
@@ -21,6 +21,8 @@ from distlab.grade.signals import caught
 _LEGAL: Final = re.compile(r"[A-Za-z0-9._-]{1,100}")
 _POLL: Final = 500
 """Most records of a poll."""
+_IDLE_SECONDS: Final = 2
+"""How often an idle member checks whether it is stuck at an unreadable batch."""
 
 
 @click.command()
@@ -114,6 +116,18 @@ class Member:
             click.echo(f"{self.node}, generation {generation}: reads {shown}", err=True)
         return list(records)
 
+    def unreadable_batch(self) -> Refusal | None:
+        """The error of a batch at which this member is stuck. The group protocol of part 2G cannot report one."""
+        cluster, requests = self._cluster, self._cluster.requests
+        try:
+            committed = dict(cluster.ask(requests.GroupOf(self._membership.group))[-1])
+            start = requests.FROM_START if self._membership.from_beginning else requests.FROM_END
+            for name in self._told[1] if self._told else ():
+                cluster.ask(requests.Take(name, committed.get(name, start), 1, patience=SECOND))
+        except Refusal as refusal:
+            return refusal if refusal.code in UNREADABLE else None
+        return None
+
     def leave(self) -> None:
         """Commit the processed records, and end the lease."""
         with suppress(Refusal, NotReady):
@@ -133,8 +147,9 @@ def consume_as_member(
     """
     member = Member(cluster, membership)
     count, heard_at = 0, time.monotonic()
+    checked_at, stuck = heard_at, None
     with caught() as signals:
-        while not signals:
+        while not signals and stuck is None:
             most = min(_POLL, max_messages - count) if max_messages else _POLL
             records = member.poll(most)
             for record in records:
@@ -145,7 +160,12 @@ def consume_as_member(
                 heard_at = time.monotonic()
             if max_messages and count == max_messages:
                 break
-            if timeout and time.monotonic() - heard_at > timeout:
+            has_expired = timeout and time.monotonic() - heard_at > timeout
+            if has_expired or time.monotonic() - max(heard_at, checked_at) > _IDLE_SECONDS:
+                checked_at, stuck = time.monotonic(), member.unreadable_batch()
+            if has_expired:
                 break
         member.leave()
+        if stuck is not None:
+            raise stuck
         return INTERRUPTED if signals else None

@@ -234,6 +234,8 @@ def consume(
         names = [f"{topic}-{partition}"]
     start = cluster.requests.FROM_START if from_beginning else cluster.requests.FROM_END
     places = dict.fromkeys(names, start if offset is None else offset)
+    # A fetch that fails is retried for as long as --timeout allows, but long enough to find a new leader.
+    patience = int(min(max(timeout, 3), 15) * SECOND) if timeout else 15 * SECOND
     count, heard_at = 0, time.monotonic()
     while True:
         came = False
@@ -241,8 +243,11 @@ def consume(
             # Only the last partition's request waits for records, and only if no other one had any.
             waits = name == names[-1] and not came
             wait = 300 * MS if waits and places[name] >= 0 else 0
-            take = cluster.requests.Take(name, places[name], max_wait=wait)
-            _, _, places[name], records = cluster.ask(take)
+            take = cluster.requests.Take(name, places[name], max_wait=wait, patience=patience)
+            try:
+                _, _, places[name], records = cluster.ask(take)
+            except Refusal as refusal:
+                raise Refusal(refusal.code, refusal.about or name) from None
             came = came or bool(records)
             for record in records:
                 sys.stdout.buffer.write(_shown(name, record, fields) + b"\n")
