@@ -10,14 +10,14 @@ after batch, so that it holds no more than the distinct words of an input that n
 
 from __future__ import annotations
 
+import codecs
 import os
-import shutil
 import sysconfig
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from random import Random
-from typing import Any, Final
+from typing import Any, BinaryIO, Final
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, SECOND, Finished
@@ -174,12 +174,12 @@ def _grouped(folder: Path, files: list[Path]) -> dict[str, list[Path]]:
 
 
 def gather(documents: Mapping[str, list[Path]], folder: Path) -> tuple[dict[str, Path], int]:
-    """A file for each document, under its key: its only file, or a new one. With the number of all bytes."""
+    """A file for each document, under its key: its only file, or a new one in UTF-8. Also returns the total size."""
     shown = {}
     for number, (name, files) in enumerate(sorted(documents.items())):
         key = f"input/{name}" if name != "." else "input"
         shown[key] = files[0]
-        if len(files) > 1:
+        if len(files) > 1 or _marked_encoding(files[0]):
             folder.mkdir(parents=True, exist_ok=True)
             shown[key] = folder / f"{number:03}"
             with shown[key].open("wb") as together:
@@ -188,13 +188,29 @@ def gather(documents: Mapping[str, list[Path]], folder: Path) -> tuple[dict[str,
     return shown, sum(path.stat().st_size for path in shown.values())
 
 
-def _append(file: Path, together: Any) -> None:
-    """Add a file; its last line must not run into the first of the next one."""
+def _marked_encoding(file: Path) -> str | None:
+    """The encoding that the file's byte-order mark names, if it has one."""
     with file.open("rb") as text:
-        shutil.copyfileobj(text, together, 1 << 20)
-        text.seek(-1, os.SEEK_END)
-        if text.read() != b"\n":
-            together.write(b"\n")
+        head = text.read(4)
+    if head in (codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE):  # first: one starts like UTF-16's mark
+        return "utf-32"
+    if head.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return "utf-16"
+    return "utf-8-sig" if head.startswith(codecs.BOM_UTF8) else None
+
+
+def _append(file: Path, together: BinaryIO) -> None:
+    """Add a file, as UTF-8 if it has a byte-order mark. Its last line must not run into the next file's first."""
+    encoding = _marked_encoding(file)
+    last = b"\n"
+    with file.open("rb") as text:
+        chunks: Iterator[bytes] = iter(lambda: text.read(1 << 20), b"")
+        if encoding:
+            chunks = (chunk.encode() for chunk in codecs.iterdecode(chunks, encoding, "replace"))
+        for last in chunks:
+            together.write(last)
+    if not last.endswith(b"\n"):
+        together.write(b"\n")
 
 
 # -- how far it is ----------------------------------------------------------------------------------------------------

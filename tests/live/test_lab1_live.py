@@ -113,6 +113,19 @@ def test_words_are_counted_and_indexed_though_workers_are_killed_and_stopped(
     assert "MR-S1" in broken
 
 
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le"])
+@pytest.mark.parametrize("count", [1, 100])
+def test_input_with_a_byte_order_mark_is_read_as_its_text(
+    tmp_path: Path, encoding: str, count: int
+) -> None:
+    from grading.lab1_mapreduce import live
+
+    for n in range(count):
+        (tmp_path / f"{n}.txt").write_bytes("\ufeffone café\ntwo".encode(encoding))
+    files, _ = live.gather(live.documents_in(tmp_path), tmp_path / "together")
+    assert [path.read_bytes() for path in files.values()] == ["one café\ntwo\n".encode() * count]
+
+
 def test_many_small_files_become_few_documents(tmp_path: Path) -> None:
     from grading.lab1_mapreduce import live
 
