@@ -20,6 +20,7 @@ from distlab.faults import Crash, Doing, Fault, Noise, Survival
 from distlab.grade.lab import Run
 from distlab.grade.live import Judged, LiveStage, killed
 from distlab.grade.solution import Solution
+from distlab.live.file_locks import lockable_folder
 from grading.lab4_transactions import LAB
 from grading.lab4_transactions.live import postgres
 from grading.lab4_transactions.live.status import TxnStatus
@@ -44,7 +45,8 @@ NOISE: Final = Noise(seed=1, delay=(1 * MS, 5 * MS), loss=0.02, duplicate=0.05)
 def stage(solution: Solution, workspace: Path) -> LiveStage:
     """Two applications, a coordinator, two gateways before two databases."""
     rms = names(SHAPE, "rm", 2)
-    databases = {str(rm): f"sqlite:{workspace.resolve() / f'{rm}.db'}" for rm in rms}
+    folder = lockable_folder(workspace.resolve())
+    databases = {str(rm): f"sqlite:{folder / f'{rm}.db'}" for rm in rms}
     members: dict[str, Member] = {}
     kills, victims = KILLS, "tm1, rm1 and rm2"
     ask: Asking = holdings

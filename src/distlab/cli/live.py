@@ -7,7 +7,6 @@ The run is :func:`distlab.grade.live.perform`; its workload and faults are in th
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import importlib
 import importlib.util
 import os
@@ -41,6 +40,7 @@ from distlab.grade.live import (
 )
 from distlab.grade.playground import serve
 from distlab.grade.solution import SOLUTIONS, NoSuchThing, find_lab_name, load_lab, load_whole, root
+from distlab.live.file_locks import exclusive
 from distlab.live.forkserver import fork_server
 from distlab.live.rlimits import FEWEST_FILES, allow_many_files
 from distlab.trace import Event, Kind
@@ -165,12 +165,14 @@ def _locked_folder(folder: Path, name: str) -> Iterator[Path]:
     The files of the earlier run are deleted when this one begins (:func:`_forget_earlier`), and stay if it does not.
     """
     folder.mkdir(parents=True, exist_ok=True)
-    with (folder / f"{name}.lock").open("w") as lock:
+    lock = folder / f"{name}.lock"
+    with contextlib.ExitStack() as stack:
         try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            stack.enter_context(exclusive(lock))
         except BlockingIOError:
             raise NotReady(
-                f"{name} is running live in this folder already: one at a time"
+                f"{name} is running live in this folder already: one at a time. "
+                f"If it is not, delete {_shown(lock)}"
             ) from None
         place, earlier = folder / name, _earlier(folder / name)
         if place.exists():

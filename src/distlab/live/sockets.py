@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import fcntl
 import os
 import shutil
 import tempfile
@@ -19,6 +18,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
+
+from distlab.live.file_locks import try_lock
 
 _PREFIX: Final = "dl"
 _LOCK: Final = "held"
@@ -35,8 +36,8 @@ def socket_folder() -> Iterator[Path]:
     folder = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=_parent()))
     held = os.open(folder / f"{_LOCK}.new", os.O_CREAT | os.O_RDWR, 0o600)
     try:
-        fcntl.flock(held, fcntl.LOCK_EX)
-        (folder / f"{_LOCK}.new").rename(folder / _LOCK)
+        if try_lock(held):  # without a lock, the folder must never be swept
+            (folder / f"{_LOCK}.new").rename(folder / _LOCK)
         yield folder
     finally:
         shutil.rmtree(folder, ignore_errors=True)
@@ -61,12 +62,11 @@ def sweep() -> None:
 
 
 def _is_held(lock: Path) -> bool:
-    """Whether a process has locked this file. Raises ``OSError`` if it does not exist."""
+    """Whether a process has, or may have, locked this file. Raises ``OSError`` if it does not exist."""
     file = os.open(lock, os.O_RDWR | os.O_NOFOLLOW)
     try:
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        return not try_lock(file)
     except BlockingIOError:
         return True
     finally:
         os.close(file)
-    return False

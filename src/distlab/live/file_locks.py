@@ -1,0 +1,63 @@
+"""Advisory file locks, and what replaces them on file systems that have none (some NFS and shared mounts)."""
+
+from __future__ import annotations
+
+import atexit
+import fcntl
+import os
+import shutil
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+
+def try_lock(file: int) -> bool:
+    """Lock an open file; returns False if locks are unsupported. Raises ``BlockingIOError`` if it is already locked."""
+    try:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        raise
+    except OSError:  # ENOLCK, ENOSYS, EOPNOTSUPP or EINVAL, depending on the file system
+        return False
+    return True
+
+
+@contextmanager
+def exclusive(path: Path) -> Iterator[None]:
+    """Hold ``path`` against other processes. Raises ``BlockingIOError`` if another process holds it.
+
+    Without locks, the file contains its holder's process ID. That only excludes processes on the same machine.
+    """
+    with path.open("a+b", buffering=0) as file:
+        if not try_lock(file.fileno()):
+            file.seek(0)
+            if _is_running(file.read()):
+                raise BlockingIOError(path)
+            file.truncate(0)
+            file.write(b"%d" % os.getpid())
+        try:
+            yield
+        finally:
+            file.truncate(0)
+
+
+def lockable_folder(preferred: Path) -> Path:
+    """``preferred`` if it supports the locks that SQLite needs; otherwise a temporary folder, removed at exit."""
+    preferred.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryFile(dir=preferred) as file:
+        try:
+            fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except OSError:
+            folder = tempfile.mkdtemp(prefix="distlab-")
+            atexit.register(shutil.rmtree, folder, ignore_errors=True)
+            return Path(folder)
+    return preferred
+
+
+def _is_running(pid: bytes) -> bool:
+    try:
+        os.kill(int(pid), 0)
+    except (OSError, ValueError, OverflowError):
+        return False
+    return True
