@@ -19,7 +19,8 @@ from rich.text import Text
 
 from distlab.cli.program import MORE_FILES, PASSED, SETUP
 from distlab.cli.screen import Screen, joined, styled, wrapped
-from distlab.grade.solution import lab_names, root
+from distlab.cli.state_folder import own_folder
+from distlab.grade.solution import is_in_project, lab_names, root
 from distlab.live import durable
 from distlab.live.rlimits import FEWEST_FILES, allow_many_files
 from distlab.live.sockets import socket_folder
@@ -153,10 +154,8 @@ def _ports() -> tuple[str, str, str]:
 
 
 def _sync() -> tuple[str, str, str]:
-    folder = root() / ".distlab"
-    folder.mkdir(exist_ok=True)
     times = []
-    with tempfile.NamedTemporaryFile(dir=folder) as file:
+    with tempfile.NamedTemporaryFile(dir=own_folder() if is_in_project() else None) as file:
         for _ in range(25):
             file.write(b"x" * 4096)
             file.flush()
@@ -191,6 +190,8 @@ def _space() -> tuple[str, str, str]:
 
 
 def _writable() -> tuple[str, str, str]:
+    if not is_in_project():
+        return "warn", "not checked outside a project", "run this command in the project's folder"
     folder = root() / ".distlab"
     try:
         folder.mkdir(exist_ok=True)

@@ -214,11 +214,14 @@ def _environment(error: OSError) -> str:
 
 def _keep(error: BaseException) -> str:
     """Write the traceback to ``.distlab/crash.txt``; returns the path, or nothing if that fails."""
-    from distlab.cli.state_folder import own_folder, write
+    from distlab.grade.solution import is_in_project, root
 
     try:
-        file = own_folder() / "crash.txt"
-        write(file, "".join(traceback.format_exception(error)))
+        if not is_in_project():
+            return ""
+        file = root() / ".distlab" / "crash.txt"
+        file.parent.mkdir(exist_ok=True)
+        file.write_text("".join(traceback.format_exception(error)), "utf-8", "replace")
     except OSError:
         return ""
     return os.path.relpath(file, Path.cwd())

@@ -11,12 +11,22 @@ from pathlib import Path
 
 import click
 
-from distlab.grade.solution import root
+from distlab.cli.program import NotReady
+from distlab.grade.solution import is_in_project, root
+
+
+def require_project() -> Path:
+    """The project's folder. Raises ``NotReady`` if there is none."""
+    if not is_in_project():
+        raise NotReady(
+            f"{root()} is not in a distlab project: run this command in the folder that contains labs/ and grading/"
+        )
+    return root()
 
 
 def own_folder() -> Path:
-    """The path of ``.distlab``; makes the folder if it does not exist. Raises ``OSError``."""
-    folder = root() / ".distlab"
+    """The path of ``.distlab``; makes the folder if it does not exist. Raises ``OSError``, ``NotReady``."""
+    folder = require_project() / ".distlab"
     folder.mkdir(exist_ok=True)
     return folder
 

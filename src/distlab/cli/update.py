@@ -11,7 +11,7 @@ import click
 from distlab.cli.paths import Typed
 from distlab.cli.program import PASSED, NotReady, usage
 from distlab.cli.screen import Screen, plural
-from distlab.cli.state_folder import shown, write
+from distlab.cli.state_folder import require_project, shown, write
 from distlab.grade.install import apply, changes, read_manifest
 from distlab.grade.release import MANIFEST
 from distlab.grade.solution import root
@@ -29,7 +29,7 @@ _OURS = ("__pycache__", ".distlab", ".venv")
 )
 def update(source: Path | None) -> int:
     """Bring in a new release without losing work."""
-    if any((root() / "grading").glob("lab*_*/reference")):
+    if any((require_project() / "grading").glob("lab*_*/reference")):
         raise NotReady(
             "this is the whole project and not a student's release, so there is nothing to update: use git. "
             "In a release, update replaces everything but what you changed"

@@ -54,14 +54,23 @@ class NoSuchThing(DistlabError):
 
 
 def root() -> Path:
-    """The project's folder: the nearest parent with ``labs`` and ``grading``, or the one of the installed distlab."""
+    """The project's folder: the nearest parent with ``labs`` and ``grading``, or distlab's own source tree.
+
+    Otherwise it is the working directory, never a folder of Python's environment: see :func:`is_in_project`.
+    """
     if "DISTLAB_ROOT" in os.environ:
         return Path(os.environ["DISTLAB_ROOT"]).expanduser().resolve()
     here = Path.cwd()
     for folder in (here, *here.parents):
         if (folder / "grading").is_dir() and (folder / "labs").is_dir():
             return folder
-    return Path(__file__).resolve().parents[3]
+    source = Path(__file__).resolve().parents[2]
+    return source.parent if source.name == "src" and (source.parent / "grading").is_dir() else here
+
+
+def is_in_project() -> bool:
+    """Whether :func:`root` found a project. If not, commands may only write files that the user names."""
+    return "DISTLAB_ROOT" in os.environ or (root() / "grading").is_dir()
 
 
 def lab_names() -> list[str]:
