@@ -4,6 +4,7 @@ npm brings Pyodide (Python for browsers), CodeMirror and esbuild, and pip the pa
 made is kept until something changes that goes into it.
 """
 
+import base64
 import hashlib
 import importlib.util
 import json
@@ -12,11 +13,13 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import zipfile
 from collections.abc import Iterable
 from pathlib import Path
 
 from markdown.extensions.toc import slugify
+from packaging.requirements import Requirement
 
 from distlab.core.overlay import modules_in
 from distlab.grade.lab import Lab, Part
@@ -36,6 +39,10 @@ PYODIDE = (
 PYTHON, PLATFORM = "3.14", "pyemscripten_2026_0_wasm32"
 """Those of the Pyodide release in ``package.json``."""
 
+LOCK = ROOT / "requirements.lock"
+PACKAGES = ("click", "hypothesis", "msgspec", "networkx", "rich", "sortedcontainers")
+"""What Python needs in the browser besides distlab. Versions and hashes come from :data:`LOCK`, as in a terminal."""
+
 HEAVY = "networkx"
 """The package that only some labs import: it is packed with them."""
 
@@ -53,7 +60,7 @@ class CannotBeMade(Exception):
 def made() -> Path:
     """What a site with a workbench has more: the folder ``workbench``, and ``offline.js``. Raises ``CannotBeMade``."""
     folders = (HERE, ROOT / "src", ROOT / "grading")
-    inputs = [Path(__file__), *(file for folder in folders for file in _files(folder))]
+    inputs = [Path(__file__), LOCK, *(file for folder in folders for file in _files(folder))]
     return kept("workbench", _digest(inputs), _make)
 
 
@@ -82,7 +89,7 @@ def _make(site: Path) -> None:
         needs_heavy = any(HEAVY in f.read_text() for f in own if f.suffix == ".py")
         heavy = _python(packages / HEAVY) if needs_heavy else []
         _pack(target / f"{lab}.zip", {ROOT: own, packages: heavy})
-    _write_offline(site, target)
+    write_service_worker(site)
 
 
 def parts(*, with_own_work: bool) -> str:
@@ -138,18 +145,35 @@ def _install_node_packages() -> None:
     _run("npm", "ci", cwd=NODE)
 
 
+def locked_requirements() -> str:
+    """The entries of the students' lock for :data:`PACKAGES` on Pyodide's Python version, with their hashes."""
+    python = {"python_version": PYTHON, "python_full_version": f"{PYTHON}.0"}
+    lines = []
+    for entry in LOCK.read_text().replace("\\\n", "").splitlines():
+        pin, *hashes = entry.split("--hash=")
+        wanted = Requirement(pin.strip())
+        if wanted.name in PACKAGES and (not wanted.marker or wanted.marker.evaluate(python)):
+            lines.append(" --hash=".join([f"{wanted.name}{wanted.specifier}", *hashes]))
+    return "\n".join(lines)
+
+
 def _python_packages() -> Path:
     """The folder with the packages that Python needs in the browser."""
-    wanted = HERE / "requirements.txt"
+    wanted = locked_requirements()
 
     def install(folder: Path) -> None:
         if importlib.util.find_spec("pip") is None:  # uv makes environments without it
             _run(sys.executable, "-m", "ensurepip")
         platform = ("--platform", PLATFORM, "--python-version", PYTHON, "--only-binary", ":all:")
-        where = ("--no-deps", "--requirement", str(wanted), "--target", str(folder))
-        _run(sys.executable, "-m", "pip", "install", *platform, *where)
+        with tempfile.TemporaryDirectory() as scratch:
+            file = Path(scratch, "requirements.txt")
+            file.write_text(wanted)
+            what = ("--no-deps", "--require-hashes", "--requirement", str(file))
+            # pip would compare each package's required Python with its own, not with Pyodide's.
+            where = ("--ignore-requires-python", "--target", str(folder))
+            _run(sys.executable, "-m", "pip", "install", *platform, *what, *where)
 
-    return kept("packages", _digest([wanted]) + PLATFORM, install)
+    return kept("packages", hashlib.sha256(wanted.encode()).hexdigest() + PLATFORM, install)
 
 
 def _python(folder: Path) -> list[Path]:
@@ -182,14 +206,21 @@ def _pack(target: Path, files: dict[Path, list[Path]]) -> None:
                 archive.writestr(name, file.read_bytes(), zipfile.ZIP_DEFLATED)
 
 
-def _write_offline(site: Path, target: Path) -> None:
-    """Write the worker that keeps the pages for visits without a network; it knows the workbench's files."""
-    files = _files(target)
-    first = [f.relative_to(site).as_posix() for f in files if not re.match(r"lab\d", f.name)]
-    text = (HERE / "offline.js").read_text().replace("VERSION", _digest(files)[:16])
-    (site / "offline.js").write_text(
-        text.replace("[/* FILES */]", json.dumps([*first, "workbench/parts.json"]))
-    )
+def write_service_worker(site: Path) -> None:
+    """Write ``offline.js``, which caches the site; it contains the hashes of the files in ``site/workbench``."""
+    files = [file for file in _files(site / "workbench") if file.name != "parts.json"]
+    hashes = {file.relative_to(site).as_posix(): _integrity(file) for file in files}
+    version = hashlib.sha256(json.dumps(hashes).encode()).hexdigest()[:16]
+    first = [path for path in hashes if not re.match(r"workbench/lab\d", path)]
+    checked = {path: "" if path.endswith(".html") else value for path, value in hashes.items()}
+    text = (HERE / "offline.js").read_text().replace("VERSION", version)
+    text = text.replace("[/* FILES */]", json.dumps([*first, "workbench/parts.json"]))
+    (site / "offline.js").write_text(text.replace("{/* HASHES */}", json.dumps(checked)))
+
+
+def _integrity(file: Path) -> str:
+    """The file's hash in the format of Subresource Integrity."""
+    return "sha256-" + base64.b64encode(hashlib.sha256(file.read_bytes()).digest()).decode()
 
 
 def _run(*command: str, cwd: Path = ROOT) -> None:

@@ -1,35 +1,54 @@
-// Keeps what was loaded, so that the next visit needs no network. Pages are asked for anew where there is one.
-const KEPT = "distlab-VERSION";
+// The service worker: caches the site, so that the next visit needs no network.
+//
+// Each release of each course has its own cache. The workbench's files come from that cache, and enter it only with
+// this release's hash, so neither the HTTP cache nor a proxy can mix two releases. Other pages are fetched when possible.
+const SCOPE = self.registration.scope;
+const PREFIX = `distlab ${SCOPE} `;
+const CACHE = `${PREFIX}VERSION`;
+const HASHES = {/* HASHES */}; // path -> integrity value; empty for HTML, which some servers add scripts to
 const FIRST = [/* FILES */];
+
+const download = (path) => new Request(SCOPE + path, { cache: "reload", integrity: HASHES[path] ?? "" });
 
 self.addEventListener("install", (event) => {
   self.skipWaiting();
-  event.waitUntil(caches.open(KEPT).then((kept) => kept.addAll(FIRST)));
+  event.waitUntil(caches.open(CACHE).then((cache) => cache.addAll(FIRST.map(download))));
 });
-self.addEventListener("activate", (event) =>
-  event.waitUntil(
-    (async () => {
-      for (const name of await caches.keys()) if (name !== KEPT && name.startsWith("distlab-")) await caches.delete(name);
-      await clients.claim();
-    })(),
-  ),
-);
-
+self.addEventListener("activate", (event) => event.waitUntil(activate()));
 self.addEventListener("fetch", (event) => {
-  const url = new URL(event.request.url);
-  if (event.request.method === "GET" && url.origin === location.origin) event.respondWith(answer(event.request));
+  if (event.request.method === "GET" && event.request.url.startsWith(SCOPE)) event.respondWith(respond(event.request));
 });
 
-async function answer(request) {
-  const kept = await caches.open(KEPT);
-  const old = await kept.match(request, { ignoreSearch: true });
-  if (old && request.url.includes("/workbench/") && !request.url.endsWith("/parts.json")) return old;
+async function activate() {
+  const outdated = await clients.matchAll(); // the pages of the previous worker; none on a first visit
+  for (const name of await caches.keys()) {
+    if (name !== CACHE && name.startsWith(PREFIX)) await caches.delete(name);
+    else if (name.startsWith("distlab-")) await leaveSharedCache(name);
+  }
+  await clients.claim();
+  // Not awaited: the reload's requests are only handled once activation has finished.
+  for (const page of outdated) if (page.url.startsWith(`${SCOPE}workbench/`)) page.navigate(page.url).catch(() => {});
+}
+
+// Earlier releases named their caches "distlab-…" without the course, so another course may still use this one.
+async function leaveSharedCache(name) {
+  const cache = await caches.open(name);
+  for (const request of await cache.keys()) if (request.url.startsWith(`${SCOPE}workbench/`)) await cache.delete(request);
+  if (!(await cache.keys()).some(({ url }) => url.endsWith("/workbench/packages.zip"))) await caches.delete(name);
+}
+
+async function respond(request) {
+  const cache = await caches.open(CACHE);
+  const cached = await cache.match(request, { ignoreSearch: true });
+  const path = request.url.slice(SCOPE.length).split(/[?#]/)[0];
+  const isOfRelease = Object.hasOwn(HASHES, path);
+  if (cached && isOfRelease) return cached;
   try {
-    const fresh = await fetch(request);
-    if (fresh.ok && fresh.status === 200) await kept.put(request, fresh.clone());
+    const fresh = await fetch(isOfRelease ? download(path) : request);
+    if (fresh.status === 200) await cache.put(request, fresh.clone()).catch(() => {}); // the cache may be full
     return fresh;
   } catch (error) {
-    if (old) return old;
+    if (cached) return cached;
     throw error;
   }
 }

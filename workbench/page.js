@@ -18,16 +18,16 @@ export function showRun(page) {
   $("run").showModal();
 }
 
-// Settles when the service worker has Python's files, so that they are loaded once; or when there will be none.
-export const installed = new Promise((resolve) => {
-  const service = navigator.serviceWorker;
-  if (!service || service.controller) resolve();
-  service?.addEventListener("controllerchange", resolve);
-  service?.register("../offline.js").then(({ installing }) => {
-    if (!installing) resolve();
-    installing?.addEventListener("statechange", () => installing.state === "redundant" && resolve());
-  }).catch(resolve);
-});
+// Settles when the service worker of the latest release is active, so that Python's files are loaded once; or when there
+// will be none. A worker that replaces an older one reloads the page.
+export const installed = (async () => {
+  const registration = await navigator.serviceWorker.register("../offline.js", { updateViaCache: "none" });
+  if (!registration.installing) await registration.update();
+  const worker = registration.installing ?? registration.waiting ?? registration.active;
+  while (!["activated", "redundant"].includes(worker.state)) {
+    await new Promise((resolve) => worker.addEventListener("statechange", resolve, { once: true }));
+  }
+})().catch(() => {});
 
 // Visits without a network: what was loaded before the service worker came is asked for once more, so that it keeps it.
 export function keepOffline(addresses) {

@@ -2,8 +2,8 @@
 import { loadPyodide } from "./pyodide/pyodide.mjs";
 
 const fetched = async (file) => {
-  const answer = await fetch(file).catch(() => {
-    throw new Error(`${file} could not be loaded: the first visit to a lab needs a network.`);
+  const answer = await fetch(file, { cache: "no-cache" }).catch(() => {
+    throw new Error(`${file} could not be loaded. Connect to the network and reload this page.`);
   });
   if (!answer.ok) throw new Error(`${file}: ${answer.status} ${answer.statusText}`);
   return answer.arrayBuffer();

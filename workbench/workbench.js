@@ -6,9 +6,10 @@ import { EditorState, Prec } from "@codemirror/state";
 import { keymap } from "@codemirror/view";
 import { basicSetup, EditorView } from "codemirror";
 import { $, element, installed, keepOffline, showRun } from "./page.js";
+import * as storage from "./storage.js";
 import { Python, Stopped } from "./worker.js";
 
-const { parts, given } = await (await fetch("parts.json")).json();
+const { parts, given } = await (await fetch("parts.json", { cache: "no-cache" })).json();
 const say = (text) => ($("status").textContent = text);
 const FIRST_WORDS = $("result").innerHTML;
 let part = parts[0];
@@ -16,19 +17,40 @@ let part = parts[0];
 // -- what is kept in the browser, by path: lab0_rpc/echo.py ---------------------------------------------------------
 
 const served = new Map(parts.flatMap((one) => Object.entries(one.files).map(([file, text]) => [`${one.lab}/${file}`, text])));
-const unsaved = new Map(); // texts that the browser had no room for
-const written = (path) => unsaved.get(path) ?? localStorage.getItem(`distlab:${path}`);
+const legacyOwner = storage.migrate();
+const written = storage.load;
 const textOf = (path) => written(path) ?? served.get(path);
+let isPersistent = false;
 
 function keep(path, text) {
-  try {
-    if (text === served.get(path)) localStorage.removeItem(`distlab:${path}`);
-    else localStorage.setItem(`distlab:${path}`, text);
-    unsaved.delete(path);
-  } catch {
-    unsaved.set(path, text);
-    say("This browser has no room to keep your work: press Download before you leave.");
-  }
+  storage.store(path, text === served.get(path) ? null : text);
+  showStorageWarning();
+}
+
+function showStorageWarning() {
+  const isFailing = !storage.isAvailable || storage.hasUnsaved();
+  $("not-saved").hidden = !isFailing;
+  $("not-persistent").hidden = isFailing || isPersistent;
+}
+
+async function requestPersistence() {
+  showStorageWarning(); // the browser may wait for the student's permission
+  isPersistent = await storage.requestPersistence();
+  showStorageWarning();
+}
+
+function offerLegacyWork() {
+  $("legacy-owner").textContent = legacyOwner;
+  $("legacy").hidden = false;
+  const decide = (action) => () => {
+    action();
+    $("legacy").hidden = true;
+    for (const [index, one] of parts.entries()) $("part").options[index].text = label(one);
+    show(open);
+    showStorageWarning();
+  };
+  $("legacy-copy").onclick = decide(storage.copyLegacyWork);
+  $("legacy-ignore").onclick = decide(storage.ignoreLegacyWork);
 }
 
 const filesOf = (paths) => Object.fromEntries(paths.map((path) => [path.split("/")[1], textOf(path)]));
@@ -144,11 +166,11 @@ function report(answer) {
   $("result").scrollIntoView({ block: "nearest" });
 }
 
-const earnedIn = (one) => localStorage.getItem(`distlab-points:${one.name}`);
+const earnedIn = (one) => storage.load(`points:${one.name}`);
 const label = (one) => `${one.name} ${earnedIn(one) === null ? "" : `(${earnedIn(one)}/${one.points}) `}${one.title}`;
 
 function notePoints(earned) {
-  if (!unsaved.size) localStorage.setItem(`distlab-points:${part.name}`, earned);
+  storage.store(`points:${part.name}`, String(earned));
   $("part").selectedOptions[0].text = label(part);
   if (earned < part.points) return;
   const total = (of) => parts.filter((one) => one.lab === part.lab).reduce((sum, one) => sum + Number(of(one)), 0);
@@ -225,8 +247,8 @@ $("result").onclick = (event) => {
   else if (file in part.files || file in given[part.lab]) show(file, Number(place));
 };
 addEventListener("popstate", choose);
-addEventListener("storage", ({ key }) => key === `distlab:${part.lab}/${open}` && show(open)); // another tab has written
-addEventListener("beforeunload", (event) => unsaved.size && event.preventDefault());
+addEventListener("storage", ({ key }) => storage.isKeyOf(key, `${part.lab}/${open}`) && show(open)); // another tab has written
+addEventListener("beforeunload", (event) => storage.hasUnsaved() && event.preventDefault());
 
 $("handout").addEventListener("load", ({ target }) => {
   for (const link of target.contentDocument.querySelectorAll(".workbench")) link.remove(); // they lead here
@@ -238,6 +260,8 @@ $("handout").onload = keepOffline(() => {
 });
 
 choose();
+requestPersistence();
+if (legacyOwner) offerLegacyWork();
 busy("Starting Python …", async () => {
   await installed;
   python = new Python();

@@ -129,7 +129,7 @@ def test_a_right_program_gets_full_points_and_is_packed_to_be_handed_in(
     page.evaluate("localStorage.clear()")
     page.set_input_files("#open", file)
     page.wait_for_function("document.getElementById('status').textContent == '2 files opened'")
-    assert page.evaluate("localStorage['distlab:lab0_rpc/echo.py']") == sources["echo"]
+    assert page.evaluate("localStorage['distlab / lab0_rpc/echo.py']") == sources["echo"]
 
 
 def test_the_next_visit_needs_no_network(page: Page) -> None:
