@@ -244,10 +244,7 @@ def consume(
             waits = name == names[-1] and not came
             wait = 300 * MS if waits and places[name] >= 0 else 0
             take = cluster.requests.Take(name, places[name], max_wait=wait, patience=patience)
-            try:
-                _, _, places[name], records = cluster.ask(take)
-            except Refusal as refusal:
-                raise Refusal(refusal.code, refusal.about or name) from None
+            _, _, places[name], records = cluster.ask(take)
             came = came or bool(records)
             for record in records:
                 sys.stdout.buffer.write(_shown(name, record, fields) + b"\n")
