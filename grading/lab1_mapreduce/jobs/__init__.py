@@ -205,6 +205,13 @@ PARTS = (
                 "first-wins",
                 judge=all_of(commits.one_attempt_counts, work.no_record_counts_twice),
                 needs=(seen.TOO_LATE, seen.PAUSED, seen.TWIN),
+                exams=(
+                    exam(
+                        "counters of a rejected attempt",
+                        nodes.rejected_counters_are_ignored,
+                        "recovery",
+                    ),
+                ),
             ),
             _one_output_of_each(5, needs=(seen.LOST_OUTPUT,)),
             Promise(
@@ -236,7 +243,14 @@ PARTS = (
                 9,
                 needs=(seen.DIED, seen.LOST_OUTPUT),
                 judge=all_of(liveness.ends_in_time, words.who_works_says_so),
-                exams=(exam("work after Abandon", nodes.works_again_after_abandon, "worker"),),
+                exams=(
+                    exam("work after Abandon", nodes.works_again_after_abandon, "worker"),
+                    exam(
+                        "a worker returns after many lease expiries",
+                        nodes.returning_worker_gets_work,
+                        "master",
+                    ),
+                ),
             ),
         ),
     ),
@@ -319,6 +333,7 @@ PARTS = (
                 "checkpoint",
                 judge=all_of(reexecution.noted_is_remembered, reexecution.names_are_new),
                 needs=(seen.MASTER_BACK,),
+                exams=(exam("checkpoint size", nodes.checkpoints_stay_small, "checkpoint"),),
             ),
             Promise(
                 "MR-L3",

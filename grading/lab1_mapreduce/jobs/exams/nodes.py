@@ -13,6 +13,7 @@ from distlab.core.objects import Objects
 from distlab.grade.exams import Bench, Wrong, require
 from distlab.grade.solution import Solution
 from grading.lab1_mapreduce.jobs.cluster import LEASE
+from grading.lab1_mapreduce.jobs.judges.liveness import BOUND
 from labs.lab1_mapreduce import protocol as p
 from labs.lab1_mapreduce.attempts import MapAttempt
 
@@ -23,6 +24,12 @@ TICKS = 50
 _LINE = b"a b\n"
 _COUNTERS = (("records", 1), ("skipped", 0))
 _MASTER = "master-1"
+
+EXPIRIES = 15
+"""How often a worker's lease expires in one test; more than the default ``max_failures``."""
+
+MAX_CHECKPOINT_BYTES = 250_000
+"""Limit for the master's disk in a job of 100 map tasks. The reference needs less than a tenth of it."""
 
 
 def _job(maps: int) -> tuple[p.JobSpec, Objects]:
@@ -85,6 +92,12 @@ class _Master(Bench):
         if self.config.lease is None:
             del self.saying[worker]
 
+    def expire_lease(self, worker: str) -> None:
+        """The worker sends nothing for two leases."""
+        del self.saying[worker]
+        for _ in range(2 * LEASE // TICK):
+            self.tick()
+
     def mapped(self, worker: str) -> p.Attempt:
         """The worker completes a map task."""
         attempt = self.attempt(worker, p.RunMap)
@@ -132,6 +145,64 @@ def any_message_renews_the_lease(solution: Solution) -> None:
                 "the output counts: any message renews a worker's lease",
                 f"the task is ordered again, from {worker}",
             )
+
+
+def returning_worker_gets_work(solution: Solution) -> None:
+    """The only worker gets a task however often its lease has expired."""
+    master = _Master(solution, maps=1)
+    master.attempt("worker-1", p.RunMap)
+    for expiries in range(1, EXPIRIES + 1):
+        master.expire_lease("worker-1")
+        deadline = master.time + BOUND
+        while not isinstance(answer := master.answer("worker-1"), p.RunMap):
+            require(
+                master.time < deadline,
+                f"The only worker is back after lease expiry number {expiries}, but gets no task",
+                f"RunMap within {BOUND // MS} ms",
+                answer,
+            )
+
+
+def rejected_counters_are_ignored(solution: Solution) -> None:
+    """Two attempts of a map task report different counters, in either order. Only the accepted report counts."""
+    for order in (("worker-1", "worker-2"), ("worker-2", "worker-1")):
+        master = _Master(solution, maps=1)
+        attempts = {"worker-1": master.attempt("worker-1", p.RunMap)}
+        master.expire_lease("worker-1")
+        attempts["worker-2"] = master.attempt("worker-2", p.RunMap)
+        counts = {attempts["worker-1"]: 10, attempts["worker-2"]: 200}
+        for worker in order:
+            counters = (("matches", counts[attempts[worker]]), *_COUNTERS)
+            master.report(worker, p.MapDone(attempts[worker], (20,), counters))
+        accepted = {counts[noted.attempt] for noted in master.said(p.Noted) if noted.accepted}
+        reduced = master.attempt("worker-3", p.RunReduce)
+        master.objects.put_if_absent(p.part_key("job", 0), b"a\t1\nb\t1\n")
+        master.report("worker-3", p.ReduceDone(reduced))
+        master.deliver(p.Submit(master.spec), "client")
+        master.tick()
+        for over in master.said(p.JobOver):
+            total = dict(over.record.counters).get("matches")
+            require(
+                total in accepted,
+                f"Two attempts of one map task completed, first on {order[0]} and then on {order[1]}. "
+                "The job's counter 'matches' is not that of the accepted attempt",
+                " or ".join(map(str, sorted(accepted))),
+                total,
+            )
+
+
+def checkpoints_stay_small(solution: Solution) -> None:
+    """The master's disk grows with its state, not with the number of checkpoints that it has written."""
+    master = _Master(solution, maps=100, lease=None)
+    for completed in range(1, 101):
+        master.mapped("worker-1")
+        size = sum(map(master.files.size, master.files.files()))
+        require(
+            size <= MAX_CHECKPOINT_BYTES,
+            f"The master's files are too large after {completed} of 100 map tasks",
+            f"at most {MAX_CHECKPOINT_BYTES:,} bytes",
+            f"{size:,} bytes",
+        )
 
 
 def _after_a_job(solution: Solution) -> tuple[_Master, p.Attempt, p.Attempt]:

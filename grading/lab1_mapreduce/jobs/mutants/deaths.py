@@ -518,3 +518,29 @@ class PatienceIsUsedUp(Worker):
         unanswered = self.unanswered
         super().ask()
         self.unanswered = unanswered
+
+
+@mutant("MR-L1")
+class BlacklistsWorkers(Master):
+    """Assigns no task to a worker whose lease has expired five times, even if no other worker is left."""
+
+    expiries: Counter[Address]
+
+    def on_start(self) -> None:
+        self.expiries = Counter()
+        super().on_start()
+
+    def on_worker_silent(self, timer: WorkerSilent) -> None:
+        self.expiries[timer.worker] += 1
+        super().on_worker_silent(timer)
+
+    def order_for(self, worker: Address, request: p.Request) -> p.RunMap | p.RunReduce | None:
+        return None if self.expiries[worker] >= 5 else super().order_for(worker, request)
+
+
+@mutant("MR-S3", replaces="recovery:accept", source="MAPREDUCE-5000")
+def counters_of_last_report(task: Task, done: Accepted, counters: p.Counters, now: int) -> bool:
+    """Stores the counters of every report, so a rejected attempt overwrites those of the accepted one."""
+    is_accepted = recovery_accept(task, done, counters, now)
+    task.counters = counters
+    return is_accepted

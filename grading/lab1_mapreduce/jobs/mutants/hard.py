@@ -236,3 +236,10 @@ def success_beats_failure(store: Store, record: p.JobRecord) -> p.JobRecord:
     if before is not None and before.failure and not record.failure:
         store.delete(p.outcome_key(record.job))
     return fencing_settle(store, record)
+
+
+@mutant("MR-S10", replaces="checkpoint:save", kind="cost")
+def keeps_old_checkpoints(disk: Disk, epoch: int, tables: dict[str, JobTable]) -> None:
+    """Keeps a copy of every checkpoint, so disk usage grows with the square of the number of tasks."""
+    checkpoint_save(disk, epoch, tables)
+    disk.append("old-checkpoints", disk.read(f"{checkpoint.FOLDER}{epoch:09}"))
