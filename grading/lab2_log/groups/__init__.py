@@ -58,6 +58,7 @@ PART_G1 = Part(
                 exam("round-robin deals in order", assignors.deals_in_order),
                 exam("sticky is balanced", assignors.balanced),
                 exam("sticky moves little", assignors.moves_little),
+                exam("a large group grows", assignors.scales_out),
             ),
         ),
         Promise(
@@ -95,6 +96,7 @@ PART_G2 = Part(
                 exam("tools are answered", group_log.tools),
                 exam("what members say of themselves", rebalances.says_what_it_was_told),
                 exam("a late word of the log", group_log.a_late_word_of_the_log),
+                exam("a member with another assignor", rebalances.rejects_another_assignor),
             ),
         ),
         Promise(
@@ -214,7 +216,10 @@ PART_G3 = Part(
                 )
             ),
             needs=(TAKEN_OVER,),
-            exams=(exam("lag", member_exams.lags),),
+            exams=(
+                exam("lag", member_exams.lags),
+                exam("a stale fetch reply", member_exams.ignores_stale_fetch),
+            ),
         ),
         Promise(
             "CG-S4",
@@ -239,7 +244,10 @@ PART_G3 = Part(
             "no-herd",
             judge=each_group(all_of(coordinators.joins_once, liveness.keeps_its_share)),
             needs=(KEPT,),
-            exams=(under_load("G3", cluster.stage, generate.load),),
+            exams=(
+                exam("the leader's assignor", member_exams.uses_configured_assignor),
+                under_load("G3", cluster.stage, generate.load),
+            ),
         ),
         Promise(
             "CG-L3",

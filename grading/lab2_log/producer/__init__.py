@@ -10,7 +10,7 @@ from distlab.grade.prices import under_load
 from distlab.grade.solution import Solution
 from distlab.grade.trouble import ALL_TROUBLE, Trouble
 from grading.lab2_log.producer import cluster, generate
-from grading.lab2_log.producer.exams import broker, client, patience, records
+from grading.lab2_log.producer.exams import broker, client, outcomes, patience, records
 from grading.lab2_log.producer.judges import cost, safety
 from grading.lab2_log.producer.schedules import SCHEDULES
 
@@ -95,6 +95,7 @@ PART = Part(
                     "PR-S2",
                     CLIENT,
                     a_doubt_stays_one=client.doubt_stays,
+                    a_sent_batch_times_out=outcomes.sent_batch_is_unknown,
                     empty_is_not_none=records.empty_is_not_none,
                 ),
             ),

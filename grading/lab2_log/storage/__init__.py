@@ -7,7 +7,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.prices import under_load
 from distlab.grade.trouble import ALL_TROUBLE, Trouble
 from grading.lab2_log.storage import cluster, generate, judges, schedules
-from grading.lab2_log.storage.exams import storage
+from grading.lab2_log.storage.exams import storage, truncation
 
 PAGE = "labs/lab2.md"
 
@@ -72,6 +72,7 @@ PART_A = Part(
                 exam(
                     "torn before the old recovery point", storage.torn_further_down, code="LOG-S3"
                 ),
+                exam("a crash during a truncation", truncation.crash_during_truncation),
                 exam("cut to nothing", storage.cut_to_nothing, code="LOG-S3"),
                 exam("an index entry is torn", storage.torn_beside_the_batches, code="LOG-S3"),
                 exam("a gap before the active segment", storage.cleaned_at_its_end, code="LOG-S3"),

@@ -8,7 +8,10 @@ from distlab.grade.solution import Solution
 from grading.lab2_log.groups.exams.scripted import P0, P1, SOON, Coordinator
 from grading.lab2_log.groups.judges.coordinators import SLACK
 from labs.lab2_log.groups import (
+    COOPERATIVE,
+    INCONSISTENT_PROTOCOL,
     REBALANCE_IN_PROGRESS,
+    ROUND_ROBIN,
     Joined,
     LeaveGroup,
     Synced,
@@ -292,3 +295,26 @@ def says_what_it_was_told(solution: Solution) -> None:
         dict.fromkeys(("a-1", "b-1"), tuple(now.values())),
         "both have joined again, and the leader is not told what they say of themselves now",
     )
+
+
+def rejects_another_assignor(solution: Solution) -> None:
+    """A member whose assignor differs from the group's is rejected, also in a rebalance and after a failover."""
+    for assignor in (ROUND_ROBIN, COOPERATIVE):
+        forming, stable = Coordinator(solution), Coordinator(solution)
+        forming.join("a-1")
+        stable.gather("a-1")
+        for state, group in (
+            ("is forming", forming),
+            ("is stable", stable),
+            ("has a new coordinator", stable.restarted(solution)),
+        ):
+            group.advance(SOON)
+            group.join("b-1", assignor=assignor)
+            group.advance(SLACK)
+            errors = [answer.error for answer in group.heard("b-1", Joined)]
+            require(
+                set(errors) == {INCONSISTENT_PROTOCOL},
+                f"A group that uses assignor 'range' {state}, and b-1 joins with '{assignor}'",
+                f"Joined with error {INCONSISTENT_PROTOCOL}",
+                ", ".join(error or "Joined without an error" for error in errors) or "no reply",
+            )

@@ -136,3 +136,15 @@ def claims_to_what_is_gone(
 def gives_at_once(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
     """Sticky, in one step: the new owner begins while the old one has not heard yet."""
     return _sticky(members, sizes)
+
+
+@mutant("CG-S5", replaces="assignors:sticky")
+def limits_its_moves(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
+    """Takes at most 20 partitions from each member, so a large group stays unbalanced when it grows."""
+    answer = _sticky(members, sizes)
+    owners = _rightful(members, sizes)
+    for m in members:
+        moved = [p for p in m.owned if owners.get(p) == [m.member] and p not in answer[m.member]]
+        answer = {name: [p for p in share if p not in moved[20:]] for name, share in answer.items()}
+        answer[m.member] += moved[20:]
+    return answer

@@ -11,6 +11,7 @@ from labs.lab2_log.groups import (
     INCONSISTENT_PROTOCOL,
     NEVER,
     OUT_OF_RANGE,
+    RANGE,
     STICKY,
     CommitNow,
     Found,
@@ -25,7 +26,7 @@ from labs.lab2_log.groups import (
     RecordsFetched,
 )
 from labs.lab2_log.member import IN, OUT, Member, PollDue
-from labs.lab2_log.places import Place, begin_at
+from labs.lab2_log.places import Place, begin_at, take
 
 mutant = Mutants("G3")
 
@@ -192,3 +193,27 @@ class WatchesItsOwnTopics(Member):
             others = (size for size in answer.topics if size.topic not in self.config.topics)
             self.sizes |= {size.topic: size.partitions for size in others}
         super().on_metadata_is(answer, sender)
+
+
+@mutant("CG-S3", source="KAFKA-2978")
+class AcceptsStaleFetch(Member):
+    """Keeps fetched records although the position has changed since the fetch was sent."""
+
+    def on_records_fetched(self, answer: RecordsFetched, sender: Address) -> None:
+        for found in answer.found if answer.id in self.open else ():
+            place = self.places.get(found.partition)
+            if place is not None and place.position is not None:
+                take(place, found)
+        super().on_records_fetched(answer, sender)
+
+
+@mutant("CG-L2")
+class AssignsByRange(Member):
+    """Uses the range assignor where the group has chosen the sticky one, so partitions move needlessly."""
+
+    def on_metadata_is(self, answer: MetadataIs, sender: Address) -> None:
+        config = self.config
+        if config.assignor == STICKY:
+            self.config = structs.replace(config, assignor=RANGE)
+        super().on_metadata_is(answer, sender)
+        self.config = config

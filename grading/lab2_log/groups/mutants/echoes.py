@@ -198,3 +198,13 @@ class OvertakenByTheLogOnly(Coordinator):
         member, number = group.accepted.get(position.partition, ("", -1))
         is_on_its_way = (member, number) in group.unanswered and number > ask.id
         return not is_on_its_way and super().is_overtaken(group, position, ask)
+
+
+@mutant("CG-S1")
+class AcceptsAnyAssignor(Coordinator):
+    """Admits a member with another assignor. An eager leader then reassigns what a cooperative member still owns."""
+
+    def on_join_group(self, ask: JoinGroup, sender: Address) -> None:
+        if (group := self.groups.get(ask.group)) is not None:
+            group.assignor = ask.assignor
+        super().on_join_group(ask, sender)

@@ -281,6 +281,16 @@ class SilenceIsFailure(Producer):
 
 
 @mutant("PR-S2")
+class RejectedMeansFailed(Producer):
+    """Reports Fail for a batch that times out after every attempt was rejected. A duplicate may still be appended."""
+
+    def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
+        if queue.batches and refused is None:
+            refused = queue.batches[0]
+        super().give_up(queue, why, refused)
+
+
+@mutant("PR-S2")
 class LastWordCounts(Producer):
     """Judges by the last attempt: it was refused, so the record is not in the log. One of before was not answered."""
 

@@ -368,3 +368,17 @@ def checks_the_active_segment(
 def trusts_the_names_it_finds(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
     """Does not sync the folder at a start: segments that the last process deleted come back with the next crash."""
     return _open_log(cast(Disk, NoSync(disk, lambda path: path.endswith("/"))), folder, config)
+
+
+@mutant("LOG-S3")
+class TruncatesBeforeRecoveryPoint(CommitLog):
+    """Lowers the recovery point only after it has truncated the data. A crash in between leaves a hole before
+    the recovery point."""
+
+    def truncate(self, disk: Disk, end: int) -> None:
+        if end < self.end:
+            while len(self.segments) > 1 and self.active.base >= end:
+                self._drop(disk, self.segments.pop())
+            self.active.cut(disk, end, self.config.index_interval)
+            disk.sync(f"{self.folder}/")
+            self._vouch_for_less(disk, self.end)
