@@ -6,7 +6,10 @@ claim, each on top of those before it.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
+
+from msgspec import structs
 
 from distlab.core import MS
 from distlab.grade.exams import Wrong
@@ -19,6 +22,11 @@ CYCLE = 20 * MS
 """Longest time between two looks of the planner for which deadlines are judged."""
 SERVED = GRACE + 5 * CYCLE
 """Time within which a claim is served, where nothing else happens."""
+
+
+def unordered(claims: Sequence[Claim]) -> Counter[Claim]:
+    """The claims in a form that ignores their order and the order of each claim's victims."""
+    return Counter(structs.replace(claim, victims=tuple(sorted(claim.victims))) for claim in claims)
 
 
 class PreemptionOracle(FairnessOracle):
@@ -89,7 +97,7 @@ class PreemptionOracle(FairnessOracle):
             state.add(claim)
         state.nobody_falls_below_its_min()
         state.nobody_is_left_out()
-        if self.is_same and sorted(map(repr, claims)) != sorted(map(repr, self.last_claims)):
+        if self.is_same and unordered(claims) != unordered(self.last_claims):
             raise Wrong(
                 "nothing has happened since the last look, and the plan is another one",
                 self.last_claims,

@@ -101,3 +101,19 @@ class OneClaimWithVictimsANode(Draft):
         found = super().victims(node, need, among)
         is_taken = any(claim.node == node and claim.victims for claim in self.claims)
         return None if found and is_taken else found
+
+
+@variant()
+class AlternatesVictimOrder(Reclaimer):
+    """Lists the victims of each claim in reverse order in every second plan."""
+
+    is_reversed: bool = False
+
+    def plan(self, view: View) -> Plan:
+        plan = super().plan(view)
+        self.is_reversed = not self.is_reversed
+        claims = (
+            structs.replace(claim, victims=tuple(sorted(claim.victims, reverse=self.is_reversed)))
+            for claim in plan.claims
+        )
+        return structs.replace(plan, claims=tuple(claims))

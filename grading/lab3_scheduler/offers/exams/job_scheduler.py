@@ -55,7 +55,7 @@ def places(solution: Solution) -> None:
     scheduler = solution.module("job_scheduler").JobScheduler
     for name, tasks, more, expected in CASES:
         got = [task.name for task in scheduler(tasks).place("node-1", ROOM, "", **more)]
-        expect(got, expected, f"{name}: {', '.join(map(_shown, tasks))}")
+        expect(sorted(got), sorted(expected), f"{name}: {', '.join(map(_shown, tasks))}")
 
 
 def _shown(task: Task) -> str:
