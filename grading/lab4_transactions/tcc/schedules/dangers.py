@@ -48,7 +48,19 @@ DANGERS = (
         for when, faults in (
             ("from the beginning", ()),
             ("the manager dies meanwhile", (power_cut(MANAGER, "send", "Try", 3, back=50 * MS),)),
+            (
+                "the manager's clock jumps back",
+                (Fault(At(30 * MS), JumpClock(MANAGER, -31 * SECOND)),),
+            ),
         )
+    ),
+    schedule(
+        "a Try is lost, and the manager's clock jumps forward",
+        "a timeout must not expire early because the wall clock jumps",
+        ONE,
+        Fault(Nth(MANAGER, SECOND_BANK, 1, "Try"), Drop()),
+        Fault(At(30 * MS), JumpClock(MANAGER, 31 * SECOND)),
+        fine=True,
     ),
     schedule(
         "a bank is away, and others pay each other",
