@@ -1,5 +1,7 @@
 """What ``distlab submit`` hands in is what was graded here; what graders will not take is said at once."""
 
+import tarfile
+
 from distlab.grade.classroom.submissions import read
 from tests.cli.test_commands import Toy
 from tests.cli.test_paths import toy
@@ -21,3 +23,19 @@ def test_it_is_said_what_graders_will_leave_out(toy: Toy) -> None:
     assert "graders will leave out" in said
     assert "its name is not plain" in said
     assert "call it mine.tar.gz" in toy.run("submit", "--out", "mine").stdout
+
+
+def test_caches_and_litter_are_not_handed_in(toy: Toy) -> None:
+    litter = (
+        ".pytest_cache/v/cache/nodeids .mypy_cache/3.11/cache.db .hypothesis/examples/a .DS_Store Thumbs.db "
+        "keeper.py~ #keeper.py# .keeper.py.swp keeper.py.orig env/pyvenv.cfg env/lib/a.py x.egg-info/a.txt"
+    )
+    for name in ("notes.md", *litter.split()):
+        file = toy.root / "labs/lab9_toy" / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(bytes(6 << 20 if name.endswith("cache.db") else 1))
+    assert toy.run("submit").returncode == 0
+    with tarfile.open(toy.root / "submission.tar.gz") as archive:
+        names = {name.removeprefix("labs/lab9_toy/") for name in archive.getnames()}
+    assert names.isdisjoint(litter.split())
+    assert {"keeper.py", "notes.md"} <= names

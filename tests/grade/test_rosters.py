@@ -7,7 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from distlab.grade.classroom.rosters import NOTHING, Roster, listed
+from distlab.grade.classroom.matching import listed
+from distlab.grade.classroom.rosters import NOTHING, Roster
 from distlab.grade.classroom.sheets import NoTable, Sheet
 from distlab.grade.classroom.submissions import Submission
 from tests.grade.downloads import Person, gradebook, worksheet

@@ -17,15 +17,18 @@ Runs with the same ``--out`` are merged into one class.
 
 from __future__ import annotations
 
+import codecs
 import platform
 import zipfile
 from pathlib import Path
 
 import click
 
+from distlab.cli.class_feedback import write_feedback
 from distlab.cli.class_grades import LatePolicy, write_calculation
-from distlab.cli.class_import import ClassList, write_feedback
+from distlab.cli.class_import import ClassList
 from distlab.cli.class_results import ClassResults, state
+from distlab.cli.class_tables import Table
 from distlab.cli.paths import Typed
 from distlab.cli.program import OUR_FAULT, PASSED, NotReady, usage
 from distlab.cli.screen import Screen, plural
@@ -36,8 +39,9 @@ from distlab.grade.classroom import executors
 from distlab.grade.classroom.course import Plan, Record, Summary, grade_class
 from distlab.grade.classroom.entries import Refused
 from distlab.grade.classroom.file_names import readably
+from distlab.grade.classroom.matching import CHECK, NOT_LISTED, UNMATCHED
 from distlab.grade.classroom.merging import apart
-from distlab.grade.classroom.rosters import NOTHING, listed
+from distlab.grade.classroom.rosters import NOTHING
 from distlab.grade.classroom.seeds import Seeds, WeakSecret
 from distlab.grade.classroom.similarity import MUCH_LIKE, with_copies_named
 from distlab.grade.classroom.submissions import Submission, known_labs, read_download
@@ -57,6 +61,11 @@ from distlab.grade.solution import NoSuchThing, lab_names
     help="the class list, such as your platform's gradebook: grades go into a copy of it",
 )  # fmt: skip
 @click.option("--column", default="", help="of the class list: where grades go")
+@click.option(
+    "--groups", type=Typed(exists=True, dir_okay=False, path_type=Path),
+    help="with --roster: a table with the columns name and group, such as Canvas's group export",
+)  # fmt: skip
+@click.option("--encoding", default="", help="of tables that are not in Unicode, such as cp1250")
 @click.option(
     "--late", type=Typed(exists=True, dir_okay=False, path_type=Path),
     help="a table with the columns name, days late, extension",
@@ -97,6 +106,11 @@ from distlab.grade.solution import NoSuchThing, lab_names
 @click.option(
     "--partly-sealed", is_flag=True, help="grade also where this machine cannot put up every wall"
 )
+@click.option(
+    "--time-limit", type=click.IntRange(0), default=0,
+    help="seconds for each submission, shared among its parts; 0: no limit",
+)  # fmt: skip
+@click.option("--memory-limit", type=click.IntRange(384), help="megabytes for each submission")
 def class_(
     submissions: Path,
     out: Path | None,
@@ -120,6 +134,10 @@ def class_(
     address: str,
     jobs: int,
     partly_sealed: bool,
+    groups: Path | None = None,
+    encoding: str = "",
+    time_limit: int = 0,
+    memory_limit: int | None = None,
 ) -> int:
     """Grade SUBMISSIONS: what a learning platform gave you, or a folder with a folder or an archive of each student."""
     request = chosen(lab, part, "", seed, "own", prior, runs)
@@ -127,18 +145,35 @@ def class_(
         seeds = Seeds(seed, secret.read_bytes().strip() if secret else b"", per_student)
     except WeakSecret as error:
         usage(str(error))
-    plan = Plan(seeds, request.labs, request.part, prior, runs, own_tests)
+    plan = Plan(
+        seeds, request.labs, request.part, prior, runs, own_tests, time_limit, memory_limit or 0
+    )
     if (late is None) != (penalty is None) or (free_days and late is None):
         usage("say who was late, and what a day costs: --late late.csv --penalty 10")
     if own_tests and request.part:
         usage("extra points are those of a whole lab: --own-tests and --part do not go together")
-    policy = LatePolicy(late, penalty or 0, free_days) if late else None
+    if (groups or column) and roster is None:
+        usage("--groups and --column need a class list: --roster FILE")
+    try:
+        b"a".decode(codecs.lookup(encoding or "ascii").name, "replace")
+    except (LookupError, UnicodeError):
+        usage(f"there is no encoding {encoding!r}: try cp1252, cp1250 or shift_jis")
     screen = Screen()
-    class_list = ClassList(roster, column, plan) if roster else None
+    found = _found(submissions, out, plan, screen)
+    names = [submission.name for submission in found]
+    class_list = None
+    if roster:
+        members = Table(groups, encoding, names) if groups else None
+        class_list = ClassList(roster, column, plan, groups=members, encoding=encoding, names=names)
+        found = class_list.listed(found)
+        names += [submission.name for submission in found]
+    policy = LatePolicy(late, penalty or 0, free_days, encoding, names) if late else None
+    found = with_copies_named(found, plan.parts)
+    warnings = [text for table in (class_list, policy) if table for text in table.warnings()]
     if dry_run:
-        found = _found(submissions, out, plan, class_list, screen)
         known = ClassResults(out, plan).under_known_names(found) if out else found
         screen.show(IntakeTable(known))
+        _warn(screen, warnings)
         return PASSED
     if out is None:
         usage("name a folder for the results: --out FOLDER")
@@ -153,9 +188,7 @@ def class_(
     results, slugs = ClassResults(out, plan, is_anonymous=anonymous), set()
     found = [
         submission
-        for submission in results.under_known_names(
-            _found(submissions, out, plan, class_list, screen)
-        )
+        for submission in results.under_known_names(found)
         if submission.refused != NOTHING or results.find(submission.slug) is None
     ]
     if student:
@@ -184,17 +217,23 @@ def class_(
         write_calculation(records, plan, policy, out, screen)
     if class_list:
         class_list.write_grades(records, out, screen, policy)
+    warnings += [
+        f"{submission.name}: {remark}"
+        for submission in found
+        for remark in submission.remarks
+        if remark.startswith((CHECK, NOT_LISTED, UNMATCHED))
+    ]
+    _warn(screen, warnings)
     return code
 
 
-def _found(
-    download: Path,
-    out: Path | None,
-    plan: Plan,
-    class_list: ClassList | None,
-    screen: Screen,
-) -> list[Submission]:
-    """The submissions of a download and of the class list; says which files are nobody's."""
+def _warn(screen: Screen, warnings: list[str]) -> None:
+    for text in warnings:
+        screen.say(f"  {readably(text)}", "odd")
+
+
+def _found(download: Path, out: Path | None, plan: Plan, screen: Screen) -> list[Submission]:
+    """The submissions of a download; says which files are nobody's."""
     try:
         found, others = read_download(
             download, (out, out / "students") if out else (), known_labs(plan.labs)
@@ -212,7 +251,7 @@ def _found(
     if others:
         names = ", ".join(map(readably, others))
         screen.say(f"  neither a folder nor an archive, and nobody's: {names}", "odd")
-    return with_copies_named(listed(found, class_list.roster) if class_list else found, plan.parts)
+    return found
 
 
 def _say(

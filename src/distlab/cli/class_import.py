@@ -1,22 +1,23 @@
-"""Files that a learning platform imports: the grades in its own table, and each student's page as feedback."""
+"""The class list of ``distlab class``: names the submissions, and gets the grades for the platform to import."""
 
 from __future__ import annotations
 
-import io
-import zipfile
-from collections.abc import Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from distlab.cli.class_grades import LatePolicy, grades
+from distlab.cli.class_tables import Table
 from distlab.cli.program import usage
 from distlab.cli.screen import Screen, plural
 from distlab.cli.state_folder import shown, write
 from distlab.grade.classroom.course import Plan, Record
-from distlab.grade.classroom.platforms import feedback_name
-from distlab.grade.classroom.rosters import Roster
-from distlab.grade.classroom.sheets import NoTable
+from distlab.grade.classroom.file_names import readably
+from distlab.grade.classroom.matching import UNMATCHED, Matcher, listed, rows_of
+from distlab.grade.classroom.rosters import Listed
+from distlab.grade.classroom.sheets import NoTable, number
+from distlab.grade.classroom.submissions import Submission
 from distlab.grade.exports import parts_of_all
 from distlab.grade.solution import lab_names, load_lab
 
@@ -24,61 +25,99 @@ from distlab.grade.solution import lab_names, load_lab
 class ClassList:
     """The class list that an instructor has named, and the column for the points in it."""
 
-    def __init__(self, file: Path, column: str, plan: Plan) -> None:
-        self._file, self._plan = file, plan
+    def __init__(
+        self,
+        file: Path,
+        column: str,
+        plan: Plan,
+        *,
+        groups: Table | None = None,
+        encoding: str = "",
+        names: Collection[str] = (),
+    ) -> None:
+        self._file, self._plan, self._groups = file, plan, groups
+        self._table = Table(file, encoding, names)
+        self.roster = self._table.roster
+        if groups and not groups.roster.has("group"):
+            usage(f"{shown(groups.file)}: it has no column of groups: call one of them group")
+        self._matcher = Matcher(self.roster, groups.roster if groups else None)
         try:
-            self.roster = Roster(file.read_bytes())
             labs = {load_lab(lab).number for lab in plan.labs or lab_names()}
-            self._column = self.roster.grade_column(column, labs)
+            self._column = self.roster.grade_column(column, labs, plan.part)
         except NoTable as error:
             usage(f"{shown(file)}: {error}")
+
+    def listed(self, found: Sequence[Submission]) -> list[Submission]:
+        """A submission for each student of the list, and those that belong to none."""
+        return listed(found, self.roster, self._groups.roster if self._groups else None)
+
+    def warnings(self) -> Iterator[str]:
+        """What was guessed or not read, and whether there is no place for grades."""
+        yield from self._table.warnings()
+        if self._groups:
+            yield from self._groups.warnings()
+            if unknown := self._matcher.unknown_members:
+                yield f"{shown(self._groups.file)}: not in the class list: {rows_of(unknown)}"
+        if self._column is None:
+            yield (
+                f"{shown(self._file)} has no column for grades, so none are written: add a column 'points', "
+                f"or use --column with one of {', '.join(filter(None, self.roster.headings))}"
+            )
 
     def write_grades(
         self, records: Sequence[Record], out: Path, screen: Screen, late: LatePolicy | None = None
     ) -> None:
         """Write a copy of the table with the points of the parts that were asked for."""
-        if self._column is None:
+        if (column := self._column) is None:
             return
         parts = parts_of_all(record.report for record in records if record.report)
         asked = parts.keys() & self._plan.parts.keys()
         of = sum(parts[name].points for name in asked)
-        points = {
-            student.row: grade.total
-            for grade in grades(records, self._plan, late)
-            for student in self.roster.find(grade.student.ids, grade.student.name)
-        }
-        best = self.roster.fill(self._column, points, of)
+        points, unplaced = self._points(records, late)
+        before = {student: self.roster.text(student.row, column) for student in points}
+        kept = [student for student in points if not self.roster.is_writable(student.row, column)]
+        best = self.roster.fill(column, {student.row: n for student, n in points.items()}, of)
         file = write(out / "grades" / self._file.name, bytes(self.roster.sheet))
-        converted = f", with {best:g} for all {of} points" if points and best != of else ""
-        column = self.roster.heading(self._column)
-        screen.say(
-            f"{shown(file)}: {plural(len(points), 'grade')} to import as {column}{converted}"
-        )
+        count = len(points) - len(kept)
+        converted = f", with {best:g} for all {of} points" if count and best != of else ""
+        heading = readably(self.roster.heading(column))
+        screen.say(f"{shown(file)}: {plural(count, 'grade')} to import as {heading}{converted}")
         if (parts.keys() - asked) & replace(self._plan, part="").parts.keys():
             only = ", ".join(sorted(asked))
             screen.say(
                 f"  of {only} alone: for grades of the whole lab, give the command without a part",
                 "odd",
             )
+        for what, which in (
+            ("replaced an earlier grade", self._replaced(before, column)),
+            (
+                "not written, because the cell holds text",
+                [f"{s.name} ({before[s]!r})" for s in kept],
+            ),
+            ("not written, because no row matches", unplaced),
+        ):
+            if which:
+                screen.say(f"  {what}: {', '.join(map(readably, which))}", "odd")
         if others := len(self.roster.students) - len(points):
             screen.say(
                 f"  without points, and left as they were: {plural(others, 'student')}", "odd"
             )
 
+    def _points(
+        self, records: Sequence[Record], late: LatePolicy | None
+    ) -> tuple[dict[Listed, float], list[str]]:
+        """Student -> points, and the names of graded submissions without a row."""
+        found = grades(records, self._plan, late)
+        usable = [g for g in found if not any(r.startswith(UNMATCHED) for r in g.student.remarks)]
+        matches = self._matcher.all([(one.student.ids, one.student.name) for one in usable])
+        pairs = [(s, grade) for grade, m in zip(usable, matches, strict=True) for s in m.students]
+        placed = {grade.student.name for _, grade in pairs}
+        unplaced = [grade.student.name for grade in found if grade.student.name not in placed]
+        return {student: grade.total for student, grade in pairs}, unplaced
 
-def write_feedback(records: Sequence[Record], out: Path, screen: Screen) -> None:
-    """Write ``feedback.zip``: the page of each student, named so that Moodle and Canvas find whose it is."""
-    pages = {
-        feedback_name(source): out / "students" / record.slug / "index.html"
-        for record in records
-        for source in record.sources[-1:]
-    }
-    pages.pop("", None)
-    if not pages:
-        return
-    buffer = io.BytesIO()
-    with zipfile.ZipFile(buffer, "w") as archive:
-        for name, page in sorted(pages.items()):
-            archive.writestr(zipfile.ZipInfo(name), page.read_bytes(), zipfile.ZIP_DEFLATED)
-    file = write(out / "feedback.zip", buffer.getvalue())
-    screen.say(f"{shown(file)}: {plural(len(pages), 'page')} for students, to import")
+    def _replaced(self, before: Mapping[Listed, str], column: int) -> list[str]:
+        return [
+            f"{student.name} ({old} -> {new})"
+            for student, old in before.items()
+            if number(old) not in (None, number(new := self.roster.text(student.row, column)))
+        ]

@@ -10,6 +10,7 @@ import fcntl
 import hashlib
 import os
 import re
+from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from html import unescape
@@ -27,6 +28,7 @@ from distlab.grade import exports
 from distlab.grade.classroom.course import Plan, Record, Summary, summary
 from distlab.grade.classroom.difficulties import Difficulty, difficulties, spreads
 from distlab.grade.classroom.merging import apart, merged, news, with_origins
+from distlab.grade.classroom.names import agree
 from distlab.grade.classroom.rosters import NOTHING
 from distlab.grade.classroom.submissions import ARCHIVES, Submission
 from distlab.grade.signals import uninterrupted
@@ -70,13 +72,16 @@ class ClassResults:
         Earlier releases kept no numbers, and named students as their files.
         """
         known: dict[str, str] = {}
+        ids: dict[str, tuple[str, ...]] = {}
         for file in self._students.glob("*/record.json"):
             with suppress(OSError, msgspec.DecodeError):
                 student = msgspec.json.decode(file.read_bytes(), type=_Student)
                 known |= dict.fromkeys(student.ids or (f"file {student.name}",), student.name)
-        names = [_known_name(submission, known) for submission in found]
+                ids[student.name] = student.ids
+        names = [_known_name(submission, known, ids) for submission in found]
+        count = Counter(names)
         return [
-            replace(submission, name=name) if names.count(name) == 1 else submission
+            replace(submission, name=name) if count[name] == 1 else submission
             for submission, name in zip(found, names, strict=True)
         ]
 
@@ -235,10 +240,23 @@ class _Student(msgspec.Struct):
     ids: tuple[str, ...] = ()
 
 
-def _known_name(submission: Submission, known: Mapping[str, str]) -> str:
+def _known_name(
+    submission: Submission, known: Mapping[str, str], ids: Mapping[str, tuple[str, ...]]
+) -> str:
+    """The name of the student's record. ``known``: ID -> name of a record; ``ids``: the reverse."""
     files = (next((f[: -len(e)] for e in ARCHIVES if f.endswith(e)), f) for f in submission.sources)
-    names = {known[one] for one in (*submission.ids, *(f"file {f}" for f in files)) if one in known}
-    return names.pop() if len(names) == 1 else submission.name
+    names = {known[f"file {f}"] for f in files if f"file {f}" in known and not submission.group}
+    for one in known.keys() & submission.ids:
+        # Moodle's groups and participants share numbers, and Canvas lists a group under a member's number.
+        may_be_group = one.startswith("moodle " if not submission.group else ("moodle ", "canvas "))
+        if not may_be_group or agree(known[one], submission.name):
+            names.add(known[one])
+    if len(names) == 1:
+        return names.pop()
+    # A namesake must not replace the record. Moodle's numbers prove nothing: each assignment has its own.
+    kinds = {one.partition(" ")[0] for one in ids.get(submission.name, ())} & {"canvas", "sid"}
+    other = [one.partition(" ")[2] for one in submission.ids if one.partition(" ")[0] in kinds]
+    return f"{submission.name} {other[0]}" if other and not names else submission.name
 
 
 class _About(msgspec.Struct):

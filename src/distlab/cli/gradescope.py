@@ -26,6 +26,9 @@ from distlab.grade.solution import root
 FOLDERS = ("src", "grading", "tools")
 FILES = ("Makefile", "LICENSE", "README.md", "pyproject.toml", "requirements.lock")
 
+RESERVE = 60
+"""Seconds of Gradescope's timeout that are kept for starting up and writing the results."""
+
 SETUP = """\
 #!/usr/bin/env bash
 # Run once by Gradescope, when the image is built.
@@ -75,9 +78,24 @@ fi
     is_flag=True,
     help="grade also where Gradescope's machine cannot put up every wall",
 )
+@click.option(
+    "--timeout", type=click.IntRange(2), default=10, show_default=True,
+    help="the autograder's timeout in Gradescope's settings, in minutes",
+)  # fmt: skip
+@click.option(
+    "--memory", type=click.IntRange(384), default=768, show_default=True,
+    help="the container's memory in Gradescope's settings, in megabytes",
+)  # fmt: skip
 @click.option("--out", type=Typed(dir_okay=False, path_type=Path), default=Path("autograder.zip"))
 def gradescope(
-    lab: str, part: str, seed: int, secret: Path | None, partly_sealed: bool, out: Path
+    lab: str,
+    part: str,
+    seed: int,
+    secret: Path | None,
+    partly_sealed: bool,
+    out: Path,
+    timeout: int = 10,
+    memory: int = 768,
 ) -> int:
     """Make the autograder that Gradescope wants."""
     chosen(lab, part, "", seed, "own", "oracle")  # validates the options
@@ -85,6 +103,7 @@ def gradescope(
     options = [*(("--lab", lab) if lab else ()), *(("--part", part) if part else ())]
     options += ["--secret", "secret"] if secret else ["--seed", str(seed)]
     options += ["--partly-sealed"] if partly_sealed else []
+    options += ["--time-limit", str(60 * timeout - RESERVE), "--memory-limit", str(memory)]
     run = RUN.format(options=" ".join(map(shlex.quote, options)))
     files = {"setup.sh": SETUP.encode(), "run_autograder": run.encode(), **_project()}
     if secret is not None:
@@ -93,6 +112,10 @@ def gradescope(
     screen = Screen()
     screen.say(f"{shown(out)}: {plural(len(files), 'file')}, {out.stat().st_size / 1e6:.1f} MB")
     screen.say("  it holds the reference solutions: for Gradescope, not for students", "odd")
+    screen.say(
+        f"  it expects {timeout} minutes and {memory} MB: for other settings, use --timeout and --memory",
+        "dim",
+    )
     return PASSED
 
 

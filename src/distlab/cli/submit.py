@@ -17,6 +17,7 @@ from distlab.cli.program import PASSED, NotReady
 from distlab.cli.progress import last_report
 from distlab.cli.screen import Screen, plural
 from distlab.cli.state_folder import shown, spared, write
+from distlab.grade.classroom.entries import is_passed_over
 from distlab.grade.classroom.submissions import ARCHIVES, read
 from distlab.grade.install import MANIFEST
 from distlab.grade.solution import find_lab_name, root
@@ -69,19 +70,25 @@ def submit(lab: str, output: Path | None) -> int:
 
 
 def _files(folder: Path) -> list[Path]:
-    hidden = ("__pycache__", ".distlab", ".git")
+    """The student's files, without caches, virtual environments, and the litter of editors and operating systems."""
+    everything = sorted(folder.rglob("*"))
+    generated = {f.parent for f in everything if f.name in ("CACHEDIR.TAG", "pyvenv.cfg")} - {
+        folder
+    }
     found = [
         file
-        for file in sorted(folder.rglob("*"))
+        for file in everything
         if file.is_file()  # links are followed, as in grading
-        and not any(part in hidden for part in file.relative_to(folder).parts)
+        and not is_passed_over(file.relative_to(folder).as_posix())
+        and generated.isdisjoint(file.parents)
+        and file.suffix not in (".bak", ".orig", ".rej", ".tmp")
     ]
     for file in found:
         if file.stat().st_size > LARGEST:
             raise NotReady(
                 f"{shown(file)} is larger than {LARGEST // 1024**2} MB: is it part of your work?"
             )
-    return [file for file in found if file.suffix != ".pyc" and file.name != MANIFEST]
+    return [file for file in found if file.name != MANIFEST]
 
 
 def archive_of(files: list[Path]) -> bytes:

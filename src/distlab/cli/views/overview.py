@@ -125,9 +125,8 @@ def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
         return "done", "good"
     todo = [part for part in lab.parts if part.is_not_started]
     if len(todo) == len(lab.parts):
-        return f"not started ({todo[0].modules[0]})" if todo and todo[
-            0
-        ].modules else "not started", "dim"
+        file = _unwritten_file(todo[0]) if todo else ""
+        return f"not started ({file})" if file else "not started", "dim"
     said, style = [], "odd"
     if bad := broken(lab):
         said.append(f"{plural(len(bad), 'promise')} broken")
@@ -141,3 +140,10 @@ def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
     elif begun := with_state(lab, State.NOT_STARTED):
         said.append(f"{len(begun)} not started")
     return ", ".join(said), style
+
+
+def _unwritten_file(part: PartResult) -> str:
+    """The file in which grading stopped at an unwritten function; else the part's first file."""
+    problems = (promise.broken.problem for promise in part.promises if promise.broken)
+    files = (problem.frames[-1].file for problem in problems if problem and problem.frames)
+    return next(files, part.modules[0] if part.modules else "")

@@ -19,6 +19,7 @@ from typing import NoReturn
 import msgspec
 
 from distlab.grade.classroom.own_tests import Bonus, bonus
+from distlab.grade.classroom.time_limits import grade_within
 from distlab.grade.classroom.work import Graded, Task
 from distlab.grade.counterexample import Counterexample
 from distlab.grade.result import Report
@@ -40,6 +41,10 @@ def main() -> int:
     lower(resource.RLIMIT_AS, MEMORY_LIMIT)
     task = msgspec.json.decode(sys.stdin.buffer.read(), type=Task)
     work = task.work
+    if (
+        work.memory_limit
+    ):  # descendants inherit it; the other half is for the processes that do not grow
+        lower(resource.RLIMIT_DATA, (work.memory_limit << 20) // 2)
     project = root()
     with tempfile.TemporaryDirectory(prefix="distlab-", ignore_cleanup_errors=True) as folder:
         place = Path(folder)
@@ -54,7 +59,7 @@ def main() -> int:
             isolation="sealed",
             jobs=1,
         )
-        report = grade(request)
+        report = grade_within(request, work.time_limit) if work.time_limit else grade(request)
         found = [
             msgspec.json.decode(file.read_bytes(), type=Counterexample)
             for file in sorted(place.glob(".distlab/runs/*.json"))

@@ -44,6 +44,10 @@ class Plan(Struct, frozen=True):
     """Number of random runs for each part; None for the normal budget, which students have."""
     own_tests: bool = False
     """Whether ``own_test.py`` earns extra points."""
+    time_limit: int = 0
+    """Seconds for each submission; 0 for no limit."""
+    memory_limit: int = 0
+    """Megabytes for each submission; 0 for no limit."""
 
     @property
     def parts(self) -> dict[str, set[str]]:
@@ -72,6 +76,8 @@ class Plan(Struct, frozen=True):
             prior=self.prior,
             runs=self.runs,
             own_tests=self.own_tests and any(p.endswith("/own_test.py") for p in submission.files),
+            time_limit=self.time_limit,
+            memory_limit=self.memory_limit,
         )
 
 
@@ -133,6 +139,8 @@ class Record(Struct, frozen=True):
     """Id of a counterexample -> its recorded run; in files of their own, and in no stored record."""
     bonus: dict[str, Bonus] = {}
     """Lab -> extra points of the last own test that was scored."""
+    group: str = ""
+    """Name of the group that handed in the newest submission, if one did."""
 
     @property
     def earned(self) -> int:
@@ -211,6 +219,8 @@ def grade_class(
                 left_out=newest.left_out,
                 remarks=newest.remarks,
                 sources=newest.sources,
+                ids=newest.ids,
+                group=newest.group,
                 refused="",
                 failed="",
             )
@@ -245,6 +255,7 @@ def _record(submission: Submission, key: str, refused: str = "") -> Record:
         remarks=submission.remarks,
         ids=submission.ids,
         sources=submission.sources,
+        group=submission.group,
     )
 
 

@@ -27,8 +27,6 @@ from distlab.grade.classroom.file_names import readable
 LARGEST_INDEX = 512 << 20
 """Most bytes of the index of a whole download."""
 
-_JUNK = ("thumbs.db", "desktop.ini")
-
 
 class Item(Struct, frozen=True):
     """A file or folder at the top of a download."""
@@ -63,7 +61,7 @@ def _in_folder(folder: Path) -> Sequence[Item]:
 
 
 def _is_junk(name: str) -> bool:
-    return is_passed_over(name) or name == "__MACOSX" or name.lower() in _JUNK
+    return is_passed_over(name) or name in ("__MACOSX", "__pycache__")
 
 
 def _on_disk(path: Path) -> Item:

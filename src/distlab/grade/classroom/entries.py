@@ -49,6 +49,13 @@ PASSED_OVER = frozenset(
 )  # fmt: skip
 """Folders, besides hidden ones, that hold no work of a student."""
 
+_LITTER = re.compile(
+    r"\.[^.].*|.*~|#.*#|~\$.*|.*\.(?:py[co]|sw[op]|egg-info)|.*[:\uf03a]Zone\.Identifier|Icon\r"
+    r"|(?:eh)?thumbs\.db|desktop\.ini|htmlcov|nohup\.out",
+    re.IGNORECASE,
+)
+"""Names of hidden files and folders, and of what editors, tools and operating systems leave behind."""
+
 ARCHIVE = re.compile(r".+\.(?:zip|tar|tgz|tbz2?|txz|gz|bz2|xz|zst|7z|rar)", re.IGNORECASE)
 """Names of archives, also of those that cannot be read."""
 
@@ -97,9 +104,9 @@ class Limits:
 
 
 def is_passed_over(path: str) -> bool:
-    """Whether a file is hidden, or lies in a hidden folder or one of :data:`PASSED_OVER`."""
+    """Whether a file is hidden or litter, or lies in such a folder or in one of :data:`PASSED_OVER`."""
     *folders, _ = parts = path.split("/")
-    return not PASSED_OVER.isdisjoint(folders) or any(re.match(r"\.[^.]", part) for part in parts)
+    return not PASSED_OVER.isdisjoint(folders) or any(map(_LITTER.fullmatch, parts))
 
 
 def in_folder(folder: Path, limits: Limits, inside: str = "") -> Iterator[Entry]:

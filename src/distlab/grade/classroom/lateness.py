@@ -10,7 +10,9 @@ import re
 
 from msgspec import Struct
 
-from distlab.grade.classroom.rosters import Listed, Roster
+from distlab.grade.classroom.headings import UNITS, unit_of
+from distlab.grade.classroom.names import spelt
+from distlab.grade.classroom.rosters import BLANK, Listed, Roster
 from distlab.grade.classroom.sheets import NoTable, number
 
 DAY = 86_400
@@ -31,16 +33,50 @@ class Lateness(Struct, frozen=True):
 def lateness(table: Roster) -> dict[Listed, Lateness]:
     """The lateness of each student of the table. Raises :class:`NoTable`."""
     if not table.has("late") and not _is_english_worksheet(table):
-        raise NoTable("it does not say who was late: add a column that is called days late")
-    return {
-        student: Lateness(
-            _days(table, student, "late")
-            if table.has("late")
-            else _of_status(table.cell(student.row, "status")),
-            _days(table, student, "extension"),
+        raise NoTable(
+            "it does not say who was late: add a column that is called days late; "
+            f"it has {', '.join(filter(None, table.headings))}"
         )
-        for student in table.students
-    }
+    for kind in ("late", "extension"):
+        if len(columns := table.columns.get(kind, [])) > 1:
+            names = " and ".join(repr(table.heading(column)) for column in sorted(columns))
+            raise NoTable(f"the columns {names} mean the same: remove or rename all but one")
+    found = {student: _of_row(table, student) for student in (*table.students, *table.repeated)}
+    first: dict[tuple[str, frozenset[str]], Listed] = {}
+    for student, late in found.items():
+        other = first.setdefault((spelt(student.name), student.ids), student)
+        if other is not student and not late == found[other] == Lateness():
+            raise NoTable(
+                f"rows {other.row + 1} and {student.row + 1} both name {student.name}: merge them into one row, "
+                "or add a column email if they are two students"
+            )
+    return {student: found[student] for student in table.students}
+
+
+def unread_columns(table: Roster) -> list[str]:
+    """Headings of the columns that hold something and were not read. Of an export, only those about lateness."""
+    read = {column for columns in table.columns.values() for column in columns}
+    is_export = bool(table.platform) or "Lateness (H:M:S)" in table.headings
+    return [
+        heading or f"column {column + 1}"
+        for column, heading in enumerate(table.headings)
+        if column not in read
+        and (not is_export or re.search("late|exten|days", heading, re.IGNORECASE))
+        and any(table.text(student.row, column) for student in table.students)
+    ]
+
+
+def _of_row(table: Roster, student: Listed) -> Lateness:
+    if any(map(str.strip, table.sheet.rows[student.row][len(table.headings) :])):
+        raise NoTable(
+            f"row {student.row + 1} has more cells than there are headings: "
+            f"put quotes around a cell that contains {table.sheet.separator!r}"
+        )
+    if table.has("late"):
+        return Lateness(_days(table, student, "late"), _days(table, student, "extension"))
+    return Lateness(
+        _of_status(table.cell(student.row, "status")), _days(table, student, "extension")
+    )
 
 
 def _is_english_worksheet(table: Roster) -> bool:
@@ -48,14 +84,19 @@ def _is_english_worksheet(table: Roster) -> bool:
 
 
 def _days(table: Roster, student: Listed, kind: str) -> float:
-    text = table.cell(student.row, kind) or "0"
+    text = table.cell(student.row, kind)
+    if text.lower() in (*BLANK, "n/a", "na", "no", "none"):
+        return 0
     if clock := re.fullmatch(r"(\d{1,6}):(\d\d):(\d\d)", text):
         return (int(clock[1]) * 3600 + int(clock[2]) * 60 + int(clock[3])) / DAY
-    if (days := number(text)) is None or math.isinf(days):
+    amount, unit = text, unit_of(table.heading(table.columns[kind][0]))
+    if named := re.fullmatch(rf"(\S+?) ?(?:({'|'.join(UNITS)})s?|d)", text.lower()):
+        amount, unit = named[1], UNITS[named[2] or "day"]
+    if (days := number(amount)) is None or math.isinf(days):
         raise NoTable(
             f"row {student.row + 1}, {student.name}: {text!r} is no number of days, such as 2 or 1.5"
         )
-    return days
+    return days * unit
 
 
 def _of_status(status: str) -> float:

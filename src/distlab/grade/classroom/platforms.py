@@ -42,7 +42,8 @@ FORMS = (
     _form(
         "Canvas",
         "lovelaceada_LATE_12345_67890_framing-1.py",
-        r"(?:(?P<name>\w+?)_)??(?:(?P<late>late)_)?(?P<id>\d+|anon_[a-z0-9]+)_"
+        # Canvas keeps the vowel signs of Hindi, Thai and other scripts, which ``\w`` does not match.
+        r"(?:(?P<name>[\w\x80-\U0010ffff]+?)_)??(?:(?P<late>late)_)?(?P<id>\d+|anon_[a-z0-9]+)_"
         r"(?:(?P<upload>\d+)_(?P<file>.+)|(?:text|link)\.html)",
     ),
     _form("Gradescope", "submission_12345/framing.py", r"submission_(?P<id>\d+)"),
@@ -182,6 +183,12 @@ def feedback_name(source: str) -> str:
         )
     match = _CANVAS.names.fullmatch(source)
     return f"{source[: match.start('file')]}feedback.html" if match and match["file"] else ""
+
+
+def canvas_upload(source: str) -> str:
+    """The name of the student's upload if ``source`` is a file of a Canvas download; otherwise empty."""
+    match = None if _MOODLE.names.fullmatch(source) else _CANVAS.names.fullmatch(source)
+    return (match["file"] or "") if match else ""
 
 
 # -- folders and archives that people have named ----------------------------------------------------------------------

@@ -1,53 +1,34 @@
-"""The class list, and the way back: points in the table that a platform exported.
+"""A class list: reads its students, and writes points into a copy of it.
 
 Moodle's grading worksheet, Canvas's and Gradescope's gradebooks, GitHub Classroom's roster and lists that people wrote
-are told apart by nothing but their headings, in a few languages. Sources: Moodle, ``mod/assign/gradingtable.php`` and
+differ only in their headings (:mod:`.headings`). Sources: Moodle, ``mod/assign/gradingtable.php`` and
 ``feedback/offline/importgradeslib.php``; Canvas, ``lib/gradebook_exporter.rb``; ``gh classroom assignment-grades``.
+:mod:`.matching` decides which submission belongs to which student.
 """
 
 from __future__ import annotations
 
 import re
-import unicodedata
-from collections import Counter
-from collections.abc import Collection, Iterable, Mapping
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Mapping
+from functools import cached_property
 
 from msgspec import Struct
-from msgspec.structs import replace
 
-from distlab.grade.classroom.sheets import NoTable, Sheet, number, written
-from distlab.grade.classroom.submissions import Submission
+from distlab.grade.classroom.headings import columns_of, named_column, points_column
+from distlab.grade.classroom.names import spellings, spelt, squeezed, visible, words
+from distlab.grade.classroom.sheets import SEPARATORS, NoTable, Sheet, number, written
 
 NOTHING = "nothing was handed in"
 """Why a student of the class list is not graded."""
 
-HEADINGS = {
-    "name": (
-        "name", "student", "student name", "full name", "vollständiger name", "nom complet", "nombre completo",
-    ),
-    "first": ("first name", "firstname", "vorname", "prénom", "nombre"),
-    "last": ("last name", "lastname", "surname", "nachname", "nom", "apellido(s)", "apellidos"),
-    "email": (
-        "email", "e-mail", "email address", "e-mail-adresse", "adresse de courriel", "dirección de correo",
-    ),
-    "number": ("identifier", "id", "identifiant", "identificador", "roster_identifier"),
-    "sid": ("sid", "sis user id", "student id", "id number", "id-nummer", "matrikelnummer"),
-    "login": ("sis login id", "username", "anmeldename", "nom d'utilisateur", "nombre de usuario"),
-    "github": ("github_username",),
-    "group": ("group", "gruppe", "groupe", "grupo", "group_name"),
-    "grade": ("grade", "bewertung", "note", "calificación", "points", "punkte"),
-    "most": ("maximum grade", "bestwertung", "note maximale", "calificación máxima"),
-    "late": ("days late", "late days", "lateness (h:m:s)"),
-    "extension": ("extension", "extension days"),
-    "status": ("status",),
-}  # fmt: skip
-"""What a column holds -> its headings, in small letters."""
+BLANK = ("", "-", "–", "—")
+"""Cells that hold no value."""
 
-_TEST = "Student, Test"
-"""Canvas's student that teachers play."""
-
-_KEPT = ("EX", "N/A")
-"""Canvas's cells of students who are excused, or whom an assignment does not concern."""
+_IDENTIFYING = {"name", "first", "last", "email", "number", "sid", "login", "github"}
+_NO_STUDENTS = {"pointspossible", "maxpoints", "maximum", "total", "totals", "sum", "average"}
+_TEST_STUDENTS = ("Student, Test", "Test Student")
+"""Canvas's account for the student view."""
 
 
 class Listed(Struct, frozen=True):
@@ -60,184 +41,187 @@ class Listed(Struct, frozen=True):
 
 
 class Roster:
-    """The class list of a table."""
+    """The class list of a table. ``encoding`` applies if the table is not in Unicode. Raises :class:`NoTable`."""
 
-    def __init__(self, content: bytes) -> None:
-        self.sheet = Sheet(content)
-        known = {heading: kind for kind, all_ in HEADINGS.items() for heading in all_}
-        heads = [
-            {kind: n for n, one in reversed([*enumerate(row)]) if (kind := known.get(_plain(one)))}
-            for row in self.sheet.rows[:20]
-        ]
-        named = [
-            bool(head.keys() & {"name", "last", "email", "number", "github"}) for head in heads
-        ]
-        if True not in named:
-            raise NoTable("it has no column of names: call one of them name, or email")
-        self._head = named.index(True)
-        self._columns = heads[self._head]
-        self.students = [
-            student
-            for row in range(self._head + 1, len(self.sheet.rows))
-            if (student := self._student(row)) is not None
-        ]
+    def __init__(self, content: bytes, encoding: str = "") -> None:
+        self.sheet, self._head = _with_headings(content, encoding)
+        self.headings = [visible(one) for one in self.sheet.rows[self._head]]
+        self.columns = columns_of(self.headings)
+        """Kind (:data:`~distlab.grade.classroom.headings.HEADINGS`) -> its columns; the first one is read."""
+        self.students: list[Listed] = []
+        self.repeated: dict[Listed, Listed] = {}
+        """A row with the name and the IDs of an earlier one -> that one. It is not among :attr:`students`."""
+        self.nameless: list[int] = []
+        """Rows below the first student that have text, but neither a name nor an ID."""
+        first: dict[tuple[str, frozenset[str]], Listed] = {}
+        for row in range(self._head + 1, len(self.sheet.rows)):
+            if (student := self._student(row)) is None:
+                continue
+            earlier = first.setdefault((spelt(student.name), student.ids), student)
+            if student.ids and earlier is not student:
+                self.repeated[student] = earlier
+            else:
+                self.students.append(student)
         if not self.students:
             raise NoTable("it names no student")
 
     def has(self, kind: str) -> bool:
-        return kind in self._columns
+        return kind in self.columns
 
     def cell(self, row: int, kind: str) -> str:
-        """The row's text in the column of this kind (:data:`HEADINGS`); empty if there is none."""
-        cells, column = self.sheet.rows[row], self._columns.get(kind)
-        text = "" if column is None or column >= len(cells) else cells[column].replace("\0", " ")
-        return unicodedata.normalize("NFC", " ".join(text.split()))
+        """The row's text in the column of this kind; empty if there is none."""
+        return self.text(row, self.columns[kind][0]) if kind in self.columns else ""
+
+    def text(self, row: int, column: int) -> str:
+        """The text of a cell; empty if the row is shorter."""
+        cells = self.sheet.rows[row]
+        if len(self.headings) == 1:  # a list of names needs no quotes around "Lovelace, Ada"
+            return visible(self.sheet.separator.join(cells)).rstrip(self.sheet.separator)
+        return visible(cells[column]) if column < len(cells) else ""
+
+    @cached_property
+    def platform(self) -> str:
+        """``moodle`` or ``canvas`` if the table is that platform's export, whose numbers are then reliable."""
+        canvas = {"sisuserid", "sisloginid", "canvasuserid"}
+        if canvas & set(map(squeezed, self.headings)) or self.headings[:2] == ["Student", "ID"]:
+            return "canvas"
+        return "moodle" if self.has("most") else ""
 
     def _student(self, row: int) -> Listed | None:
-        """The student of a row; None for empty rows, and for Canvas's rows above the students."""
-        ids = set()
-        for kind in ("email", "sid", "login", "github"):
-            if value := self.cell(row, kind):
-                ids.add(f"{'email' if '@' in value else kind} {value.lower()}")
-        if value := self.cell(row, "number"):
-            moodle = re.fullmatch(r"[^\d@]*[^\W\d][^\d@]*(\d+)", value)
-            is_github = "github" in self._columns
-            ids.add(f"moodle {moodle[1]}" if moodle and not is_github else f"canvas {value}")
-            ids |= {f"sid {value.lower()}", f"email {value.lower()}"} if is_github else set()
-        name = self.cell(row, "name") or " ".join(
-            filter(None, (self.cell(row, "first"), self.cell(row, "last")))
-        )
-        name = name or min(ids, default="").partition(" ")[2]
-        if name in ("", _TEST) or (not ids and self.has("number") and not self.cell(row, "late")):
+        """The student of a row; None for empty rows, comments, totals and repeated headings."""
+        cells = [visible(one) for one in self.sheet.rows[row]]
+        ids, name = self._ids(row), self._name(row)
+        if not any(cells) or cells == self.headings or name in _TEST_STUDENTS:
             return None
-        return Listed(row, name, frozenset(ids), self.cell(row, "group"))
+        is_above = (
+            self.platform == "canvas" and not self.students and self.sheet.rows[row][0][:2] == "  "
+        )
+        if cells[0].startswith("# ") or (not ids and (is_above or squeezed(name) in _NO_STUDENTS)):
+            return None
+        name = name or min(ids, default="").partition(" ")[2]
+        if not name:
+            self.nameless += [row] if self.students or self.platform != "canvas" else []
+            return None
+        return Listed(row, name, ids, self.cell(row, "group"))
+
+    def _ids(self, row: int) -> frozenset[str]:
+        ids = set()
+        for kind in ("email", "sid", "login", "github", "number"):
+            value = self.cell(row, kind).lower()
+            if value in (*BLANK, "n/a"):
+                continue
+            if kind != "number" or "@" in value:
+                ids.add(f"{'email' if '@' in value else kind} {value}")
+            elif self.has("github"):
+                ids |= {f"canvas {value}", f"sid {value}", f"email {value}"}
+            elif moodle := re.fullmatch(r"\D*[^\W\d]\D*(\d+)", value[:100]):
+                ids.add(f"moodle {moodle[1]}")
+                if not self.platform and moodle.start(1) < 5:  # s1234 rather than Participant 1234
+                    ids.add(f"id {value}")
+            else:
+                ids.add(f"canvas {value}")
+        return frozenset(ids)
+
+    def _name(self, row: int) -> str:
+        """The full name. Beside a column of surnames, ``name`` may be the first name, and the reverse."""
+        name, first, last = (self.cell(row, kind) for kind in ("name", "first", "last"))
+        if self.columns.keys().isdisjoint(_IDENTIFYING):
+            return self.cell(row, "group")
+        if name and ((first and last) or set(words(first or last)) < set(words(name))):
+            return name
+        return " ".join(filter(None, (first, name, last))) or name
+
+    def index(self, keys: Callable[[Listed], Iterable[str]]) -> dict[str, list[Listed]]:
+        """Key -> the students who have it."""
+        found = defaultdict(list)
+        for student in self.students:
+            for key in filter(None, keys(student)):
+                found[key].append(student)
+        return dict(found)
+
+    @cached_property
+    def by_id(self) -> dict[str, list[Listed]]:
+        return self.index(lambda student: student.ids)
+
+    @cached_property
+    def by_name(self) -> dict[str, list[Listed]]:
+        return self.index(lambda student: [spelt(student.name)])
+
+    @cached_property
+    def by_spelling(self) -> dict[str, list[Listed]]:
+        return self.index(lambda student: spellings(student.name))
+
+    @cached_property
+    def by_group(self) -> dict[str, list[Listed]]:
+        return self.index(lambda student: [squeezed(student.group)])
+
+    def with_ids(self, ids: Iterable[str]) -> list[Listed]:
+        """The students who have one of these IDs."""
+        found = {student for one in ids for student in self.by_id.get(one.lower(), ())}
+        return sorted(found, key=lambda student: student.row)
 
     def find(self, ids: Collection[str], name: str) -> list[Listed]:
-        """The students whom a platform's numbers mean; else the one, or the group, of this name."""
-        wanted = {one.lower() for one in ids}
-        if found := [student for student in self.students if wanted & student.ids]:
-            return found
-        name = spelt(name)
-        found = [student for student in self.students if spelt(student.name) == name]
-        return (
-            found
-            if len(found) == 1
-            else [s for s in self.students if s.group and spelt(s.group) == name]
+        """The students with one of these IDs; else the one, or the group, of this name. Checks for no conflict."""
+        named = self.by_name.get(spelt(name), [])
+        return self.with_ids(ids) or (
+            named if len(named) == 1 else self.by_group.get(squeezed(name), [])
         )
 
-    # -- the way back -------------------------------------------------------------------------------------------------
+    # -- writing points -----------------------------------------------------------------------------------------------
 
-    def grade_column(self, asked: str, labs: Iterable[int]) -> int | None:
+    def grade_column(self, asked: str, labs: Iterable[int], part: str = "") -> int | None:
         """The column for the points; None in a list of names alone. Raises :class:`NoTable` if it is not clear."""
-        headings = self.sheet.rows[self._head]
         if asked:
-            found = [
-                n for n, one in enumerate(headings) if _plain(asked) in (_plain(one), _title(one))
-            ]
-            if len(found) != 1:
-                raise NoTable(
-                    f"it has no column {asked!r}: it has {', '.join(filter(None, headings))}"
-                )
-            return found[0]
-        if "most" in self._columns:
-            return self._columns.get("grade", self._columns["most"] - 1)
-        # Canvas has a column for each assignment, with its number.
-        assignments = [n for n, one in enumerate(headings) if re.fullmatch(r".+ \(\d+\)", one)]
-        if not assignments:
-            return self._columns.get("grade")
-        of_labs = [
+            column = named_column(self.headings, asked)
+            if any(self.columns[kind][0] == column for kind in _IDENTIFYING & self.columns.keys()):
+                raise NoTable(f"the column {asked!r} identifies the students: name one for points")
+            return column
+        if self.has("most"):
+            return self.columns.get("grade", [self.columns["most"][0] - 1])[0]
+        empty = [
             column
-            for column in assignments
-            if any(
-                re.search(rf"\blab\W*0*{lab}\b", headings[column], re.IGNORECASE) for lab in labs
-            )
+            for column in range(len(self.headings))
+            if all(self.text(student.row, column) in BLANK for student in self.students)
         ]
-        if len(of_labs or assignments) == 1:
-            return (of_labs or assignments)[0]
-        names = ", ".join(headings[column] for column in assignments)
-        raise NoTable(f"which column is for these points? --column takes one of {names}")
+        return points_column(self.headings, set(labs), part, empty)
 
     def heading(self, column: int) -> str:
-        return self.sheet.rows[self._head][column]
+        return self.headings[column]
+
+    def is_writable(self, row: int, column: int) -> bool:
+        """Whether the cell is blank or a number. Other text stays, such as Canvas's ``EX`` for an excused student."""
+        text = self.text(row, column)
+        return text in BLANK or number(text) is not None
 
     def fill(self, column: int, points: Mapping[int, float], of: int) -> float:
-        """Put points into the column: row -> points of ``of``. Returns the best grade.
+        """Put points into the column's writable cells: row -> points of ``of``. Returns the best grade.
 
         If the table says what that is, in a column or above the students, points are converted.
         """
         first = self.students[0].row
-        above = [
-            row[column] for row in self.sheet.rows[self._head + 1 : first] if column < len(row)
-        ]
+        above = [self.text(row, column) for row in range(self._head + 1, first)]
         example = self.cell(first, "most") or next(filter(number, reversed(above)), "")
         best = number(example) or of
         for row, earned in points.items():
-            cells = self.sheet.rows[row]
-            if column < len(cells) and cells[column].strip() not in _KEPT:
+            if self.is_writable(row, column):
                 grade = earned * best / of
                 grade = min(grade, best) if self.has("most") else grade  # Moodle takes no more
-                self.sheet.put(row, column, written(grade, example.strip(), self.sheet.separator))
+                self.sheet.put(row, column, written(grade, example, self.sheet.separator))
         return best
 
 
-def listed(found: Iterable[Submission], roster: Roster) -> list[Submission]:
-    """The submissions under the names of the class list, one for each student of a group; and those who are missing."""
-    same = Counter(spelt(student.name) for student in roster.students)
-    names = {
-        student.row: student.name
-        if same[spelt(student.name)] == 1
-        else f"{student.name} {_number(student)}"
-        for student in roster.students
-    }
-    result: list[Submission] = []
-    seen: set[int] = set()
-    for submission in found:
-        students = roster.find(submission.ids, submission.name)
-        seen |= {student.row for student in students}
-        is_group = any(spelt(student.group) == spelt(submission.name) for student in students)
-        if not students:
-            result.append(
-                replace(submission, remarks=(*submission.remarks, "not in the class list"))
-            )
-        for student in students if is_group else students[:1]:
-            one = replace(
-                submission,
-                name=names[student.row],
-                ids=tuple(dict.fromkeys((*submission.ids, *sorted(student.ids)))),
-            )
-            together = (*one.remarks, f"handed in by {submission.name}")
-            result.append(
-                replace(
-                    one, ids=tuple(sorted(student.ids)), group=submission.name, remarks=together
-                )
-                if is_group
-                else one
-            )
-    result += [
-        Submission(names[student.row], {}, refused=NOTHING, ids=tuple(sorted(student.ids)))
-        for student in roster.students
-        if student.row not in seen
-    ]
-    return sorted(result, key=lambda submission: submission.name)
-
-
-def _number(student: Listed) -> str:
-    """What tells the student from others of the name: a platform's number before an address."""
-    known = dict(one.split(" ", 1) for one in sorted(student.ids))
-    return next((known[kind] for kind in ("moodle", "canvas", "sid") if kind in known), "") or min(
-        known.values(), default=""
-    )
-
-
-def spelt(name: str) -> str:
-    """A name for comparison: ``Lovelace, Ada`` and ``ada  lovelace`` are the same."""
-    last, comma, first = name.partition(",")
-    return " ".join(_plain(f"{first} {last}" if comma else name).split())
-
-
-def _plain(heading: str) -> str:
-    return unicodedata.normalize("NFC", heading).strip().rstrip(".").casefold()
-
-
-def _title(heading: str) -> str:
-    return _plain(re.sub(r" \(\d+\)$", "", heading))
+def _with_headings(content: bytes, encoding: str) -> tuple[Sheet, int]:
+    """The table, split at the separator that gives the most known headings, and the row of these headings."""
+    best: tuple[int, Sheet, int] | None = None
+    for separator in ("", *SEPARATORS):
+        sheet = Sheet(content, encoding, separator)
+        for row, cells in enumerate(sheet.rows[:20]):
+            kinds = columns_of(cells).keys()
+            has_names = kinds & _IDENTIFYING or kinds >= {"group", "late"}
+            if has_names and (best is None or len(kinds) > best[0]):
+                best = len(kinds), sheet, row
+        if best is not None and best[0] > 1:
+            break
+    if best is None:
+        raise NoTable("it has no column of names: call one of them name, or email")
+    return best[1:]

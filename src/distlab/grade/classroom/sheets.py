@@ -7,14 +7,24 @@ and encodings anew.
 from __future__ import annotations
 
 import re
+from collections.abc import Collection
+from contextlib import suppress
 
 from distlab.core.errors import DistlabError
+from distlab.grade.classroom.names import words
 
 LARGEST = 50 << 20
 """Most bytes of a table."""
 
-_SEPARATORS = ",;\t"
-_MARKS = {b"\xff\xfe": "utf-16-le", b"\xfe\xff": "utf-16-be"}
+SEPARATORS = ",;\t|"
+_MARKS = {
+    b"\xff\xfe\0\0": "utf-32-le", b"\0\0\xfe\xff": "utf-32-be", b"\xff\xfe": "utf-16-le", b"\xfe\xff": "utf-16-be",
+}  # fmt: skip
+_CODE_PAGES = (
+    "cp1252", "cp1250", "cp1251", "cp1253", "cp1254", "cp1255", "cp1256", "cp1257", "cp874", "cp932", "gbk", "cp949",
+    "cp950", "mac-roman", "cp850",
+)  # fmt: skip
+"""The encodings in which Excel saves "CSV", depending on the system's language."""
 
 
 class NoTable(DistlabError):
@@ -22,23 +32,28 @@ class NoTable(DistlabError):
 
 
 class Sheet:
-    """Rows of a CSV file, whatever its separator and encoding."""
+    """Rows of a CSV file, whatever its separator and encoding. ``encoding`` applies unless it is in Unicode."""
 
-    def __init__(self, content: bytes) -> None:
+    def __init__(self, content: bytes, encoding: str = "", separator: str = "") -> None:
         if len(content) > LARGEST:
             raise NoTable(f"it has more than {LARGEST >> 20} MB")
         if content.startswith((b"PK", b"\xd0\xcf\x11\xe0")):
             raise NoTable(
                 "it is a workbook: save it as CSV, or take the file as the platform exported it"
             )
-        self._encoding, text = _decoded(content)
-        self.separator = _separator(text)
+        self.encoding, text = _decoded(content, encoding)
+        self.separator = separator or _separator(text)
         self._raw = _cells(text, self.separator)
         self.rows: list[list[str]] = [[_value(cell) for cell, _ in row] for row in self._raw]
         """The cells' values."""
 
     def put(self, row: int, column: int, value: str) -> None:
-        """Replace a cell, with quotes if it had some or needs them."""
+        """Replace a cell, with quotes if it had some or needs them. A short row gets the missing cells."""
+        cells = self._raw[row]
+        while len(cells) <= column:
+            cell, end = cells.pop()
+            cells += [(cell, self.separator), ("", end)]
+            self.rows[row].append("")
         cell, end = self._raw[row][column]
         if cell.startswith('"') or re.search(f'["\\r\\n{self.separator}]', value):
             value = '"{}"'.format(value.replace('"', '""'))
@@ -46,29 +61,47 @@ class Sheet:
         self.rows[row][column] = _value(value)
 
     def __bytes__(self) -> bytes:
-        return "".join(cell + end for row in self._raw for cell, end in row).encode(self._encoding)
+        return "".join(cell + end for row in self._raw for cell, end in row).encode(self.encoding)
 
 
-def _decoded(content: bytes) -> tuple[str, str]:
+def _decoded(content: bytes, otherwise: str = "") -> tuple[str, str]:
     """(encoding, text), with the byte-order mark as its first letter."""
-    for encoding in (_MARKS.get(content[:2], "utf-8"), "cp1252"):
-        try:
+    unicode = next((name for mark, name in _MARKS.items() if content.startswith(mark)), "utf-8")
+    if unicode == "utf-8" and content[:4].count(0) == 2:  # UTF-16 without a mark
+        unicode = "utf-16-le" if content[0] else "utf-16-be"
+    for encoding in (unicode, otherwise or "cp1252"):
+        with suppress(UnicodeError):
             return encoding, content.decode(encoding)
-        except UnicodeDecodeError:
-            continue
+    if otherwise:
+        raise NoTable(f"it is not in the encoding {otherwise}: save it as CSV UTF-8")
     return "latin-1", content.decode("latin-1")
+
+
+def likeliest_encoding(content: bytes, names: Collection[str]) -> str:
+    """The code page in which the table has the most words of these names; empty if they do not decide it."""
+    wanted = {word for name in names if not name.isascii() for word in words(name)}
+    if not wanted or len(content) > LARGEST or _decoded(content)[0].startswith("utf"):
+        return ""
+    hits = {"": 0}
+    for encoding in _CODE_PAGES:
+        with suppress(UnicodeError):
+            text = content.decode(encoding)
+            if text.encode(encoding) == content:
+                lines = (line for line in text.splitlines() if not line.isascii())
+                hits[encoding] = len(wanted & {word for line in lines for word in words(line)})
+    return max(hits, key=hits.__getitem__)
 
 
 def _separator(text: str) -> str:
     """The separator that stands most often in the first lines, outside of quotes."""
     start = re.sub(r'"[^"]*+"', "", "\n".join(text[:100_000].splitlines()[:10]))
-    return max(_SEPARATORS, key=start.count)
+    return max(SEPARATORS[:3], key=start.count)
 
 
 def _cells(text: str, separator: str) -> list[list[tuple[str, str]]]:
     """Rows of (cell as it stands, what ends it)."""
     cell = re.compile(
-        rf'((?:\ufeff?"(?:[^"]|"")*+")?[^{separator}\r\n]*+)({separator}|\r\n|\r|\n|\Z)'
+        rf'((?:\ufeff? *+"(?:[^"]|"")*+")?[^{separator}\r\n]*+)([{separator}]|\r\n|\r|\n|\Z)'
     )
     rows: list[list[tuple[str, str]]] = [[]]
     at = 0
@@ -84,12 +117,14 @@ def _cells(text: str, separator: str) -> list[list[tuple[str, str]]]:
 
 def _value(cell: str) -> str:
     cell = cell.removeprefix("\ufeff")
-    return cell[1:-1].replace('""', '"') if re.match('".*"$', cell, re.DOTALL) else cell
+    quoted = re.fullmatch(' *+"(.*)" *', cell, re.DOTALL)
+    return quoted[1].replace('""', '"') if quoted else cell
 
 
 def number(text: str) -> float | None:
     """A number as platforms write it: ``12.50``, ``12,50``; None for other texts."""
-    return float(text.replace(",", ".")) if re.fullmatch(r"\d+(?:[.,]\d+)?", text.strip()) else None
+    is_number = re.fullmatch(r"\+?(?:\d+(?:[.,]\d*)?|[.,]\d+)", text.strip())
+    return float(text.replace(",", ".")) if is_number else None
 
 
 def written(value: float, example: str, separator: str) -> str:

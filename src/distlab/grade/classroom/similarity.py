@@ -72,6 +72,8 @@ def _copies(found: Sequence[Submission], files: set[str]) -> Iterator[tuple[int,
     ]
     theirs = [
         grams(one.files.get(path, b"")[:LONGEST].decode("utf-8-sig", "replace") for path in files)
+        if one.files
+        else set()
         for one in found
     ]
     programs = [program - given for program in (*theirs, *ours)]
@@ -83,7 +85,8 @@ def _copies(found: Sequence[Submission], files: set[str]) -> Iterator[tuple[int,
         common = (bits[one] & bits[other]).bit_count() / size if size >= LEAST else 0
         return common if common >= (ALIKE_IF_SHORT if size < SHORT else ALIKE) else 0
 
-    for number, one in enumerate(found):
+    compared = [(n, one) for n, one in enumerate(found) if len(programs[n]) >= LEAST]
+    for number, one in compared:
         most, whose = (
             max(share(number, -1), share(number, -2)),
             "the solution that is packed in releases",
@@ -91,7 +94,7 @@ def _copies(found: Sequence[Submission], files: set[str]) -> Iterator[tuple[int,
         if not most:
             others = (
                 (share(number, n), f"the work of {other.name}")
-                for n, other in enumerate(found)
+                for n, other in compared
                 if n != number and not (one.group and one.group == other.group)
             )
             most, whose = max(others, default=(0, ""))

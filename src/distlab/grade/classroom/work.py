@@ -51,6 +51,10 @@ class Work(Struct, frozen=True):
     runs: int | None = None
     """Number of random runs for each part; None for the normal budget."""
     own_tests: bool = False
+    time_limit: int = 0
+    """Seconds for the whole submission; 0 for no limit."""
+    memory_limit: int = 0
+    """Megabytes for the whole submission; 0 for no limit."""
 
 
 class Task(Struct, frozen=True):

@@ -1,0 +1,157 @@
+"""Recognizes the columns of a table by their headings, whatever their case, accents, punctuation and spacing."""
+
+from __future__ import annotations
+
+import re
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+
+from distlab.grade.classroom.names import squeezed, words
+from distlab.grade.classroom.sheets import NoTable
+
+HEADINGS = {
+    "name": (
+        "full name", "student name", "student's name", "name of student", "vollständiger name", "nom complet",
+        "nombre completo", "name", "names", "student", "students", "participant", "last name, first name",
+    ),
+    "first": ("first name", "given name", "given names", "forename", "first", "vorname", "prénom", "nombre"),
+    "last": (
+        "last name", "surname", "family name", "last", "nachname", "familienname", "nom de famille", "nom",
+        "apellidos", "apellido",
+    ),
+    "email": (
+        "email", "email address", "student email", "mail", "e-mail-adresse", "adresse de courriel", "courriel",
+        "dirección de correo", "correo", "correo electrónico",
+    ),
+    "number": ("identifier", "canvas_user_id", "id", "identifiant", "identificador", "roster_identifier"),
+    "sid": (
+        "sid", "sis user id", "student id", "student number", "student no", "id number", "user_id", "id-nummer",
+        "matrikelnummer",
+    ),
+    "login": (
+        "sis login id", "login_id", "login", "username", "netid", "anmeldename", "nom d'utilisateur",
+        "nombre de usuario",
+    ),
+    "github": ("github_username", "github"),
+    "group": ("group", "group_name", "team", "team name", "groups", "gruppe", "groupe", "grupo"),
+    "grade": ("grade", "grades", "points", "pts", "score", "mark", "marks", "bewertung", "calificación", "punkte"),
+    "most": ("maximum grade", "bestwertung", "note maximale", "calificación máxima"),
+    "late": ("days late", "late days", "lateness (h:m:s)", "late", "lateness", "delay", "overdue", "verspätung"),
+    "extension": ("extension", "extension days", "extensions", "extended", "ext", "verlängerung"),
+    "status": ("status",),
+}  # fmt: skip
+"""What a column holds -> its headings, the most specific first."""
+
+UNITS = {"day": 1.0, "week": 7.0, "hour": 1 / 24, "hr": 1 / 24, "minute": 1 / 1440, "min": 1 / 1440}
+"""Unit of time -> its length in days."""
+
+_KINDS = {
+    squeezed(heading): (kind, rank)
+    for kind, headings in HEADINGS.items()
+    for rank, heading in enumerate(headings)
+}
+_FILLERS = {
+    "in",
+    "of",
+    "by",
+    "no",
+    "num",
+    "number",
+    "granted",
+    "tage",
+    *UNITS,
+    *(f"{u}s" for u in UNITS),
+}
+_NOTE_IS_GRADE = {"notemaximale", "nom", "nomcomplet", "prenom", "vorname", "nachname"}
+"""Headings of French and German tables, where ``Note`` means grade."""
+
+_ASSIGNMENT = re.compile(r"(.+) \(\d+\)")
+"""Canvas has a column for each assignment, with its number."""
+_LAB = re.compile(r"\blab ?0*(\d+)(?: ?(?:part )?([a-z]\d?))?\b")
+_NO_POINTS = re.compile(
+    r"\b(?:comments?|feedback|notes?|late|lateness|max|maximum|time|date|due|extension)\b"
+)
+
+
+def columns_of(headings: Sequence[str]) -> dict[str, list[int]]:
+    """Kind (:data:`HEADINGS`) -> its columns, the most specific first."""
+    found = sorted((known, n) for n, one in enumerate(headings) if (known := _kind(one)))
+    columns = defaultdict(list)
+    for (kind, _), column in found:
+        columns[kind].append(column)
+    plain = [squeezed(one) for one in headings]
+    if "grade" not in columns and "note" in plain and not _NOTE_IS_GRADE.isdisjoint(plain):
+        columns["grade"].append(plain.index("note"))
+    return dict(columns)
+
+
+def _kind(heading: str) -> tuple[str, int] | None:
+    bare = re.sub(r"\(.*?\)|\[.*?\]|/ ?\d+|out of \d+", "", heading[:200])
+    if known := _KINDS.get(squeezed(heading[:200])) or _KINDS.get(squeezed(bare)):
+        return known
+    known = _KINDS.get("".join(word for word in _split(bare) if word not in _FILLERS))
+    return known if known and known[0] in ("late", "extension") else None
+
+
+def _split(heading: str) -> tuple[str, ...]:
+    return words(re.sub(r"(?<=[a-z])(?=[A-Z])", " ", heading))
+
+
+def unit_of(heading: str) -> float:
+    """Days in the unit that a heading names, as ``hours late`` does; 1 if it names none."""
+    named = ("hour" if word == "h" else word.removesuffix("s") for word in _split(heading))
+    return next((UNITS[word] for word in named if word in UNITS), 1.0)
+
+
+def named_column(headings: Sequence[str], asked: str) -> int:
+    """The column that ``--column`` names. Raises :class:`NoTable`."""
+    for spell in (str.strip, squeezed, lambda one: squeezed(_title(one))):
+        found = [
+            n for n, one in enumerate(headings) if spell(one) in (asked.strip(), squeezed(asked))
+        ]
+        if len(found) == 1:
+            return found[0]
+        if found:
+            raise NoTable(f"it has {len(found)} columns {asked!r}: rename all but one")
+    raise NoTable(f"it has no column {asked!r}: it has {', '.join(filter(None, headings))}")
+
+
+def points_column(
+    headings: Sequence[str], labs: Collection[int], part: str, empty: Collection[int]
+) -> int | None:
+    """The column for the points of these labs; None if no column holds points. ``empty``: those without grades.
+
+    Raises :class:`NoTable` if several fit, or if the columns belong to other assignments.
+    """
+    general = columns_of(headings).get("grade", [])
+    canvas = [n for n, one in enumerate(headings) if _ASSIGNMENT.fullmatch(one) and not _kind(one)]
+    titles = {n: " ".join(words(_title(headings[n]))) for n in canvas or range(len(headings))}
+    of_labs = {
+        n: (int(match[1]), match[2] or "")
+        for n, title in titles.items()
+        if (match := _LAB.search(title)) and (canvas or not _NO_POINTS.search(title))
+    }
+    if of_labs:
+        (lab,) = labs if len(labs) == 1 else (None,)
+        code = part.lower().removeprefix(str(lab))
+        fitting = [n for n in of_labs if of_labs[n] == (lab, code)]
+        fitting = fitting or [n for n in of_labs if of_labs[n] == (lab, "")]
+    elif canvas:
+        is_free = (
+            len(canvas) == 1 and canvas[0] in empty and not re.search(r"\d", titles[canvas[0]])
+        )
+        fitting = canvas if is_free else []
+    else:
+        fitting = general
+    if len(fitting) == 1:
+        return fitting[0]
+    if choices := sorted({*general, *canvas, *of_labs}):
+        names = ", ".join(headings[column] for column in choices)
+        raise NoTable(
+            f"which column is for these points? --column takes one of {names}; or add a column for this lab"
+        )
+    return None
+
+
+def _title(heading: str) -> str:
+    return match[1] if (match := _ASSIGNMENT.fullmatch(heading)) else heading
