@@ -56,6 +56,14 @@ def test_points_go_into_the_student_s_cell_and_nowhere_else(tmp_path, table):
     assert "1 grade to import" in output
 
 
+@pytest.mark.parametrize("most", ["2E+01", "２０"])
+def test_numbers_are_read_as_spreadsheets_rewrite_them(tmp_path, most):
+    table = f"Student,ID,Lab 0 (1)\n    Points Possible,,{most}\n---,---\nAda King,201.0,"
+    copy, output = written(tmp_path, table, replace(ADA, ids=("canvas 201",)))
+    assert copy == f"{table}20"
+    assert "without points" not in output
+
+
 def test_a_short_row_gets_the_missing_cells(tmp_path):
     copy, _ = written(tmp_path, "name,email,points\nAda Lovelace\nBob B,b@example.edu")
     assert copy == "name,email,points\nAda Lovelace,,10\nBob B,b@example.edu"

@@ -470,3 +470,11 @@ def test_a_child_that_is_told_to_end_again_and_again_still_removes_its_folder(pl
             child.terminate()
             time.sleep(0.002)
     assert not list(place.glob("distlab-*"))
+
+
+def test_a_submission_cannot_exceed_the_memory_limit(place: Path) -> None:
+    submission(place / "in", "greedy", f"{reference()}\nHOARD = bytes(700 << 20)\n")
+    shutil.rmtree(place / "in/wrong")
+    run(place, "--runs", "5", "--memory-limit", "768", "--time-limit", "100000")
+    assert (rows(place)["greedy"]["points"], rows(place)["right"]["points"]) == ("0", "10")
+    assert "MemoryError" in (place / "out/students/greedy/report.json").read_text()

@@ -231,7 +231,8 @@ def test_gradescope_gets_its_two_scripts_and_all_that_they_run(tmp_path: Path) -
             assert archive.getinfo(name).external_attr >> 16 & 0o111
             text = archive.read(name).decode()
             assert subprocess.run(["bash", "-n"], input=text, text=True).returncode == 0
-        assert "--lab 0 --secret secret" in archive.read("run_autograder").decode()
+        options = "--lab 0 --secret secret --time-limit 540 --memory-limit 768"
+        assert options in archive.read("run_autograder").decode()
     run(PROJECT, "gradescope", *command)
     assert (tmp_path / "a.zip").read_bytes() == first
 

@@ -81,7 +81,7 @@ def _files(folder: Path) -> list[Path]:
         if file.is_file()  # links are followed, as in grading
         and not is_passed_over(file.relative_to(folder).as_posix())
         and generated.isdisjoint(file.parents)
-        and file.suffix not in (".bak", ".orig", ".rej", ".tmp")
+        and file.suffix not in (".pyc", ".pyo", ".bak", ".orig", ".rej", ".tmp")
     ]
     for file in found:
         if file.stat().st_size > LARGEST:

@@ -50,7 +50,7 @@ PASSED_OVER = frozenset(
 """Folders, besides hidden ones, that hold no work of a student."""
 
 _LITTER = re.compile(
-    r"\.[^.].*|.*~|#.*#|~\$.*|.*\.(?:py[co]|sw[op]|egg-info)|.*[:\uf03a]Zone\.Identifier|Icon\r"
+    r"\.[^.].*|.*~|#.*#|~\$.*|.*\.(?:sw[op]|egg-info)|.*[:\uf03a]Zone\.Identifier|Icon\r"
     r"|(?:eh)?thumbs\.db|desktop\.ini|htmlcov|nohup\.out",
     re.IGNORECASE,
 )

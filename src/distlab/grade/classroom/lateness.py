@@ -92,7 +92,7 @@ def _days(table: Roster, student: Listed, kind: str) -> float:
     amount, unit = text, unit_of(table.heading(table.columns[kind][0]))
     if named := re.fullmatch(rf"(\S+?) ?(?:({'|'.join(UNITS)})s?|d)", text.lower()):
         amount, unit = named[1], UNITS[named[2] or "day"]
-    if (days := number(amount)) is None or math.isinf(days):
+    if (days := number(amount)) is None:
         raise NoTable(
             f"row {student.row + 1}, {student.name}: {text!r} is no number of days, such as 2 or 1.5"
         )

@@ -88,10 +88,11 @@ class Roster:
         return "moodle" if self.has("most") else ""
 
     def _student(self, row: int) -> Listed | None:
-        """The student of a row; None for empty rows, comments, totals and repeated headings."""
+        """The student of a row; None for empty rows, rules, comments, totals and repeated headings."""
         cells = [visible(one) for one in self.sheet.rows[row]]
         ids, name = self._ids(row), self._name(row)
-        if not any(cells) or cells == self.headings or name in _TEST_STUDENTS:
+        is_rule = not any(cell.strip("-=_`|: ") for cell in cells)
+        if is_rule or cells == self.headings or name in _TEST_STUDENTS:
             return None
         is_above = (
             self.platform == "canvas" and not self.students and self.sheet.rows[row][0][:2] == "  "
@@ -107,7 +108,8 @@ class Roster:
     def _ids(self, row: int) -> frozenset[str]:
         ids = set()
         for kind in ("email", "sid", "login", "github", "number"):
-            value = self.cell(row, kind).lower()
+            # Spreadsheets and pandas may turn the ID 12 into 12.0.
+            value = re.sub(r"^(\d+)[.,]0+$", r"\1", self.cell(row, kind).lower())
             if value in (*BLANK, "n/a"):
                 continue
             if kind != "number" or "@" in value:

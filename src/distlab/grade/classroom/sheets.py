@@ -6,7 +6,9 @@ and encodings anew.
 
 from __future__ import annotations
 
+import math
 import re
+import unicodedata
 from collections.abc import Collection
 from contextlib import suppress
 
@@ -123,13 +125,14 @@ def _value(cell: str) -> str:
 
 def number(text: str) -> float | None:
     """A number as platforms write it: ``12.50``, ``12,50``; None for other texts."""
-    is_number = re.fullmatch(r"\+?(?:\d+(?:[.,]\d*)?|[.,]\d+)", text.strip())
-    return float(text.replace(",", ".")) if is_number else None
+    text = unicodedata.normalize("NFKC", text).strip().replace(",", ".")
+    is_number = re.fullmatch(r"\+?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]\d+)?", text)
+    return float(text) if is_number and math.isfinite(float(text)) else None
 
 
 def written(value: float, example: str, separator: str) -> str:
     """A number with the decimal sign and places of ``example``; if that has none, with two places at most."""
-    if re.search(r"\d[.,]\d", example):
+    if re.fullmatch(r"\d+[.,]\d+", example):
         sign = "," if "," in example else "."
         places = len(example) - example.index(sign) - 1
         return f"{value:.{places}f}".replace(".", sign)
