@@ -233,7 +233,7 @@ def _warn(screen: Screen, warnings: list[str]) -> None:
 
 
 def _found(download: Path, out: Path | None, plan: Plan, screen: Screen) -> list[Submission]:
-    """The submissions of a download; says which files are nobody's."""
+    """The submissions of a download; reports the files that belong to no student."""
     try:
         found, others = read_download(
             download, (out, out / "students") if out else (), known_labs(plan.labs)

@@ -34,4 +34,4 @@ class Table:
             rows = ", ".join(str(row + 1) for row in self.roster.nameless)
             yield f"{name}: rows without a name or an ID were not read: {rows}"
         for student, first in self.roster.repeated.items():
-            yield f"{name}: row {student.row + 1} repeats row {first.row + 1} ({first.name}), and was not read"
+            yield f"{name}: row {student.row + 1} repeats row {first.row + 1} ({first.name}), so it was skipped"

@@ -136,7 +136,7 @@ class Matcher:
         return "moodle" in kinds and bool(label) and agree(" ".join(label), name)  # blind marking
 
     def _is_another(self, student: Listed, ids: set[str]) -> bool:
-        """Whether IDs show that the student is somebody else of the same name."""
+        """Whether IDs show that the student is a different person with the same name."""
         comparable = _kinds(student.ids) & _kinds(ids) & self._reliable
         return bool(comparable) and student.ids.isdisjoint(ids)
 

@@ -125,7 +125,7 @@ class Roster:
         return frozenset(ids)
 
     def _name(self, row: int) -> str:
-        """The full name. Beside a column of surnames, ``name`` may be the first name, and the reverse."""
+        """The full name. Next to a column of surnames, ``name`` may be the first name, and the reverse."""
         name, first, last = (self.cell(row, kind) for kind in ("name", "first", "last"))
         if self.columns.keys().isdisjoint(_IDENTIFYING):
             return self.cell(row, "group")

@@ -71,7 +71,7 @@ class _Budget:
         """Part -> the seconds after which it was stopped."""
 
     def share(self, parts: int) -> float:
-        """Seconds for the next of so many parts; the last one gets all that are left."""
+        """Seconds for the next of ``parts`` waiting parts; the last one gets all that are left."""
         return (self._deadline - time.monotonic()) * 2 / (max(parts, 1) + 1)
 
     def attempt(self, request: Request, keys: list[_Key], parts: int) -> Report | None:
