@@ -143,7 +143,7 @@ def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
 
 
 def _unwritten_file(part: PartResult) -> str:
-    """The file in which grading stopped at an unwritten function; else the part's first file."""
+    """The first of the part's files in which grading stopped at an unwritten function; else its first file."""
     problems = (promise.broken.problem for promise in part.promises if promise.broken)
-    files = (problem.frames[-1].file for problem in problems if problem and problem.frames)
-    return next(files, part.modules[0] if part.modules else "")
+    files = {problem.frames[-1].file for problem in problems if problem and problem.frames}
+    return min(part.modules, key=lambda module: module not in files, default="")
