@@ -9,9 +9,12 @@ from __future__ import annotations
 import msgspec
 from msgspec import Struct
 
-from distlab.core import MS, Operation
+from distlab.core import MS, SECOND, Operation
 from labs.lab2_log.brokers import AlterPartition, PartitionState
 from labs.lab2_log.quorum import ServerConfig
+
+MAX_DELAY = 10 * SECOND
+"""Longest assumed delay of a heartbeat. One that seems older comes from a broker whose clock was set back."""
 
 # -- what is remembered -----------------------------------------------------------------------------------------------
 
@@ -25,6 +28,12 @@ class BrokerState(Struct, frozen=True):
     """Whether it was silent for too long: then it leads nothing, and is in no ISR."""
     former: tuple[int, ...] = ()
     """Earlier incarnations, the latest last. Messages from them are old, and are ignored."""
+    since: int = 0
+    """``sent_at`` of the heartbeat that registered this incarnation; 0 if unknown."""
+
+    def supersedes(self, life: int, sent_at: int) -> bool:
+        """Whether a heartbeat is from an earlier incarnation, by its time: ``former`` lacks those never registered."""
+        return life != self.life and sent_at != 0 and 0 < self.since - sent_at <= MAX_DELAY
 
 
 class Cluster(Struct, frozen=True):
@@ -44,6 +53,8 @@ class Register(Struct, frozen=True, tag=True):
     broker: str
     life: int
     previous: int = 0
+    sent_at: int = 0
+    """As in :class:`~labs.lab2_log.brokers.Alive`."""
 
 
 class Fence(Struct, frozen=True, tag=True):

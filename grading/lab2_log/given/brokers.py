@@ -54,6 +54,11 @@ ALL = -1
 NO_EPOCH = -1
 """No epoch is known, or none is asked for."""
 
+ANY_LIFE = 0
+"""``LeaderAndIsr.life`` from a controller that does not address incarnations."""
+FIRST_LIFE = -1
+"""``LeaderAndIsr.life`` before the broker's first heartbeat: only for the incarnation that creates the log."""
+
 # -- producers and consumers ------------------------------------------------------------------------------------------
 
 
@@ -190,6 +195,8 @@ class Alive(Message, frozen=True):
     """Number of the broker's incarnation: a different one after each start, never 0."""
     previous: int = 0
     """The incarnation before this one, if it ended cleanly, with everything on disk (part 2E); else 0."""
+    sent_at: int = 0
+    """The broker's wall clock, which orders the heartbeats of different incarnations (part 2E); 0 if unknown."""
 
 
 class LeaderAndIsr(Message, frozen=True):
@@ -197,6 +204,12 @@ class LeaderAndIsr(Message, frozen=True):
 
     controller_epoch: int
     state: PartitionState
+    life: int = ANY_LIFE
+    """The incarnation that it is for (KIP-380). A restarted broker has no other way to recognize an old state."""
+
+    def is_for(self, life: int, *, has_old_log: bool) -> bool:
+        """Whether that incarnation should apply it. ``has_old_log``: an earlier one left a log, not yet opened."""
+        return not has_old_log if self.life == FIRST_LIFE else self.life in (ANY_LIFE, life)
 
 
 class Heard(Message, frozen=True):

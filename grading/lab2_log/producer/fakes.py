@@ -10,6 +10,7 @@ from msgspec import Struct, structs
 
 from distlab.core import MS, Address, Config, Node, Ok, Operation, Ticket, Timer
 from labs.lab2_log.brokers import (
+    FIRST_LIFE,
     Alive,
     AlterPartition,
     Heard,
@@ -78,7 +79,8 @@ class Registry(Node):
     def tell(self) -> None:
         for (name, broker), version in self.heard.items():
             if version < self.states[name].version:
-                self.send(Address(broker), LeaderAndIsr(1, self.states[name]))
+                life = self.lives.get(broker, FIRST_LIFE)
+                self.send(Address(broker), LeaderAndIsr(1, self.states[name], life))
 
     def on_look(self, _: Look) -> None:
         self.set_timer(Look(), 60 * MS)

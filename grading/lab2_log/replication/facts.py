@@ -16,11 +16,13 @@ from grading.lab2_log.replication.cluster import PARTITION
 from grading.lab2_log.storage.fakes import codec
 from labs.lab2_log.brokers import (
     ALL,
+    ANY_LIFE,
     NONE,
     AlterPartition,
     BrokerProbe,
     Fetch,
     Fetched,
+    Heard,
     LeaderAndIsr,
     PartitionAltered,
     PartitionState,
@@ -49,6 +51,21 @@ class Answer(Struct, frozen=True):
     """The delivery of the question."""
 
 
+def _declined(run: Run) -> set[int]:
+    """Deliveries of a LeaderAndIsr for another incarnation that the broker did not apply, as its ``Heard`` shows."""
+    addressed: dict[int, LeaderAndIsr] = {}
+    declined = set()
+    for event in run.trace.events:
+        what = event.what
+        if event.kind == Kind.DELIVER and isinstance(what, LeaderAndIsr):
+            addressed[event.id] = what
+        elif event.kind == Kind.SEND and isinstance(what, Heard) and event.cause in addressed:
+            news = addressed[event.cause]
+            if news.life not in (ANY_LIFE, what.life) and what.version < news.state.version:
+                declined.add(event.cause)
+    return declined
+
+
 class Facts:
     """Facts of one run."""
 
@@ -69,11 +86,12 @@ class Facts:
         """Starts, ends and faults."""
         self.answers: list[Answer] = []
         asked: dict[tuple[Life, str, int], Event] = {}
+        declined = _declined(run)
         for event in run.trace.events:
             life = (event.node, event.incarnation)
             if event.kind in _DISTURBANCES:
                 self.disturbances.append(event)
-            elif event.kind == Kind.DELIVER:
+            elif event.kind == Kind.DELIVER and event.id not in declined:
                 if isinstance(event.what, (Fetch, LeaderAndIsr, PartitionAltered)):
                     self.news[life].append(event)
                 if isinstance(event.what, PartitionAltered):

@@ -11,6 +11,7 @@ from msgspec import structs
 
 from distlab.core import MS, Address, Config, Node, Ok, Operation, Ticket, Timer
 from labs.lab2_log.brokers import (
+    FIRST_LIFE,
     Alive,
     AlterPartition,
     Heard,
@@ -63,7 +64,8 @@ class Controller(Node):
     def tell(self) -> None:
         for broker, version in self.heard.items():
             if version < self.current.version:
-                self.send(Address(broker), LeaderAndIsr(1, self.current))
+                life = self.lives.get(broker, FIRST_LIFE)
+                self.send(Address(broker), LeaderAndIsr(1, self.current, life))
 
     def on_look(self, _: Look) -> None:
         self.set_timer(Look(), 60 * MS)

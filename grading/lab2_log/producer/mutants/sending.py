@@ -388,7 +388,7 @@ class NumbersBeginAgain(Producer):
 
     def on_start(self) -> None:
         super().on_start()
-        self.questions = 0
+        self.questions = self.first_id = 0
 
 
 mutant(
