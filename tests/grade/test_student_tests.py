@@ -97,3 +97,14 @@ def test_the_example_on_each_handout_accuses_no_correct_solution() -> None:
     pages = [line.partition(" ") for line in said.splitlines()]
     assert {f"lab{n}.md" for n in range(6)} <= {page for page, _, _ in pages}
     assert [objection for _, _, objection in pages if objection] == []
+
+
+def test_or_kept_gets_a_warning_with_its_line_and_the_fix(tmp_path: Path) -> None:
+    text = (
+        "from distlab.testing import Property, broken, kept\n"
+        "def problem(run):\n    return broken('always')\n"
+        "PROPERTIES = [Property('x', 'A', lambda run: problem(run) or kept())]\n"
+    )
+    output = own(tmp_path, text).stdout
+    assert "warning: labs/lab9_toy/own_test.py:4: problem(run): " in output
+    assert "kept() if found is None else found" in output

@@ -1,39 +1,66 @@
-"""A broken verdict is false, and so is None: code that may get either must not ask for its truth."""
-
-import ast
+"""A broken verdict is false, and so is None: code that may get either must not test its truth."""
 
 import pytest
 
 from distlab.grade.solution import lab_names, root
-
-
-def asked_for_truth(sources):
-    """Calls in conditions of functions that return ``Verdict | None``."""
-    nodes = [node for source in sources for node in ast.walk(ast.parse(source))]
-    optional = {
-        node.name
-        for node in nodes
-        if isinstance(node, ast.FunctionDef)
-        and node.returns
-        and ast.unparse(node.returns) == "Verdict | None"
-    }
-    for node in nodes:
-        asked = (
-            node.values
-            if isinstance(node, ast.BoolOp)
-            else [getattr(node, f, None) for f in ("test", "operand")]
-        )
-        for call in (one.value if isinstance(one, ast.NamedExpr) else one for one in asked):
-            if isinstance(call, ast.Call) and ast.unparse(call.func).split(".")[-1] in optional:
-                yield ast.unparse(call)
+from distlab.grade.verdict_lint import verdict_mistakes
 
 
 @pytest.mark.parametrize("lab", lab_names())
 def test_no_judge_takes_a_broken_verdict_for_none(lab):
-    sources = (file.read_text() for file in (root() / "grading" / lab).rglob("*.py"))
-    assert not list(asked_for_truth(source for source in sources if "Verdict" in source))
+    sources = {str(file): file.read_text() for file in (root() / "grading" / lab).rglob("*.py")}
+    assert not verdict_mistakes({name: text for name, text in sources.items() if "Verdict" in text})
 
 
-def test_one_that_does_is_found():
-    source = "def late() -> Verdict | None: ...\nif found := late(): ...\nlate() or kept()"
-    assert list(asked_for_truth([source])) == ["late()", "late()"]
+HELPERS = """
+def late() -> Verdict | None: ...
+def first(items):
+    for item in items:
+        if item < 0:
+            return broken("negative")
+def indirect(items):
+    return first(items)
+def total(items):
+    if items:
+        return broken("not empty")
+    else:
+        return kept()
+"""
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "late() or kept()",
+        "imported(run) or check.kept()",
+        "first(a) or total(a)",
+        "total(a) or total(b)",
+        "a and broken('x') or kept()",
+        "if found := late(): ...",
+        "if not indirect(a): ...",
+        "found = first(a); result = found if found else kept()",
+        "found = None; found = broken('x'); found and report(found)",
+        "found = next((broken('x') for _ in a), None); bool(found)",
+        "[v for v in (first(a), first(b)) if v]",
+        "next(filter(None, (first(x) for x in a)), kept())",
+    ],
+)
+def test_a_truth_test_that_misses_a_broken_verdict_is_found(line):
+    found = verdict_mistakes({"own_test.py": HELPERS + line})
+    assert {finding.line for finding in found} == {HELPERS.count("\n") + 1}
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "found = first(a); result = kept() if found is None else found",
+        "found = first(a); result = found is not None and not found",
+        "assert total(a)",
+        "if not total(a): ...",
+        "total(a) and total(b)",
+        "if total(a).is_broken or items: ...",
+        "def (",
+    ],
+)
+def test_correct_code_is_not_reported(line):
+    assert not verdict_mistakes({"own_test.py": HELPERS + line})

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
+
 import click
 
 from distlab.cli.program import FAILED, PASSED, usage
-from distlab.grade.solution import find_lab_name
+from distlab.grade.solution import find_lab_name, root
 
 
 @click.command()
@@ -14,10 +16,15 @@ def own(lab: str) -> int:
     """Score your own test (labs/<lab>/own_test.py) by the known bugs that it catches."""
     from distlab.grade.runner import score_own
     from distlab.grade.student_tests import BONUS
+    from distlab.grade.verdict_lint import verdict_mistakes
 
     if not lab:
         usage("which lab? Say LAB=0")
     name = find_lab_name(lab)
+    file = f"labs/{name}/own_test.py"
+    with contextlib.suppress(OSError):  # scoring reports a missing or unreadable file
+        for finding in verdict_mistakes({file: (root() / file).read_bytes()}):
+            click.echo(f"warning: {finding}")
     with click.progressbar(length=100, label="trying the known bugs", width=30) as bar:
         result = score_own(name, lambda done, of: bar.update(done * 100 // of - bar.pos))
     if result.objection:

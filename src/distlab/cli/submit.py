@@ -19,6 +19,7 @@ from distlab.cli.screen import Screen, plural
 from distlab.cli.state_folder import shown, spared, write
 from distlab.grade.classroom.entries import is_passed_over
 from distlab.grade.classroom.submissions import ARCHIVES, read
+from distlab.grade.import_lint import submission_warnings
 from distlab.grade.install import MANIFEST
 from distlab.grade.solution import find_lab_name, root
 
@@ -60,6 +61,8 @@ def submit(lab: str, output: Path | None) -> int:
             screen.say(f"  graders will refuse it: {taken.refused}", "bad")
         for text in taken.left_out:
             screen.say(f"  graders will leave out {text}", "odd")
+    for text in submission_warnings(folders):
+        screen.say(f"  {text}", "bad")
     if report is None:
         screen.say("  it has not been graded here; make grade does it", "odd")
     else:

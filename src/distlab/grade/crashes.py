@@ -158,10 +158,9 @@ def _breaks(run: Run, promise: Promise) -> bool:
 
 
 def _place(problem: Problem) -> Place:
-    what = problem.text.partition(":")[0]
     # Each line once, since the depth of a recursion varies.
     lines = dict.fromkeys(f"{frame.file}:{frame.line}" for frame in problem.frames)
-    return (problem.state.value, what, *lines)
+    return (problem.state.value, problem.kind, *lines)
 
 
 def _words(problem: Problem) -> str:

@@ -233,12 +233,12 @@ def _can_be_smaller(found: Found) -> bool:
     problem = found.shown.problem
     if problem is None:
         return True
-    return problem.state is not State.NOT_DETERMINISTIC and "isolation: " not in problem.text
+    return problem.state is not State.NOT_DETERMINISTIC and not problem.breaks_isolation
 
 
 def _signature(problem: Problem) -> tuple[State, str, Frame | None]:
     return (
         problem.state,
-        problem.text.partition(":")[0],
+        problem.kind,
         problem.frames[-1] if problem.frames else None,
     )

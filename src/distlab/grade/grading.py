@@ -32,7 +32,7 @@ from distlab.grade.exams import Bench, last_story
 from distlab.grade.exhaustive import Searched, search
 from distlab.grade.explain import Explainer, Found, as_break
 from distlab.grade.garbage import uncollected
-from distlab.grade.hidden_state import DIFFERENT, HiddenStateCheck
+from distlab.grade.hidden_state import DIFFERENT, SHARED_MEMORY, HiddenStateCheck
 from distlab.grade.known_bugs import likeness
 from distlab.grade.known_failures import telling_runs, tested_by_schedules
 from distlab.grade.lab import Exam, Lab, Part, Promise, Run
@@ -355,7 +355,7 @@ class Grading:
             self.sample.append((found, performance.digest))
         self._progressed()
         problem = performance.problem
-        if problem is not None and "isolation: " in problem.text:
+        if problem is not None and problem.breaks_isolation:
             self._decide_all(problem, found, scenario)
             return
         if self._is_checked(problem) and (difference := self._differs(scenario, performance)):
@@ -414,7 +414,8 @@ class Grading:
     def _compare_lives(self) -> None:
         if len(self._broken) < len(self._promises):
             for found, scenario in self._hidden_state.differing(self.part, self.solution):
-                self._decide_all(Problem(State.NOT_DETERMINISTIC, DIFFERENT), found, scenario)
+                problem = Problem(State.NOT_DETERMINISTIC, DIFFERENT, kind=SHARED_MEMORY)
+                self._decide_all(problem, found, scenario)
                 return
 
     def _differs(self, scenario: Scenario, performance: Performance) -> str:

@@ -22,6 +22,9 @@ COMPARED: Final = (1, 4, 4)
 _LIMIT: Final = 60.0
 """Processor seconds for a repeated run, which starts many processes."""
 
+SHARED_MEMORY: Final = "shared memory"
+"""``Problem.kind`` of a program that fails this check."""
+
 DIFFERENT: Final = (
     "with every life of a node in a process of its own, the same scenario goes another way: nodes share "
     "memory, or one remembers what a crash should have taken from it"

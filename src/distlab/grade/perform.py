@@ -29,7 +29,7 @@ from distlab.grade.garbage import uncollected
 from distlab.grade.lab import Part, Promise, Run, Stage
 from distlab.grade.result import Frame, Problem, State
 from distlab.grade.scenario import Call, Scenario
-from distlab.grade.sealed.errors import Crossed
+from distlab.grade.sealed.errors import Crossed, IsolationBroken
 from distlab.grade.solution import Solution, root
 from distlab.sim import ProgramError, Runaway, Simulation
 from distlab.sim.simulation import Calls
@@ -122,7 +122,7 @@ def _silent(run: Run) -> Problem | None:
     for address, view in run.probes.items():
         if view is None and run.cluster.members[address].program.probe is not Node.probe:
             text = f"probe() of {address} returned None: what does it have to show?"
-            return Problem(State.CRASHED, text, str(address))
+            return Problem(State.CRASHED, text, str(address), kind=f"probe of {address}")
     return None
 
 
@@ -142,8 +142,10 @@ def _job_failure(simulation: Simulation, solution: Solution) -> Problem | None:
     for error in simulation.failures:
         frames = student_frames(error.__traceback__, solution)
         innermost = traceback.extract_tb(error.__traceback__)[-1]
-        if frames and _is_students(innermost.filename, solution):
-            return Problem(State.CRASHED, headline(error), frames=frames)
+        if frames and (
+            isinstance(error, ImportError) or _is_students(innermost.filename, solution)
+        ):
+            return Problem(State.CRASHED, headline(error), frames=frames, kind=type(error).__name__)
     return None
 
 
@@ -219,15 +221,16 @@ def problem_of(
     else:
         frames = student_frames(inner.__traceback__, solution)
     inner = source.explained(inner, solution.folders)
+    kind = type(inner).__name__
     match inner:
         case NotImplementedError():
             state, text = State.NOT_STARTED, plain(str(inner)) or "not started"
         case Stuck() if simulation is not None and simulation.processed > MANY_EVENTS:
             # An endless run on a slow machine: the time is over before ENOUGH_EVENTS.
-            state, frames = State.STUCK, ()
+            state, frames, kind = State.STUCK, (), Runaway.__name__
             text = "the program keeps itself busy: it has handled events without end"
         case Stuck():
-            state, text = State.STUCK, "a handler did not return"
+            state, text, kind = State.STUCK, "a handler did not return", Stuck.__name__
         case EndlessPrints():  # STUCK, since further runs would take as long
             state, text = State.STUCK, headline(inner)
         case Runaway():
@@ -250,12 +253,14 @@ def problem_of(
             problem = None if again is None else blamed(inner, solution, again)
             if problem is None:
                 return None
-            state, text = problem.state, problem.text
+            state, text, kind = problem.state, problem.text, "invalid result"
     if (unset := start_of_unset(inner, solution)) is not None:
         start, why = unset
         text = f"{text}. {why}"
         frames = frames or definition(start, solution)
-    return Problem(state, text, node, handling, event, frames)
+    return Problem(
+        state, text, node, handling, event, frames, kind, isinstance(inner, IsolationBroken)
+    )
 
 
 def with_last_answer(problem: Problem, solution: Solution, again: Again) -> Problem:

@@ -17,6 +17,7 @@ from pathlib import Path
 from msgspec import Struct
 
 from distlab.core.overlay import packed_texts
+from distlab.grade.import_rule import COURSE_PACKAGES
 from distlab.grade.obscure import obscured
 from distlab.grade.release_pages import Tree, documentation, files_below, lab_number, released
 from distlab.grade.skeleton import Style, blocks, derived_tree, skeleton_of
@@ -63,6 +64,8 @@ def release_tree(project: Path, through: int, style: Style = Style.GUIDED) -> Tr
     }
     for name in FILES:
         tree[name] = (project / name).read_bytes()
+    if (grading / COURSE_PACKAGES).is_file():
+        tree[f"grading/{COURSE_PACKAGES}"] = (grading / COURSE_PACKAGES).read_bytes()
     for folder in WHOLE:
         tree |= files_below(project, project / folder)
     tree = {

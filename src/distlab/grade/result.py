@@ -53,6 +53,10 @@ class Problem(Struct, frozen=True):
     event: int = 0
     frames: tuple[Frame, ...] = ()
     """The student's stack frames, outermost first."""
+    kind: str = ""
+    """The exception's class name, or another label that the program's messages cannot change. Empty in old results."""
+    breaks_isolation: bool = False
+    """Whether the sandboxed program ended its process or sent invalid data, which costs the whole part."""
 
 
 class Break(Struct, frozen=True):

@@ -21,6 +21,7 @@ from msgspec import Struct
 from distlab import __version__
 from distlab.core.errors import HarnessBug
 from distlab.grade.children import Children, answers, open_children
+from distlab.grade.import_lint import refused_imports
 from distlab.grade.lab import Lab, Part
 from distlab.grade.lint import lint
 from distlab.grade.name_clashes import name_clashes
@@ -231,6 +232,7 @@ def _grade_part(
 def _warnings(lab: Lab, part: Part, request: Request, result: PartResult) -> tuple[str, ...]:
     """Warnings about the part's modules: the lint's, and possible causes of missing points. Imports nothing."""
     found = [each for module in result.modules for each in lint(root() / module)]
+    found += refused_imports(lab.name, part.modules)
     if result.earned < result.points and not result.is_not_started:
         found += name_clashes(lab, part, request.prior)
     return tuple(map(str, found))

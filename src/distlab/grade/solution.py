@@ -26,6 +26,7 @@ from distlab.core.node import Node
 from distlab.core.overlay import is_packed, is_there, overlay
 from distlab.grade import meters
 from distlab.grade.cpu_limit import RUN_LIMIT, processor_time
+from distlab.grade.import_rule import ImportRule, enforce
 from distlab.grade.lab import Exam, Lab, Mutant, Part
 from distlab.grade.required_modules import needed
 from distlab.grade.result import Problem, State
@@ -249,6 +250,8 @@ def load_solution(lab: Lab, part: Part, name: str = "own", prior: str = "oracle"
     given, folders, pins = layers_of(lab, part, name, prior)
     # Keep loaded given modules: the lab's judges refer to their classes.
     overlay(lab.package, [given, *folders], pins, keep=[file.stem for file in given.glob("*.py")])
+    if name == "own":
+        enforce(ImportRule(folders[0]))
     if name.startswith(CHANGED):
         patch(lab, find_mutant(lab, name))
     return Solution(lab, name, folders, pins.values())

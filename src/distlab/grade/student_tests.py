@@ -18,6 +18,7 @@ from msgspec import Struct
 
 from distlab.grade.cpu_limit import RUN_LIMIT, Stuck, processor_time
 from distlab.grade.grading import random_scenario
+from distlab.grade.import_rule import ImportRule, enforce
 from distlab.grade.lab import Judge, Lab, Part
 from distlab.grade.perform import perform
 from distlab.grade.result import State
@@ -94,6 +95,7 @@ def _score(lab: Lab, progress: Callable[[int, int], None]) -> OwnResult:
         where = file.relative_to(root())
         return OwnResult((), f"there is no {where}; the lab's handout has one to begin with")
     load_solution(lab, lab.parts[0], "reference")
+    enforce(ImportRule(file.parent, is_test=True), file)
     try:
         with processor_time():
             module = _load(file)

@@ -13,7 +13,8 @@ from distlab.grade.classroom.course import Origin, Record, Summary
 from distlab.grade.classroom.merging import apart, news
 from distlab.grade.classroom.rosters import NOTHING
 from distlab.grade.exports import parts_of_all
-from distlab.grade.result import PartResult, State
+from distlab.grade.hidden_state import SHARED_MEMORY
+from distlab.grade.result import Break, PartResult, State
 
 _TABLE = """
 body { max-width: 76rem } table { width: auto } .scroll { overflow-x: auto }
@@ -110,6 +111,14 @@ def _cell(part: PartResult) -> str:
 
 
 _SUSPICIOUS = ("isolation:", "Operation not permitted", "Permission denied", "share memory")
+"""Marks in the reason of a failure that has no ``Problem.kind``, as in results of earlier releases."""
+
+
+def _is_suspicious(broken: Break) -> bool:
+    problem = broken.problem
+    if problem is None or not problem.kind:
+        return any(mark in broken.reason for mark in _SUSPICIOUS)
+    return problem.breaks_isolation or problem.kind in (PermissionError.__name__, SHARED_MEMORY)
 
 
 def to_look_at(record: Record) -> list[str]:
@@ -117,12 +126,10 @@ def to_look_at(record: Record) -> list[str]:
     found = []
     for lab in record.report.labs if record.report else ():
         for part in lab.parts:
-            reasons = {p.broken.reason for p in part.promises if p.broken is not None}
-            found += [
-                f"{lab.number}{part.code}: {_short(reason)}"
-                for reason in sorted(reasons)
-                if any(mark in reason for mark in _SUSPICIOUS)
-            ]
+            reasons = {
+                p.broken.reason for p in part.promises if p.broken and _is_suspicious(p.broken)
+            }
+            found += [f"{lab.number}{part.code}: {_short(reason)}" for reason in sorted(reasons)]
     if record.left_out:
         found.append(f"{plural(len(record.left_out), 'file')} left out")
     return found

@@ -30,6 +30,7 @@ from distlab.core.job import Failed, Finished
 from distlab.core.node import Node
 from distlab.core.overlay import overlay, read_ahead
 from distlab.core.values import Message
+from distlab.grade.import_rule import ImportRule, enforce
 from distlab.grade.machine_speed import slowness
 from distlab.grade.sealed import frames as fr
 from distlab.grade.sealed.channel import Channel, Closed
@@ -186,6 +187,8 @@ class Inside:
             folders = [Path(folder) for folder in prepare.folders]
             pins = {module: Path(file) for module, file in prepare.pins.items()}
             ahead = read_ahead(prepare.package, pins)
+            if folders[-1].parent.name == "labs":  # a student's solution
+                enforce(ImportRule(folders[-1]))
             confine(map(Path, prepare.readable))
             overlay(prepare.package, folders, ahead)
         sys.stdin = io.StringIO()

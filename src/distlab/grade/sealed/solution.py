@@ -69,7 +69,7 @@ class SealedSolution(Solution):
 
     def blame(self, error: BaseException) -> Problem | None:
         """Blame unexpected exceptions on the submission: a strange answer of it must not end the grading."""
-        text = f"isolation: the judgement could make nothing of what the program says: {error}"
+        text = f"the grader could make nothing of a value that the program returned: {error}"
         return Problem(State.CRASHED, text)
 
     @contextlib.contextmanager
