@@ -86,8 +86,8 @@ ACQUITTED = (
     # A leader stands still between a commit and its answer, and is deposed meanwhile.
     ("answer-held-by-a-pause", "C", "variant:answers-later-in-each-epoch", "RL-S7", NEVER_HELD),
     # A leader says in its next epoch what it had learnt in the one before.
-    ("elected-again", "E", "reference", "RL-S9", KNEW_BEFORE),
-    ("elected-again-soon", "E", "alternative", "RL-S9", KNEW_BEFORE),
+    ("elected-again", "B", "reference", "RL-S5", KNEW_BEFORE),
+    ("elected-again-soon", "B", "alternative", "RL-S5", KNEW_BEFORE),
     # A generation that is not in the log is forgotten with its coordinator, and its number is given anew.
     ("number-given-twice", "G3", "reference", "CG-S4", GIVEN_TWICE),
     ("number-given-twice-by-one-that-died", "G3", "alternative", "CG-S4", GIVEN_TWICE),
