@@ -184,7 +184,7 @@ class AppendReply(Message, frozen=True):
     """Success: up to this index our logs are the same (``prev_index`` and what was sent, or the
     snapshot's last). Failure: the ``prev_index`` to try next, less than the one refused."""
     round: int = 0
-    """``round`` of the message that this answers."""
+    """``round`` of the request. A rejected request may be from an earlier term than this reply."""
 
 
 # -- clients ------------------------------------------------------------------------------------------

@@ -6,6 +6,7 @@ from distlab.check import Entry as Call
 from distlab.check import Verdict, broken, kept, unknown
 from distlab.core import MS, Address
 from distlab.grade.lab import Run
+from distlab.grade.one_more_fault import stated
 from grading.lab2_log.quorum.facts import facts
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (
@@ -57,7 +58,7 @@ def answered_in_time(run: Run) -> Verdict:
 
 def leader_stays(run: Run) -> Verdict:
     """RF-L4: while a majority hears its leader, nobody else's trouble deposes it."""
-    since = run.scenario.shape.get("steady")
+    since = stated(run, "steady")
     if since is None:
         return kept()
     found = facts(run)

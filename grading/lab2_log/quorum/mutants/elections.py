@@ -372,3 +372,12 @@ def deaf_to_refusals(server: Raft, reply: VoteReply, sender: Address) -> None:
     """Looks at the votes that it gets, and not at the term of a refusal: it stays in a term that is over."""
     if reply.granted:
         on_vote_reply(server, reply, sender)
+
+
+@mutant("RF-L4", replaces="election:on_timeout")
+def leader_counts_late_pre_votes(server: Raft) -> None:
+    """Stays a candidate while it asks for pre-votes. If it then wins, a late pre-vote starts another election."""
+    role, votes, term = server.role, server.votes, server.term
+    on_timeout(server)
+    if server.term == term:
+        server.role, server.votes = role, votes

@@ -239,7 +239,7 @@ def away_for_long(after: int, batch: int) -> Schedule:
 PART_D2 = (
     cluster("all is well", "writes and reads, one after the other", BOTH, clients=2),
     *scripts("D2"),
-    *scripts("D4", "a read comes too early"),
+    *scripts("D4", "a read comes too early", "a lagging follower confirms a read"),
     *scripts("D5", "a leader that goes does not count"),
     cluster("work for two clients", "at the same time", (*WORK, *LAST), clients=2, servers=5),
     *(
@@ -456,6 +456,38 @@ PART_D3 = (
     *a_minority_is_down(append((1_000 + 20 * n) * MS, "l1", f"c{n}") for n in range(5)),
 )
 
+
+def old_round(partition_at: int) -> Schedule:
+    """s1 serves many reads, restarts and is elected again. Then s2 rejects a duplicate of an old heartbeat.
+
+    After that, s1 is partitioned from the others, which elect a new leader and accept a write. The schedule uses a
+    whole cluster because the fix may be in the leader or in the follower.
+    """
+    start = partition_at * MS
+    only_s1_can_win: tuple[tuple[Trigger, AnyAction], ...] = (
+        *((At(0), Cut(a, b, 1_500 * MS)) for a, b in (("s2", "s3"), ("s3", "s2"))),
+        *((Nth(s, "s1", n, "PreVote"), Drop()) for s in ("s2", "s3") for n in range(1, 8)),
+    )
+    return cluster(
+        f"a heartbeat from before a restart is rejected (partition at {partition_at} ms)",
+        "the rejection carries the new term and the old round, which must not confirm a read",
+        (
+            put(350 * MS, "r1", "v1"),
+            *(get((400 + 8 * n) * MS, "r1") for n in range(40)),
+            *(put(start + (160 + 20 * n) * MS, "r1", f"w{n}", "c2") for n in range(10)),
+            *(get(start + (210 + 20 * n) * MS, "r1") for n in range(10)),
+        ),
+        *only_s1_can_win,
+        *((Nth("s1", "s2", n, "AppendEntries"), Duplicate(750 * MS)) for n in (10, 25, 40)),
+        (At(750 * MS), Crash("s1", 20 * MS)),
+        (At(start), Partition((("s1", "c1"), ("s2", "s3", "c2")), 500 * MS)),
+        clients=2,
+        servers_of={"c1": ["s1"], "c2": ["s2", "s3"]},
+        heal_at=start + 500 * MS,
+        until=start + 500 * MS,
+    )
+
+
 PART_D4 = (
     cluster(
         "all is well",
@@ -555,6 +587,7 @@ PART_D4 = (
         (put(400 * MS, "r1", "v1"), *(get((500 + 10 * n) * MS, "r1") for n in range(5))),
         *((Nth(server, "c1", n, "Reply"), Drop()) for server in ("s1", "s2", "s3") for n in (2, 3)),
     ),
+    *(old_round(partition_at) for partition_at in (1_550, 1_630, 1_710)),
     cluster(
         "a slow round",
         "answers to heartbeats come late, and read rounds overlap",

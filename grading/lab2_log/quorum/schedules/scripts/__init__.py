@@ -7,6 +7,8 @@ from grading.lab2_log.quorum.schedules.scripts import (
     elections,
     handovers,
     histories,
+    lagging_followers,
+    late_replies,
     membership,
     memory,
     snapshots,
@@ -23,5 +25,7 @@ SCRIPTS: dict[str, Scripted] = {
         *snapshots.SCRIPTS,
         *membership.SCRIPTS,
         *handovers.SCRIPTS,
+        *lagging_followers.SCRIPTS,
+        *late_replies.SCRIPTS,
     )
 }
