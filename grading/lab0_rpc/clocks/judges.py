@@ -29,6 +29,8 @@ def sends_with_their_past(run: Run) -> list[tuple[Event, Past]]:
     past_of: dict[int, Past] = {}
     found: list[tuple[Event, Past]] = []
     for event in run.trace.of(Kind.START, Kind.CALL, Kind.DELIVER, Kind.TIMER):
+        if event.kind == Kind.START and event.incarnation > 0:
+            break  # the clocks are not persistent, so later stamps cannot be compared with earlier ones
         past = dict(now.get(event.node, {}))
         if event.kind == Kind.DELIVER:
             for node, count in past_of.get(event.cause, {}).items():

@@ -138,8 +138,18 @@ class Facts:
                 self.of(txn).told.setdefault(event.node, event.id)
 
     def before(self, account: str, txn: m.Txn) -> Look | None:
-        """The balance on which the transaction's write is based: the last look on its behalf."""
-        looks = [k for k in self.looks if k.on_behalf_of == txn and k.seen.account == account]
+        """The balance on which the transaction's write is based: the last look on its behalf before the yes vote.
+
+        After a restart, a participant may answer a duplicate of the Work again, but it cannot prepare that work.
+        """
+        voted = self.txns[txn].yes if txn in self.txns else {}
+        looks = [
+            look
+            for look in self.looks
+            if look.on_behalf_of == txn
+            and look.seen.account == account
+            and look.event <= voted.get(look.node, look.event)
+        ]
         return looks[-1] if looks else None
 
     def effects(self) -> Iterator[tuple[str, m.Txn, Look]]:

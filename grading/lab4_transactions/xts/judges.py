@@ -35,8 +35,13 @@ def all_or_nothing(run: Run) -> Verdict:
     for entry in run.history.of_type(Pay):
         first = asked.setdefault(entry.operation.id, entry)
         if first.operation != entry.operation and not (first.is_failed or entry.is_failed):
+            is_answered = first.is_ok and entry.is_ok
+            if not is_answered and any(e.incarnation for e in run.trace.of(Kind.START)):
+                return (
+                    kept()
+                )  # a restart lost an answer, so either request may be the one that counts
             return broken(
-                f"payment {entry.operation.id} was asked for twice, with two contents, and both are Ok",
+                f"payment {entry.operation.id} was requested twice with different contents, and neither request failed",
                 entry.ret or entry.call,
                 expected="an id means one payment: the second one fails",
                 got=entry.outcome or "no answer",

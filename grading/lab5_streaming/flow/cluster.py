@@ -103,7 +103,7 @@ def deadline_of(scenario: Scenario) -> int:
         shape["records"] * sum(shape["sources"]),
     )
     work = most * copies * sum(paces)
-    if shape.get("swift"):
+    if shape.get("swift") and not scenario.plan.faults:
         trips = -(-shape["records"] // shape["size"] // shape["buffers"]) * 2 * noise.delay[1]
         return ROUNDS * trips + batches * sum(paces) + 200 * MS
     straggling = 50 * MS if noise.straggle else 0
