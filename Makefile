@@ -9,7 +9,7 @@ DISTLAB := $(BIN)/distlab
 # Variables given to make become options of the command behind it: make grade LAB=2 -> distlab grade --lab '2'.
 # Each goes there as it was typed: a path may have spaces, quotes, # and $ in it.
 quoted   = '$(subst ','\'',$(1))'
-NAMES   := LAB.lab PART.part PROMISE.promise SEED.seed GRADINGS.gradings VARIANTS.variants MUTANT.mutant SLIPS.slips IDLE.idle NAMED.named SOLUTION.solution PRIOR.prior ID.id STEP.step WORLD.world \
+NAMES   := LAB.lab PART.part PROMISE.promise SEED.seed GRADINGS.gradings VARIANTS.variants SEARCH.search MUTANT.mutant SLIPS.slips IDLE.idle NAMED.named SOLUTION.solution PRIOR.prior ID.id STEP.step WORLD.world \
            THROUGH.through OUT.out SECRET.secret ROSTER.roster LATE.late PENALTY.penalty EXECUTOR.executor FORMAT.format BESIDE.beside INPUT.input STYLE.style
 GIVEN    = $(strip $(foreach name,$(NAMES),$(if $(value $(basename $(name))),$(name))))
 OPTIONS  = $(foreach name,$(GIVEN),--$(subst .,,$(suffix $(name))) $(call quoted,$(value $(basename $(name)))))$(if $(KEEP), --keep)$(if $(SEALED), --sealed)
@@ -77,7 +77,7 @@ check: .venv/stamp-dev ## what a change can touch, in a minute and a half  [SINC
 test: .venv/stamp-dev ## all checks of distlab itself: lint, types, layers, tests, docs
 	@$(BIN)/python -m tools.check
 
-verify-graders: .venv/stamp-dev ## every reference passes, every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SLIPS=100 IDLE=reference NAMED=150 SEALED=1]
+verify-graders: .venv/stamp-dev ## every reference passes, every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SEARCH=30 SLIPS=100 IDLE=reference NAMED=150 SEALED=1]
 	@$(DISTLAB) $@ $(OPTIONS)
 
 skeleton: .venv/stamp ## write labs/ anew from the reference solutions  [LAB= STYLE=bare]

@@ -261,6 +261,7 @@ PARTS = (
         stage=cluster_with_baseline,
         draw=generate.stragglers,
         directed=stragglers.SCHEDULES,
+        trouble=frozenset((Trouble.REDELIVERY,)),
         runs=30,
         promises=(
             Promise(
@@ -292,6 +293,7 @@ PARTS = (
         modules=("skipping", "spreading", "checkpoint", "fencing"),
         draw=generate.master_faults,
         directed=hard.SCHEDULES,
+        trouble=frozenset((Trouble.REDELIVERY,)),
         runs=100,
         promises=(
             Promise(

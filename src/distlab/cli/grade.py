@@ -17,14 +17,15 @@ from distlab.cli.state_folder import own_folder, shown, spared, write
 from distlab.cli.targets import chosen
 from distlab.cli.views.failure import FailureScreen, as_asked
 from distlab.cli.views.lab_page import LabPage
-from distlab.cli.views.overview import NextStep, Overview
-from distlab.cli.views.states import BROKEN
+from distlab.cli.views.overview import FailsTogether, NextStep, Overview, Substitutes
+from distlab.cli.views.states import BROKEN, is_done
 from distlab.core.errors import HarnessBug
 from distlab.grade.exports import MARKS, WRITERS
 from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
 from distlab.grade.runner import Request, Step
 from distlab.grade.runner import grade as run_grading
 from distlab.grade.sealed.confine import hindrance, level
+from distlab.grade.together import failures_together
 
 if TYPE_CHECKING:
     from rich.progress import Progress as Bar
@@ -120,17 +121,15 @@ def grade(
 
 def screen_of(screen: Screen, report: Report, request: Request) -> None:
     """Show all labs, one lab with its first failure, or one promise, as requested."""
-    found = [
-        (lab, part, promise)
-        for lab in report.labs
-        for part in lab.parts
-        for promise in part.promises
-    ]
-    broken = [entry for entry in found if entry[2].state in BROKEN]
+    found = _promises_of(report)
+    failed = report
+    if not any(promise.state in BROKEN for _, _, promise in found):
+        failed = failures_together(report)
+    broken = [entry for entry in _promises_of(failed) if entry[2].state in BROKEN]
     if not request.labs:
         screen.show(Overview(report))
         if broken:  # ``distlab show`` without an id shows this failure
-            note_failure(report, *broken[0])
+            note_failure(failed, *broken[0])
         return
     if request.promise:
         for lab, part, promise in found:
@@ -138,9 +137,13 @@ def screen_of(screen: Screen, report: Report, request: Request) -> None:
         return
     for lab in report.labs:
         screen.show(LabPage(lab))
+        if report.solution == report.prior == "own":
+            screen.show(Substitutes(lab))
     if broken:
         screen.say("")
-        screen.show(failure_screen(report, *broken[0]))
+        if failed is not report:
+            screen.show(FailsTogether(*broken[0][:2]))
+        screen.show(failure_screen(failed, *broken[0]))
         first = broken[0][2].broken
         others = [
             p.code
@@ -148,12 +151,16 @@ def screen_of(screen: Screen, report: Report, request: Request) -> None:
             if p.broken is None or p.broken.problem is None or p.broken != first
         ]
         if others:
-            command = f"make grade LAB={broken[0][0].number} PROMISE={others[0]}{as_asked(report)}"
+            command = f"make grade LAB={broken[0][0].number} PROMISE={others[0]}{as_asked(failed)}"
             screen.say(f"  then     {command}   ({len(others)} more broken)", "dim")
     else:
         for lab in report.labs:
             if not request.part or len(lab.parts) > 1:
                 screen.show(NextStep(report, lab, request.part))
+
+
+def _promises_of(report: Report) -> list[tuple[LabResult, PartResult, PromiseResult]]:
+    return [(lab, part, p) for lab in report.labs for part in lab.parts for p in part.promises]
 
 
 def failure_screen(
@@ -175,10 +182,8 @@ def failure_screen(
 
 
 def all_passed(report: Report) -> bool:
-    """Whether all graded promises are kept: exit code 0."""
-    return all(
-        p.state is State.PASSED for lab in report.labs for part in lab.parts for p in part.promises
-    )
+    """Whether all graded promises are kept, and no parts fail together: exit code 0."""
+    return all(map(is_done, report.labs))
 
 
 def _target(export: str) -> tuple[str, Path]:

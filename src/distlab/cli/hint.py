@@ -8,7 +8,7 @@ from distlab.cli.program import PASSED, NotReady, usage
 from distlab.cli.progress import failure_shown_last, hint_memory, hints_file, last_report
 from distlab.cli.screen import Screen, styled, wrapped
 from distlab.cli.state_folder import own_folder, write
-from distlab.cli.views.states import BROKEN
+from distlab.cli.views.states import BROKEN, broken
 from distlab.grade import hints
 from distlab.grade.lab import Lab
 from distlab.grade.result import State
@@ -64,7 +64,7 @@ def _chosen(
         for graded in (report.labs if report else ())
         if graded.name == lab.name
         for of in graded.parts
-        for result in of.promises
+        for result in (of.together if of.together and broken(of.together) else of).promises
         if hints.key_of(known, result.code, of.code) in known and of.code.startswith(part)
     ]
     latest = failure_shown_last()

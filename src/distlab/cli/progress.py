@@ -113,7 +113,7 @@ def remember(report: Report) -> Report:
     write(folder / LAST, exports.to_json(merged))
     for lab in report.labs:
         for part in lab.parts:
-            draw_pictures(part)
+            draw_pictures(part.together or part)
     pictures = {page.stem for page in (folder / "pictures").glob("*.html")}
     write(folder / "progress.html", progress_page(merged, pictures))
     return merged

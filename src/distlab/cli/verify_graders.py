@@ -39,6 +39,12 @@ if TYPE_CHECKING:
     help="only grade each variant, with as many seeds from --seed on as make so many random scenarios",
 )
 @click.option(
+    "--search",
+    type=click.FloatRange(0, min_open=True),
+    metavar="SECONDS",
+    help="only run the deep search on the correct solutions, for this much CPU time on each part",
+)
+@click.option(
     "--slips",
     type=click.IntRange(0),
     help="only make beginners' slips in a right program: so many, or 0 for all there are",
@@ -76,6 +82,7 @@ def verify_graders(
     seed: int,
     gradings: int | None,
     variants: int | None,
+    search: float | None,
     slips: int | None,
     unnoticed: bool,
     idle: str | None,
@@ -95,13 +102,16 @@ def verify_graders(
         usage("the page shows whole labs: --page goes with neither --part nor --mutant")
     if mutant and len(wanted.labs) != 1:
         usage("say whose mutant it is: --lab 2 --mutant NAME")
-    if sealed and (record or page or (gradings, variants, slips, idle, named) != (None,) * 5):
+    campaigns = (gradings, variants, search, slips, idle, named)
+    if sealed and (record or page or any(option is not None for option in campaigns)):
         usage("--sealed goes with --lab, --part, --mutant, --runs, --seed and --quick only")
     names = list(wanted.labs) or lab_names()
     if gradings is not None:
         return _grade_with_seeds(names, wanted.part, range(seed, seed + gradings))
     if variants is not None:
         return _grade_variants(names, wanted.part, variants, seed)
+    if search is not None:
+        return _search_deeply(names, wanted.part, seed, search)
     if slips is not None:
         return _try_slips(names, wanted.part, slips, seed, unnoticed)
     if idle is not None:
@@ -187,6 +197,28 @@ def _grade_variants(names: list[str], part: str, runs: int, seed: int) -> int:
         f"{variants} variants, {gradings:,} gradings of a part, {gradings - not_full:,} with full points"
     )
     return FAILED if not_full else PASSED
+
+
+def _search_deeply(names: list[str], part: str, seed: int, seconds: float) -> int:
+    """Run the deep search on both correct solutions of each part. It must find nothing."""
+    from distlab.grade.many_seeds import search_deeply
+
+    runs = findings = 0
+    spent = 0.0
+    for ask, result in search_deeply(names, seed, seconds, part=part):
+        runs += result.runs
+        spent += result.seconds
+        findings += len(result.findings)
+        number = ask.lab.removeprefix("lab").partition("_")[0]
+        click.echo(
+            f"  {'BAD ' if result.findings else 'ok  '}  {ask.solution} {number}{ask.part}: "
+            f"{result.runs:,} runs, {result.contexts:,} contexts"
+        )
+        for code, found in result.findings:
+            click.echo(f"        {code or 'crash'}, {found_by(found.found)}: {found.reason}")
+            click.echo(f"          make replay ID={found.counterexample} SOLUTION={ask.solution}")
+    click.echo(f"{runs:,} runs in {spent:,.0f} s of CPU time, {findings} findings")
+    return FAILED if findings else PASSED
 
 
 def _tell(done: SeedsOfPart) -> None:

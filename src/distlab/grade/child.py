@@ -22,6 +22,7 @@ import msgspec
 
 from distlab.grade.copies import in_copy
 from distlab.grade.cpu_limit import Silence, keep_last_words
+from distlab.grade.deep_search import DeepSearch
 from distlab.grade.forbidden_calls import ForbiddenCalls
 from distlab.grade.garbage import uncollected
 from distlab.grade.grade_slips import tried
@@ -48,6 +49,7 @@ from distlab.grade.request import (
     Refused,
     Replay,
     ScoreOwn,
+    SearchDeeply,
     SeedsGraded,
     TakeDigests,
     Tried,
@@ -66,6 +68,7 @@ from distlab.grade.solution import (
     root,
 )
 from distlab.grade.student_tests import score
+from distlab.grade.together import with_integration_tests_only
 from distlab.grade.verify_mutant import Kill, verify_mutant
 from distlab.grade.verify_names import Naming, names_of
 
@@ -137,7 +140,7 @@ def _answer(ask: Ask, tell: Callable[[Answer], None]) -> Answer:
     part = lab.part(ask.part)
     is_sealed = isinstance(ask, GradePart | TakeDigests) and ask.isolation == "sealed"
     load = load_sealed if is_sealed else load_solution
-    prior = "oracle" if isinstance(ask, GradeSeeds) else ask.prior
+    prior = "oracle" if isinstance(ask, GradeSeeds | SearchDeeply) else ask.prior
     with contextlib.closing(load(lab, part, ask.solution, prior)) as solution:
         return _run(lab, part, solution, ask, progress, tell)
 
@@ -181,7 +184,7 @@ def _run(
     lab: Lab,
     part: Part,
     solution: Solution,
-    ask: GradePart | GradeSeeds | Replay | TakeDigests,
+    ask: GradePart | GradeSeeds | SearchDeeply | Replay | TakeDigests,
     progress: Callable[[int, int], None],
     tell: Callable[[Answer], None],
 ) -> Answer:
@@ -190,9 +193,13 @@ def _run(
             forbidden = None
             if ask.solution == "own" and not solution.is_sealed:
                 forbidden = ForbiddenCalls(solution.folders, [root() / "grading"])
+            if ask.schedule:
+                part = only_schedules(part, ask.schedule)
+            elif ask.is_together:
+                part = with_integration_tests_only(part)
             grading = Grading(
                 lab,
-                only_schedules(part, ask.schedule) if ask.schedule else part,
+                part,
                 solution,
                 seed=ask.seed,
                 prior=ask.prior,
@@ -204,13 +211,17 @@ def _run(
             )
             result = grading.grade(on_verdict=lambda result: tell(Judged(result, grading.sample)))
             if forbidden is not None:
-                result = msgspec.structs.replace(result, refused=forbidden.told(root()))
+                result = msgspec.structs.replace(
+                    result, refused=forbidden.told(root()), substituted=solution.substituted()
+                )
             return Graded(result, grading.sample)
         case GradeSeeds(first=first, count=count):
             grading = Grading(lab, part, solution, keep=False, progress=progress)
             grading.run_fixed_tests()
             results = {seed: grading.result_with_seed(seed) for seed in range(first, first + count)}
             return SeedsGraded({s: r for s, r in results.items() if r.earned < r.points})
+        case SearchDeeply(seed=seed, seconds=seconds):
+            return DeepSearch(lab, part, solution, seed, progress).run(seconds)
         case Replay(saved=saved, neighbours=neighbours):
             return replay(lab, part, solution, saved, neighbours=neighbours, progress=progress)
         case TakeDigests():

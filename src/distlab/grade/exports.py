@@ -16,6 +16,7 @@ from xml.etree import ElementTree
 import msgspec
 
 from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
+from distlab.grade.together import failing_together
 
 _FAILED = (State.FAILED, State.NOT_STARTED)
 
@@ -82,6 +83,8 @@ def to_junit(report: Report) -> str:
     for lab in report.labs:
         for part in lab.parts:
             _suite(top, lab, part)
+        for part in failing_together(lab):
+            _suite(top, lab, msgspec.structs.replace(part, code=f"{part.code}.together"))
     ElementTree.indent(top)
     return _xml_safe(ElementTree.tostring(top, encoding="unicode", xml_declaration=True)) + "\n"
 

@@ -20,6 +20,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from functools import partial
+from itertools import chain
 
 import msgspec
 
@@ -45,6 +46,7 @@ from distlab.grade.perform import (
     problem_of,
     with_last_answer,
 )
+from distlab.grade.redelivery import Redelivery
 from distlab.grade.result import Break, PartResult, Problem, PromiseResult, State
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution, root
@@ -109,11 +111,8 @@ class Grading:
         """Runs with one more fault so far: their number is not known in advance."""
         self.sample: list[tuple[str, int]] = []
         """(name, digest) of the first runs."""
-        own, all_parts = (
-            frozenset(f"{lab.package}.{module}" for each in parts for module in each.modules)
-            for parts in ((part,), lab.parts)
-        )
-        self._one_more_fault = OneMoreFault(part.trouble, own, all_parts)
+        self._one_more_fault = OneMoreFault.of(lab, part)
+        self._redelivery = Redelivery(part.trouble)
         self._hidden_state = HiddenStateCheck(stream(seed, "lives", lab.name, part.code))
         self._explainer = Explainer(lab, part, solution, seed, prior, self._progressed)
 
@@ -164,7 +163,8 @@ class Grading:
         if self._is_open():
             self._search_scopes()
         share = self.runs / self.part.runs if self.part.runs else 1
-        for found, scenario in self._one_more_fault.scenarios(share):
+        added = chain(self._one_more_fault.scenarios(share), self._redelivery.scenarios(share))
+        for found, scenario in added:
             if not self._is_open():
                 break
             self._more += 1
@@ -371,6 +371,7 @@ class Grading:
             self._hidden_state.offer(found, scenario, performance)
         if finds_points:
             self._one_more_fault.note(found, performance)
+            self._redelivery.note(found, performance, self._one_more_fault.targets(run))
         self._seen.update({what: 1 for what, times in run.tally.items() if times})
         for promise in self._open():
             try:

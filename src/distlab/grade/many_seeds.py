@@ -13,7 +13,8 @@ from math import ceil
 from msgspec import Struct
 
 from distlab.grade.children import answers
-from distlab.grade.request import GradeSeeds, SeedsGraded
+from distlab.grade.deep_search import SearchResult
+from distlab.grade.request import GradeSeeds, SearchDeeply, SeedsGraded
 from distlab.grade.result import PartResult
 from distlab.grade.runner import parts_of
 from distlab.grade.solution import load_lab, load_solution
@@ -65,6 +66,23 @@ def grade_variants(
                 for place, variant in enumerate(variants_of(lab, one))
             ]
     return _graded(asks, jobs)
+
+
+def search_deeply(
+    lab_names: Sequence[str], seed: int, seconds: float, *, part: str = ""
+) -> Iterator[tuple[SearchDeeply, SearchResult]]:
+    """Run the deep search on both correct solutions of each part that has a cluster."""
+    asks = [
+        SearchDeeply(lab.name, one.code, solution, seed, seconds)
+        for lab in map(load_lab, lab_names)
+        for one in parts_of(lab, part)
+        if one.stage is not None
+        for solution in correct_solutions(lab)
+    ]
+    for ask, answer in answers(asks):
+        assert isinstance(ask, SearchDeeply)
+        assert isinstance(answer, SearchResult)
+        yield ask, answer
 
 
 def _graded(asks: Sequence[GradeSeeds], jobs: int) -> Iterator[SeedsOfPart]:

@@ -15,9 +15,9 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
-from typing import Any
+from typing import Any, NamedTuple
 from zlib import crc32
 
 import msgspec
@@ -41,7 +41,7 @@ from distlab.faults import (
     Survival,
     Trigger,
 )
-from distlab.grade.lab import Run
+from distlab.grade.lab import Lab, Part, Run
 from distlab.grade.perform import Performance
 from distlab.grade.scenario import Scenario
 from distlab.grade.trouble import Trouble
@@ -85,6 +85,34 @@ def stated(run: Run, key: str) -> Any:
     return None if _MORE in shape else shape.get(key)
 
 
+class Point(NamedTuple):
+    """A fault that can be added to a run."""
+
+    context: tuple[object, ...]
+    """Equal for faults that differ only in names and numbers."""
+    fault: Fault
+    begins: int
+    """The time at which the run starts to differ from the original, in microseconds."""
+    ends: int
+    """The time at which the fault has ended."""
+
+
+def with_added_faults(run: Run, points: Sequence[Point]) -> Scenario:
+    """The run's scenario with these faults. The plan heals only after they have ended."""
+    plan = run.scenario.plan
+    heal_at = plan.heal_at
+    if not heal_at:
+        struck = run.trace.of(Kind.FAULT)
+        ends = (e.time + (getattr(e.what, "duration", 0) or 0) for e in struck)
+        heal_at = max(ends, default=0) + WELL
+    heal_at = max(heal_at, *(point.ends + WELL for point in points))
+    return msgspec.structs.replace(
+        run.scenario,
+        plan=Plan((*plan.faults, *(point.fault for point in points)), heal_at),
+        shape={**run.scenario.shape, _MORE: True},
+    )
+
+
 class OneMoreFault:
     """The scenarios that follow from the runs shown so far."""
 
@@ -104,24 +132,28 @@ class OneMoreFault:
         self._fewest: dict[tuple[object, ...], int] = {}
         """Context of an event -> events of the shortest run in which all its faults were found."""
 
+    @staticmethod
+    def of(lab: Lab, part: Part) -> OneMoreFault:
+        """An instance that targets the nodes which run the part's modules."""
+        own, all_parts = (
+            frozenset(f"{lab.package}.{module}" for each in parts for module in each.modules)
+            for parts in ((part,), lab.parts)
+        )
+        return OneMoreFault(part.trouble, own, all_parts)
+
     def note(self, found: str, performance: Performance) -> None:
         """Find the points of a run that ended well, with :data:`POINTS` in its trace."""
         run = performance.run
         assert run is not None
-        nodes = _nodes(run, self._programs) or _nodes(run, self._callers)
-        struck = run.trace.of(Kind.FAULT)
-        ended = max((e.time + (getattr(e.what, "duration", 0) or 0) for e in struck), default=0)
-        plan = run.scenario.plan
-        for context, fault, over in self._faults(performance, nodes):
-            if context in self._found and self._found[context][2] <= performance.events:
-                continue
-            heal_at = max(plan.heal_at or ended + WELL, over + WELL)
-            scenario = msgspec.structs.replace(
-                run.scenario,
-                plan=Plan((*plan.faults, fault), heal_at),
-                shape={**run.scenario.shape, _MORE: True},
-            )
-            self._found[context] = f"{found}, and one more fault", scenario, performance.events
+        for point in self.points(performance):
+            known = self._found.get(point.context)
+            if known is None or known[2] > performance.events:
+                name, scenario = f"{found}, and one more fault", with_added_faults(run, [point])
+                self._found[point.context] = name, scenario, performance.events
+
+    def targets(self, run: Run) -> set[Address]:
+        """The nodes that run the student's code."""
+        return _nodes(run, self._programs) or _nodes(run, self._callers)
 
     def scenarios(self, share: float = 1) -> Iterator[tuple[str, Scenario]]:
         """(name in reports, scenario): as many as this share of :data:`ENOUGH_EVENTS` allows."""
@@ -137,15 +169,14 @@ class OneMoreFault:
                 return
             yield found, scenario
 
-    def _faults(
-        self, performance: Performance, nodes: set[Address]
-    ) -> Iterator[tuple[tuple[object, ...], Fault, int]]:
-        """(context, fault, time at which it is over) for all that can go wrong, in the order of the run.
+    def points(self, performance: Performance) -> Iterator[Point]:
+        """The faults that can be added to a run, in the order of its events.
 
         Events whose faults were all found in a run that is no longer are passed over.
         """
         run, clocks_read = performance.run, performance.clocks_read
         assert run is not None
+        nodes = self.targets(run)
         times = defaultdict[tuple[str, ...], int](int)
         """How often each effect has happened, in the terms of the triggers."""
         wrote: dict[str, tuple[int, Doing | None]] = {}
@@ -183,7 +214,7 @@ class OneMoreFault:
                     continue
                 if trouble is Trouble.CLOCK and not reads_clock:
                     continue
-                yield (_kind(do), *context), Fault(when, do), event.time + lasts
+                yield Point((_kind(do), *context), Fault(when, do), event.time, event.time + lasts)
 
 
 def _points(
@@ -262,7 +293,7 @@ def _in_context(run: Run, nodes: set[Address]) -> Iterator[tuple[Event, tuple[ob
         node, does = (event.node, label) if label else (event.peer, _label(event))
         place, times = places[node], done[node].get(does, 0)
         story = stories[node][place - 1 if place else 0 : place if is_message else place + 2]
-        yield event, (_role(node), does, times, *story)
+        yield event, (role_of(node), does, times, *story)
         if label and event.kind in _HANDLED:
             places[node], done[node] = place + 1, {}
         elif label:
@@ -277,5 +308,6 @@ def _label(event: Event) -> str:
 
 
 @cache
-def _role(node: str) -> str:
+def role_of(node: str) -> str:
+    """A node's address without its number: ``s`` for ``s2``."""
     return re.sub(r"[-_]?\d+$", "", node)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec import Struct
 
 from distlab.grade.counterexample import Counterexample
+from distlab.grade.deep_search import SearchResult
 from distlab.grade.grade_slips import SlipResult
 from distlab.grade.omissions import Omission
 from distlab.grade.replay import NEIGHBOURS, Replayed
@@ -32,6 +33,8 @@ class GradePart(Struct, frozen=True, tag=True):
     """``sealed``: the solution runs in a process of its own."""
     schedule: str = ""
     """Only schedules with this in their name; no exams, no random runs."""
+    is_together: bool = False
+    """Whether to run only the tests of :mod:`distlab.grade.together`."""
 
 
 class TakeDigests(Struct, frozen=True, tag=True):
@@ -76,6 +79,16 @@ class GradeSeeds(Struct, frozen=True, tag=True):
     count: int
 
 
+class SearchDeeply(Struct, frozen=True, tag=True):
+    """Run the deep search on one part of a correct solution, for ``seconds`` of CPU time."""
+
+    lab: str
+    part: str
+    solution: str
+    seed: int
+    seconds: float
+
+
 class Replay(Struct, frozen=True, tag=True):
     """Run a saved counterexample on the current code."""
 
@@ -104,6 +117,7 @@ class TrySlips(Struct, frozen=True, tag=True):
 Ask = (
     GradePart
     | GradeSeeds
+    | SearchDeeply
     | TakeDigests
     | VerifyMutants
     | NameMutants
@@ -196,6 +210,7 @@ Answer = (
     | Judged
     | Graded
     | SeedsGraded
+    | SearchResult
     | Digests
     | MutantsVerified
     | MutantsNamed

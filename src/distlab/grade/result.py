@@ -135,6 +135,10 @@ class PartResult(Struct, frozen=True):
     """Calls that the sandbox of ``distlab class`` forbids: ``labs/lab0_rpc/echo.py:7 writes a file``."""
     fault: str = ""
     """Error of distlab itself, with its traceback: the part was not graded."""
+    substituted: tuple[str, ...] | None = None
+    """The modules of other parts for which our code ran instead of the student's; None if that is not known."""
+    together: PartResult | None = None
+    """The result of running the part again on the student's other parts. It does not affect the points."""
 
     @property
     def points(self) -> int:

@@ -45,8 +45,10 @@ from distlab.grade.result import (
 )
 from distlab.grade.solution import NoSuchThing, find_lab_name, lab_names, load_lab, root
 from distlab.grade.student_tests import OwnResult
+from distlab.grade.together import RANDOM_RUNS, parts_to_run_together
 
 _OTHER_HASH_SEED = "4242"
+_KILLED = "the grading process had to be killed: it no longer answered"
 
 
 class Request(Struct, frozen=True, kw_only=True):
@@ -96,15 +98,14 @@ def grade(request: Request, on_progress: Callable[[Step], None] = lambda step: N
             for lab, part in chosen
         ]
         try:
-            results = [future.result() for future in futures]
+            graded = list(zip(chosen, (future.result() for future in futures), strict=True))
+            by_lab = {lab.name: [r for (of, _), r in graded if of is lab] for lab in labs}
+            if _runs_together(request):
+                _run_together(children, pool, labs, by_lab, request)
         except BaseException:
             children.kill_all()
             pool.shutdown(cancel_futures=True)
             raise
-    by_lab = {
-        lab.name: [r for (owner, _), r in zip(chosen, results, strict=True) if owner is lab]
-        for lab in labs
-    }
     return Report(
         tuple(LabResult(lab.number, lab.name, lab.title, tuple(by_lab[lab.name])) for lab in labs),
         release=__version__,
@@ -114,6 +115,44 @@ def grade(request: Request, on_progress: Callable[[Step], None] = lambda step: N
         isolation=request.isolation,
         seconds=time.monotonic() - began,
     )
+
+
+def _runs_together(request: Request) -> bool:
+    """Whether this is a full grading of a student's parts, each on our versions of the others."""
+    is_full = not request.promise and not request.schedule and request.runs is None
+    return is_full and request.solution == "own" and request.prior != "own"
+
+
+def _run_together(
+    children: Children,
+    pool: ThreadPoolExecutor,
+    labs: Sequence[Lab],
+    by_lab: dict[str, list[PartResult]],
+    request: Request,
+) -> None:
+    """Run the parts that passed again, on each other, and add the outcome to their results in ``by_lab``."""
+
+    def run(lab: Lab, part: Part) -> PartResult:
+        runs = min(part.runs, RANDOM_RUNS)
+        ask = GradePart(lab.name, part.code, "own", "own", request.seed, runs, is_together=True)
+        stood: list[Frame] = []
+        answer = children.ask(ask, "0", stood=stood)
+        if isinstance(answer, Graded):
+            return answer.result
+        return _all(part, Problem(State.STUCK, _KILLED, frames=tuple(stood)))
+
+    futures = {
+        (lab.name, part.code): pool.submit(run, lab, part)
+        for lab in labs
+        for part in parts_to_run_together(lab, by_lab[lab.name])
+    }
+    for name, results in by_lab.items():
+        for place, result in enumerate(results):
+            if (future := futures.get((name, result.code))) is not None:
+                try:
+                    results[place] = msgspec.structs.replace(result, together=future.result())
+                except HarnessBug as error:
+                    results[place] = msgspec.structs.replace(result, fault=str(error))
 
 
 def score_own(lab_name: str, progressed: Callable[[int, int], None]) -> OwnResult:
@@ -217,8 +256,7 @@ def _grade_part(
                 f"the process that grades part {lab.number}{part.code} died, or fell silent"
             )
         case None:
-            text = "the grading process had to be killed: it no longer answered"
-            result = _all(part, Problem(State.STUCK, text, frames=tuple(stood)))
+            result = _all(part, Problem(State.STUCK, _KILLED, frames=tuple(stood)))
         case _:
             raise HarnessBug(f"unexpected answer {answer}")
     warnings = _warnings(lab, part, request, result) if request.solution == "own" else ()

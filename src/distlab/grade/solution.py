@@ -2,8 +2,8 @@
 
 Solution ``own`` is in ``labs/``; ``reference`` and ``alternative`` are distlab's; ``mutant:NAME`` is the reference
 with one bug, ``variant:NAME`` with a change that is right. Given files take precedence over all of them. ``prior`` says
-where the modules of other parts come from: the student (``own``), the reference, or the lab's oracle (a correct but
-adversarial stand-in, if the lab has one).
+where the modules of other parts come from: the student (``own``, except for parts that are not written yet) or the
+reference (``reference``, or its synonym ``oracle``).
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from typing import Any, NamedTuple
 from distlab.core import log
 from distlab.core.errors import DistlabError, headline
 from distlab.core.node import Node
-from distlab.core.overlay import is_packed, is_there, overlay
+from distlab.core.overlay import is_packed, is_there, overlay, text_of
 from distlab.grade import meters
 from distlab.grade.cpu_limit import RUN_LIMIT, processor_time
 from distlab.grade.import_rule import ImportRule, enforce
@@ -147,6 +147,16 @@ class Solution:
     def has(self, name: str) -> bool:
         """Whether the solution has this module: students may leave out files that the skeleton proposes."""
         return any((folder / f"{name}.py").exists() for folder in self.folders)
+
+    def substituted(self) -> tuple[str, ...]:
+        """The modules that were imported from ``prior`` so far, unless the solution's own file is the same."""
+        found = []
+        for file in sorted(map(Path, self.others)):
+            own = self.source_of(file.stem)
+            is_same = own.is_file() and own.read_text(errors="replace") == text_of(file)
+            if f"{self.lab.package}.{file.stem}" in sys.modules and not is_same:
+                found.append(file.stem)
+        return tuple(found)
 
     def has_written(self, name: str) -> bool:
         """Whether the solution itself has this module complete, whichever one runs in its place."""
@@ -274,6 +284,14 @@ def unwritten(lab: Lab) -> list[Part]:
     ]
 
 
+def written(lab: Lab) -> set[str]:
+    """The complete modules in ``labs/`` that belong to a complete part."""
+    folder, missing = root() / "labs" / lab.name, unwritten(lab)
+    modules = {module for part in lab.parts if part not in missing for module in part.modules}
+    # A complete part may leave out a proposed file, which the reference's other modules still import.
+    return {module for module in modules if not _is_open(folder / f"{module}.py")}
+
+
 def _is_open(file: Path) -> bool:
     """Whether the file is missing, or contains an unwritten function."""
     return not file.exists() or "raise NotImplementedError(" in file.read_text(errors="replace")
@@ -285,15 +303,13 @@ def load_whole(lab: Lab, name: str, is_prior: bool = False) -> tuple[Solution, l
     Also returns the parts with such modules. Raises ``NotImplementedError`` if these are all parts, except with
     ``is_prior``: then another lab is run, which uses this one.
     """
-    folder, missing = root() / "labs" / lab.name, unwritten(lab) if name == "own" else []
+    missing = unwritten(lab) if name == "own" else []
     if missing == list(lab.parts) and not is_prior:
         raise NotImplementedError("nothing of it is written yet; SOLUTION=reference runs ours")
     given, folders, pins = layers_of(lab, lab.parts[-1], name, "own")
-    written = {module for part in lab.parts if part not in missing for module in part.modules}
-    if name == "own":  # the reference's modules may need files that the student has left out
-        written = {module for module in written if not _is_open(folder / f"{module}.py")}
-    theirs = sorted({module for part in lab.parts for module in part.modules} - written)
-    pins |= {module: _grading(lab.name) / "reference" / f"{module}.py" for module in theirs}
+    if name == "own":
+        ours = sorted({module for part in lab.parts for module in part.modules} - written(lab))
+        pins |= {module: _grading(lab.name) / "reference" / f"{module}.py" for module in ours}
     overlay(lab.package, [given, *folders], pins, keep=[file.stem for file in given.glob("*.py")])
     return Solution(lab, name, folders, pins.values()), missing
 
@@ -302,10 +318,11 @@ def _pins(lab: Lab, part: Part, prior: str) -> dict[str, Path]:
     """Module -> file, of modules that come from ``prior``: those of other parts that are not this part's, too."""
     if prior not in PRIORS:
         raise NoSuchThing("prior", prior, PRIORS)
-    if prior == "own":
-        return {}
     grading = _grading(lab.name)
     others = {m for other in lab.parts for m in other.modules} - set(part.modules)
+    if prior == "own":
+        files = {m: grading / "reference" / f"{m}.py" for m in sorted(others - written(lab))}
+        return {module: file for module, file in files.items() if is_there(file)}
     files = {}
     for module in sorted(others):
         layers = ["oracle", "reference"] if prior == "oracle" else ["reference"]

@@ -9,7 +9,9 @@ class Trouble(Enum):
     """What may go wrong once more in the schedules of a part."""
 
     MESSAGES = "messages"
-    """One message is lost, comes late, or comes twice."""
+    """One message is lost, delayed or duplicated. This includes :attr:`REDELIVERY`."""
+    REDELIVERY = "redelivery"
+    """Earlier messages are delivered again after a restart, a change of role or a final outcome."""
     POWER = "power"
     """A node loses power, and all that was not synced, right before it sends, syncs or stores."""
     DISK = "disk"

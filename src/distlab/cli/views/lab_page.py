@@ -5,8 +5,9 @@ from __future__ import annotations
 from rich.text import Text
 
 from distlab.cli.screen import joined, plural, seconds, styled, wrapped
-from distlab.cli.views.states import BROKEN, WORDS, short_name
+from distlab.cli.views.states import BROKEN, WORDS, broken, short_name
 from distlab.grade.result import LabResult, PartResult, PromiseResult, State, found_by
+from distlab.grade.together import failing_together
 
 STATE, POINTS, CODE, EVIDENCE = 9, 7, 9, 15
 """Widths of the columns beside the promise itself."""
@@ -25,6 +26,8 @@ class LabPage:
         lab = self.lab
         title = f"{short_name(lab)} - {lab.title}"
         points = f"{lab.earned}/{lab.points} points"
+        if failing_together(lab):
+            points += ", not done"
         gap = max(2, width - len(title) - len(points))
         lines = [joined((title, "head"), " " * gap, points)]
         for part in lab.parts:
@@ -59,6 +62,7 @@ class PartPage:
             return [*lines, *self._not_started(width)]
         for promise in part.promises:
             lines += promise_lines(promise, width)
+        lines += self._together(width)
         if part.seen:
             lines += self._seen(width)
         lines += self._troubles(width)
@@ -86,6 +90,18 @@ class PartPage:
         if page := self.part.promises[0].page.partition("#")[0]:
             lines += wrapped(f"docs/{page}", width, " " * (2 + STATE), f"  {'read':<{STATE}}")
         return [styled(line, "dim") for line in lines]
+
+    def _together(self, width: int) -> list[Text]:
+        """The result of running the part on the student's other parts."""
+        if self.part.together is None:
+            return []
+        if failed := broken(self.part.together):
+            codes = ", ".join(promise.code for promise in failed)
+            word, style, text = "FAIL", "bad", f"together with your other parts: {codes}"
+        else:
+            word, style, text = "ok", "good", "together with your other parts"
+        lines = wrapped(text, width, " " * (2 + STATE), f"  {word:<{STATE}}")
+        return [styled(line, style) for line in lines]
 
     def _seen(self, width: int) -> list[Text]:
         runs = max(1, self.part.runs)

@@ -13,6 +13,7 @@ from distlab.cli.views.states import (
     with_state,
 )
 from distlab.grade.result import LabResult, PartResult, Report, State
+from distlab.grade.together import failing_together
 
 BAR = 10
 
@@ -79,7 +80,7 @@ class Overview:
     def _open(self) -> LabResult | None:
         """The lab to go on with: the first broken one, else unfinished, else with parts that were graded apart."""
         labs = self.report.labs
-        found = [lab for lab in labs if broken(lab)]
+        found = [lab for lab in labs if broken(lab) or failing_together(lab)]
         found += [lab for lab in labs if not is_done(lab)]
         found += [lab for lab in labs if is_graded_apart(self.report, lab)]
         return found[0] if found else None
@@ -117,6 +118,35 @@ class NextStep:
         return []
 
 
+class FailsTogether:
+    """View: the introduction to a failure that appears only when the student's parts run together."""
+
+    def __init__(self, lab: LabResult, part: PartResult) -> None:
+        self.lab, self.part = lab, part
+
+    def render(self, width: int) -> list[Text]:
+        text = (
+            f"Part {self.lab.number}{self.part.code} passes with our versions of the other parts, but fails with yours."
+            " The bug is probably in one of those other parts. The lab is not done until you fix it."
+        )
+        return [*(styled(line, "bad") for line in wrapped(text, width)), Text()]
+
+
+class Substitutes:
+    """View: the modules for which ``PRIOR=own`` used our code, because their parts are not written yet."""
+
+    def __init__(self, lab: LabResult) -> None:
+        self.lab = lab
+
+    def render(self, width: int) -> list[Text]:
+        modules = sorted({module for part in self.lab.parts for module in part.substituted or ()})
+        if not modules:
+            return []
+        files = ", ".join(f"{module}.py" for module in modules)
+        text = f"We used our versions of these files, because their parts are not complete: {files}"
+        return [Text(), *(styled(line, "dim") for line in wrapped(text, width, "  "))]
+
+
 def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
     """(state of a lab in a few words, style)."""
     if is_apart:
@@ -130,6 +160,9 @@ def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
     said, style = [], "odd"
     if bad := broken(lab):
         said.append(f"{plural(len(bad), 'promise')} broken")
+        style = "bad"
+    if apart := failing_together(lab):
+        said.append(f"not done: your parts fail together, in the tests of {_parts(apart)}")
         style = "bad"
     if unsure := with_state(lab, State.UNKNOWN):
         said.append(f"{len(unsure)} unknown")

@@ -10,6 +10,7 @@ from distlab.cli.views.lab_page import how_looked, why_unknown
 from distlab.cli.views.overview import status
 from distlab.cli.views.states import WORDS, is_graded_apart, short_name
 from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
+from distlab.grade.together import failing_together
 
 STYLE = """
 :root { color-scheme: light dark; --line: #8884; --good: #1a7f37; --bad: #c62828; --odd: #9a6700 }
@@ -46,6 +47,10 @@ def _lab(report: Report, lab: LabResult, pictures: Container[str]) -> str:
         f'<p><progress max="{lab.points}" value="{lab.earned}"></progress> {lab.earned}/{lab.points} points: '
         f'<span class="{style}">{escape(word)}</span></p>\n'
         + "".join(_part(lab, part, pictures) for part in lab.parts)
+        + "".join(
+            f"<h3>{lab.number}{part.code}, together with your other parts</h3>\n{promises_of(part, pictures)}"
+            for part in failing_together(lab)
+        )
     )
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
+from distlab.grade.together import failing_together
 
 WORDS = {
     State.PASSED: ("ok", "good"),
@@ -28,13 +29,17 @@ def with_state(lab: LabResult | PartResult, state: State) -> list[PromiseResult]
 
 
 def is_done(lab: LabResult | PartResult) -> bool:
-    return all(p.state is State.PASSED for p in _promises(lab))
+    """Whether every promise is kept and, for a lab, its parts do not fail together."""
+    fails_together = isinstance(lab, LabResult) and bool(failing_together(lab))
+    return all(p.state is State.PASSED for p in _promises(lab)) and not fails_together
 
 
 def is_graded_apart(report: Report, lab: LabResult) -> bool:
     """Whether all parts of the lab pass, but each was graded on the reference's earlier parts, not the student's."""
     is_theirs = report.solution == "own" and report.prior != "own"
-    return is_theirs and is_done(lab) and len({part.modules for part in lab.parts}) > 1
+    is_unchecked = any(part.together is None and part.substituted != () for part in lab.parts)
+    has_several = len({part.modules for part in lab.parts}) > 1
+    return is_theirs and is_done(lab) and has_several and is_unchecked
 
 
 def _promises(of: LabResult | PartResult) -> list[PromiseResult]:

@@ -1,0 +1,88 @@
+"""A student's parts are also run together, and ``PRIOR=own`` uses our code only for unwritten parts."""
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from distlab.grade.solution import root
+
+LAB = "lab0_rpc"
+
+
+@pytest.fixture
+def project(tmp_path):
+    """A project with lab 0 only, in which nothing is written."""
+    shutil.copytree(root() / "labs" / LAB, tmp_path / "labs" / LAB)
+    shutil.copytree(root() / "grading" / LAB, tmp_path / "grading" / LAB)
+    return tmp_path
+
+
+def write(project: Path, *modules: str, extra: str = "") -> None:
+    for module in modules:
+        source = (root() / "grading" / LAB / "reference" / f"{module}.py").read_text()
+        (project / "labs" / LAB / f"{module}.py").write_text(f"{source}\n# my work\n{extra}")
+
+
+def distlab(project: Path, *arguments: str) -> tuple[int, str]:
+    done = subprocess.run(
+        [sys.executable, "-m", "distlab", *arguments],
+        cwd=project,
+        env={**os.environ, "DISTLAB_ROOT": str(project)},
+        capture_output=True,
+        text=True,
+    )
+    return done.returncode, " ".join((done.stdout + done.stderr).split())
+
+
+ALL = ("framing", "echo", "client", "server", "tracing", "traced", "clocks", "clocked")
+
+BREAKS_UNDER_A_LAYER = """
+_on_start = Server.on_start
+
+def on_start(self):
+    if any(base.__name__ == "Clocked" for base in type(self).__mro__):
+        raise ValueError("only under part D")
+    _on_start(self)
+
+Server.on_start = on_start
+"""
+
+
+def test_a_lab_whose_parts_work_together_is_done(project):
+    write(project, *ALL)
+    code, shown = distlab(project, "grade", "--lab", "0")
+    assert code == 0
+    assert shown.count("ok together with your other parts") == 2
+    assert shown.endswith("done")
+
+
+def test_a_lab_whose_parts_fail_together_is_not_done(project):
+    write(project, *ALL)
+    write(project, "server", extra=BREAKS_UNDER_A_LAYER)
+    code, shown = distlab(project, "grade", "--lab", "0", "--export", "junit:result.xml")
+    assert code == 1
+    assert "50/50 points, not done" in shown
+    assert "Part 0D passes with our versions of the other parts, but fails with yours" in shown
+    assert "only under part D" in (project / "result.xml").read_text()
+    assert "not done: your parts fail together" in (project / ".distlab/progress.html").read_text()
+    code, shown = distlab(project, "replay")
+    assert code == 1
+    assert "only under part D" in shown
+
+
+def test_prior_own_uses_our_code_only_for_unwritten_parts(project):
+    write(project, "clocks", "clocked")
+    arguments = ("grade", "--lab", "0", "--part", "d", "--prior", "own", "--runs", "20")
+    code, shown = distlab(project, *arguments)
+    assert code == 0
+    assert "because their parts are not complete: client.py, server.py" in shown
+    write(project, "client")
+    write(project, "server", extra=BREAKS_UNDER_A_LAYER)
+    code, shown = distlab(project, *arguments)
+    assert code == 1
+    assert "only under part D" in shown
+    assert "not complete" not in shown
