@@ -55,9 +55,10 @@ class Teller(Node):
         self.last += 1
         desks = self.config.coordinators
         coordinator = desks[(self.last - 1) % len(desks)]
-        self.under_way[self.last] = UnderWay(ticket, transact, coordinator)
-        self.set_timer(Leave(self.last), self.config.patience)
-        self.say(self.last)
+        # The ticket is the request ID: unlike a counter, it is not used again after a restart.
+        self.under_way[ticket] = UnderWay(ticket, transact, coordinator)
+        self.set_timer(Leave(ticket), self.config.patience)
+        self.say(ticket)
 
     def say(self, request: int) -> None:
         waiting = self.under_way[request]

@@ -86,3 +86,17 @@ def test_what_another_master_decided_is_carried_out(lab: Modules) -> None:
         effects = solo.advance(20 * MS)
     assert sent(effects, "Alive")[-1].is_through
     assert store.get(a.result_key("a")) == b"old"
+
+
+def test_a_restarted_master_ignores_a_report_for_its_previous_incarnation(lab: Modules) -> None:
+    a = lab.attempts
+    solo = Solo(lab.app_attempt.AppAttempt, a.AttemptConfig("rm"), "am-1", store=Objects())
+    start = a.StartAttempt(1, (lab.cluster.Task("a"),), ("node-1",))
+    (old,) = sent(solo.deliver(start, "rm"), "Look")
+    solo.advance(30 * MS)
+    solo.crash()
+    solo.start()
+    (alive,) = sent(solo.deliver(start, "rm"), "Alive")
+    solo.deliver(a.Continue(1, alive.said), "rm")
+    solo.deliver(a.Seen(1, old.number, (), ()), "node-1")
+    assert {look.start for look in sent(solo.advance(40 * MS), "Look")} == {()}

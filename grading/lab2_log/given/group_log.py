@@ -90,10 +90,16 @@ class Appended(Message, frozen=True):
 
 
 class Load(Message, frozen=True):
-    """What stands from offset ``at`` on?"""
+    """Read the records from offset ``at`` on.
+
+    Only one incarnation of a coordinator may load the log in an epoch: a request from another one starts a new epoch.
+    Two incarnations therefore never append in the same epoch, and cannot confuse their acknowledgements.
+    """
 
     epoch: int
     at: int
+    life: int | None = None
+    """The sender's incarnation."""
 
 
 class Loaded(Message, frozen=True):
@@ -104,6 +110,8 @@ class Loaded(Message, frozen=True):
     records: tuple[Entry, ...]
     end: int
     error: str = NONE
+    life: int | None = None
+    """``life`` of the request."""
 
 
 class AskLog(Timer, frozen=True):
@@ -159,7 +167,7 @@ class GroupLog:
         """Send the question that is open, or the next one."""
         log = Address(node.config.log)
         if self.is_loading:
-            node.send(log, Load(self.epoch, self.end))
+            node.send(log, Load(self.epoch, self.end, self.life))
         elif self.waiting and self.leads(node):
             self.under_way = self.under_way or len(self.waiting)
             node.send(log, Append(self.epoch, self.end, tuple(self.waiting[: self.under_way])))
@@ -173,6 +181,8 @@ class GroupLog:
             return [], False
         if answer.error:
             return [], False
+        if answer.life not in (None, self.life):
+            return [], False  # a reply to an earlier incarnation: the log may have grown since
         self.end += len(answer.records)
         self.is_loading = self.end < answer.end
         self.ask(node)

@@ -92,6 +92,8 @@ class OffsetsTopic(LogClient):
     is_writing: bool
     """Whether an append is under way: there is one at a time."""
     lives: dict[str, int]
+    loaded_by: int | None
+    """The incarnation of the coordinator that has loaded the log in this epoch."""
     patience: int
     """``dead_after``, as often doubled as needed so far."""
     heard: dict[str, int]
@@ -102,6 +104,7 @@ class OffsetsTopic(LogClient):
         self.life = self.random.getrandbits(40)
         self.epoch, self.coordinator, self.elected_by, self.entries = -1, "", 0, []
         self.offset, self.is_ready, self.is_writing = 0, False, False
+        self.loaded_by = None
         self.lives, self.patience = {}, self.config.dead_after
         self.heard = dict.fromkeys(self.config.coordinators, self.monotonic())
         self.submit(NewTopic(OFFSETS, 1, self.config.replicas), "made")
@@ -153,7 +156,7 @@ class OffsetsTopic(LogClient):
         match entry:
             case Elected(epoch, coordinator, by) if epoch > self.epoch:
                 self.epoch, self.coordinator, self.elected_by = epoch, coordinator, by
-                self.entries = in_force(self.entries)
+                self.entries, self.loaded_by = in_force(self.entries), None
             case Written(epoch, at, record) if (epoch, at) == (self.epoch, len(self.entries)):
                 self.entries.append(record)
 
@@ -218,8 +221,13 @@ class OffsetsTopic(LogClient):
         if ask.epoch != self.epoch or sender != self.coordinator:
             self.send(sender, Loaded(ask.epoch, ask.at, (), 0, FENCED))
             return
+        if self.loaded_by not in (None, ask.life):
+            if not self.is_writing:
+                self.elect(sender)  # it has restarted, and needs an epoch of its own
+            return
+        self.loaded_by = ask.life
         records = tuple(self.entries[ask.at : ask.at + LOAD_AT_ONCE])
-        self.send(sender, Loaded(ask.epoch, ask.at, records, len(self.entries)))
+        self.send(sender, Loaded(ask.epoch, ask.at, records, len(self.entries), life=ask.life))
 
     def probe(self) -> OffsetsProbe:
         return OffsetsProbe(self.epoch, self.coordinator, groups_in(self.entries))

@@ -72,10 +72,14 @@ class LogKeeper(Node):
 
     def on_follows(self, word: Follows, sender: Address) -> None:
         self.heard[sender] = self.monotonic()
-        if self.lives.get(sender, word.life) != word.life and sender == self.coordinator:
+        self.note_incarnation(sender, word.life)
+
+    def note_incarnation(self, sender: Address, life: int) -> None:
+        """Start a new epoch if the coordinator has restarted."""
+        if self.lives.get(sender, life) != life and sender == self.coordinator:
             self.epoch += 1  # the new life must load the log, in an epoch of its own
             self.tell()
-        self.lives[sender] = word.life
+        self.lives[sender] = life
 
     def on_append(self, ask: Append, sender: Address) -> None:
         if ask.epoch != self.epoch or sender != self.coordinator:
@@ -88,9 +92,11 @@ class LogKeeper(Node):
             self.send(sender, Appended(ask.epoch, ask.at))
 
     def on_load(self, ask: Load, sender: Address) -> None:
+        if ask.epoch == self.epoch and ask.life is not None:
+            self.note_incarnation(sender, ask.life)  # its Follows may have been lost
         if ask.epoch == self.epoch and sender == self.coordinator:
             records = tuple(self.entries[ask.at : ask.at + LOAD_AT_ONCE])
-            self.send(sender, Loaded(ask.epoch, ask.at, records, len(self.entries)))
+            self.send(sender, Loaded(ask.epoch, ask.at, records, len(self.entries), ask.life))
 
     def probe(self) -> tuple[TxnRecord, ...]:
         return tuple(self.entries)

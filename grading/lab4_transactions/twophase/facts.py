@@ -12,7 +12,6 @@ from collections.abc import Iterator
 
 from msgspec import Struct
 
-from distlab.check.history import Entry
 from distlab.core import MS, Address
 from distlab.core.disk import folder_of
 from distlab.grade.facts import once_per_run
@@ -87,10 +86,11 @@ class Facts:
         self.acks: list[tuple[int, str, m.Txn]] = []
         self.txn_of: dict[int, m.Txn] = {}
         """Ticket of a client's operation -> its transaction."""
-        self._requests: dict[str, list[Entry]] = {}
-        for entry in run.history:
-            if isinstance(entry.operation, m.Transact):
-                self._requests.setdefault(entry.client, []).append(entry)
+        self._requests = {
+            (entry.client, entry.ticket)
+            for entry in run.history
+            if isinstance(entry.operation, m.Transact)
+        }
         repeated: set[tuple[str, m.Txn, int]] = set()
         for event in run.trace.of(Kind.SEND, Kind.DELIVER):
             if event.kind == Kind.DELIVER:
@@ -122,10 +122,8 @@ class Facts:
 
     def _heard(self, event: Event) -> None:
         match event.what:
-            case m.Began(request, txn):
-                entries = self._requests.get(event.node, [])
-                if 0 < request <= len(entries):
-                    self.txn_of.setdefault(entries[request - 1].ticket, txn)
+            case m.Began(request, txn) if (event.node, request) in self._requests:
+                self.txn_of.setdefault(request, txn)
             case m.Execute(txn, steps):
                 known = self.of(txn)
                 if not known.asked:

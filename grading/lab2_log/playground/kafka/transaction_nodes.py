@@ -65,13 +65,19 @@ class TransactionalGateway(KafkaGateway):
         self.set_timer(timer, 200 * MS)
 
     def on_follows(self, word: Follows) -> None:
-        self.epoch += self.life not in (None, word.life)
-        self.life = word.life
+        self.note_incarnation(word.life)
+
+    def note_incarnation(self, life: int) -> None:
+        """Start a new epoch if the coordinator has restarted."""
+        self.epoch += self.life not in (None, life)
+        self.life = life
 
     def on_load(self, ask: Load, sender: Address) -> None:
+        if ask.epoch == self.epoch and ask.life is not None:
+            self.note_incarnation(ask.life)  # its Follows may have been lost
         if ask.epoch == self.epoch:
             some = tuple(self.records[ask.at : ask.at + LOAD_AT_ONCE])
-            self.send(sender, Loaded(ask.epoch, ask.at, some, len(self.records)))
+            self.send(sender, Loaded(ask.epoch, ask.at, some, len(self.records), ask.life))
 
     def on_append(self, ask: Append, sender: Address) -> None:
         if ask.epoch != self.epoch:

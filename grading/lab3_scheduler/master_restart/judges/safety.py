@@ -312,12 +312,11 @@ def _has_slots(event: Event, told: Event | None) -> Verdict:
 
 def was_replaced(run: Run) -> bool:
     """A later attempt began while tasks of an earlier one ran."""
-    seen = [
-        event.what
-        for event in run.trace.delivered(p.Seen)
-        if event.what.attempt > 1 and event.what.number == 1
-    ]
-    return any(each.running for each in seen)
+    seen = [event.what for event in run.trace.delivered(p.Seen) if event.what.attempt > 1]
+    first: dict[int, int] = {}
+    for each in seen:
+        first[each.attempt] = min(each.number, first.get(each.attempt, each.number))
+    return any(each.running and each.number == first[each.attempt] for each in seen)
 
 
 def spoke_when_replaced(run: Run) -> bool:
