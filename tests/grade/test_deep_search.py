@@ -104,6 +104,17 @@ FALSE_ALARMS = {
           "lateness": 0, "relay": false, "windows": 1,
           "feeds": [[[]], [[], [[114, "c", 2, 21]]], [[], [[102, "a", -12, 36]]]]}}""",
     ),
+    "a restarted follower receives a batch that it recovered from its disk": (
+        "lab2",
+        "B",
+        """{"calls": [{"at": 0, "client": "client", "operation": "Append",
+          "arguments": {"values": ["v1"], "acks": -1, "timeout": 150000}}],
+        "plan": {"heal_at": 2844000, "faults": [
+          {"when": {"type": "At", "time": 2000000},
+           "do": {"type": "Crash", "node": "b2", "restart_after": 30000, "unsynced": "nothing"}},
+          {"when": {"type": "Nth", "source": "b2", "to": "b1", "n": 1, "message": "Fetch"},
+           "do": {"type": "Duplicate", "after": 2743000}}]}}""",
+    ),
     "a throughput bound does not apply to a delayed message": (
         "lab5",
         "A1",

@@ -124,6 +124,8 @@ def _on_its_own_disk(run: Run, found: Facts) -> Verdict:
     """(life, producer, request) -> its delivery."""
     synced: dict[Life, int] = defaultdict(int)
     """Life -> the last sync that is done: everything that came before it is on disk."""
+    fetched_from: dict[tuple[Life, str], int] = {}
+    """The offset of each incarnation's latest fetch of a partition. A late reply may repeat earlier batches."""
     for event in run.trace.events:
         life = (event.node, event.incarnation)
         what = event.what
@@ -132,9 +134,10 @@ def _on_its_own_disk(run: Run, found: Facts) -> Verdict:
         elif event.kind == Kind.DELIVER and isinstance(what, Produce) and what.acks == ALL:
             wanted.setdefault((life, event.peer, what.id), event.id)
         elif event.kind == Kind.DELIVER and isinstance(what, Fetched):
-            for blob in codec.split(what.records):
-                if codec.is_sound(blob):
-                    came.setdefault((life, codec.opened(blob).next_offset), event.id)
+            for blob in filter(codec.is_sound, codec.split(what.records)):
+                end = codec.opened(blob).next_offset
+                if end > fetched_from.get((life, what.partition), end):
+                    came.setdefault((life, end), event.id)
         elif event.kind == Kind.SEND and isinstance(what, Produced):
             since = wanted.get((life, event.peer, what.id), 0)
             if what.error == NONE and what.base_offset >= 0 and since > synced[life]:
@@ -146,6 +149,7 @@ def _on_its_own_disk(run: Run, found: Facts) -> Verdict:
                     got="none",
                 )
         elif event.kind == Kind.SEND and isinstance(what, Fetch) and what.replica:
+            fetched_from[life, what.partition] = what.offset
             since = came.get((life, what.offset), 0)
             if since > synced[life]:
                 return broken(
