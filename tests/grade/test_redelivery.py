@@ -1,6 +1,7 @@
 """Old messages are delivered again after a restart, a change of role or a final outcome."""
 
 import pytest
+from msgspec.structs import replace
 
 from distlab.core import SessionMessage
 from distlab.grade.grading import Grading, random_scenario
@@ -17,7 +18,7 @@ def redelivered_runs(lab_name, code):
     part = lab.part(code)
     solution = load_solution(lab, part, "reference")
     record = NOTICED | part.record | POINTS
-    redelivery = Redelivery(part.trouble)
+    redelivery = Redelivery(part)
     for schedule in part.directed:
         shown = perform(part, solution, schedule.scenario, record=record)
         redelivery.note(schedule.name, shown, OneMoreFault.of(lab, part).targets(shown.run))
@@ -35,7 +36,7 @@ def test_a_restarted_node_receives_a_message_that_its_previous_incarnation_handl
     assert repeated == {"Call", "Answer"}
 
 
-def test_request_ids_that_restart_after_a_crash_are_caught_only_by_redelivery(monkeypatch):
+def test_request_ids_that_restart_after_a_crash_are_caught_unless_the_part_allows_them(monkeypatch):
     lab = load_lab("lab2")
     part = lab.part("G3")
     solution = load_solution(lab, part, "reference")
@@ -46,7 +47,10 @@ def test_request_ids_that_restart_after_a_crash_are_caught_only_by_redelivery(mo
         return self.numbers
 
     monkeypatch.setattr(member, "next_id", next_id)
-    result = Grading(lab, part, solution, keep=False).grade()
+    allowed = Grading(lab, part, solution, keep=False).grade()
+    assert allowed.earned == allowed.points
+    strict = replace(part, redelivers_across_restarts=True)
+    result = Grading(lab, strict, solution, keep=False).grade()
     found = {promise.broken.found for promise in result.promises if promise.broken}
     assert found
     assert all(name.endswith(", with old messages again") for name in found)
@@ -66,3 +70,15 @@ def test_every_part_whose_links_duplicate_datagrams_has_redelivery(name):
             nodes = OneMoreFault.of(lab, part).targets(run)
             sent = [e.what for e in run.trace.of(Kind.SEND) if nodes & {e.node, e.peer}]
             assert all(isinstance(message, SessionMessage) for message in sent), part.code
+
+
+def test_a_worker_that_stays_slow_does_not_make_the_run_endless():
+    lab = load_lab("lab1")
+    part = lab.part("D")
+    solution = load_solution(lab, part, "reference")
+    (slow,) = (s for s in part.directed if s.name == "one worker becomes slow for the reduce phase")
+    shown = perform(part, solution, slow.scenario, record=NOTICED | part.record | POINTS)
+    redelivery = Redelivery(part)
+    redelivery.note(slow.name, shown, OneMoreFault.of(lab, part).targets(shown.run))
+    problems = [perform(part, solution, scenario).problem for _, scenario in redelivery.scenarios()]
+    assert not any(problems)

@@ -192,6 +192,7 @@ PART_G3 = Part(
     draw=generate.draw_consuming,
     directed=CONSUMING,
     trouble=TROUBLE,
+    redelivers_across_restarts=False,
     runs=12,
     smaller=generate.SMALLER,
     promises=(

@@ -132,7 +132,9 @@ class DeepSearch:
         points = self._points(performance, run)
         new = [point.context for point in points if point.context not in self._tried]
         self._tried.update(dict.fromkeys(new, 0))
-        later = [point for point in points if point.begins >= candidate.since]
+        # Two delays of one message would add up, and last until after the plan has healed.
+        taken = {fault.when for fault in run.scenario.plan.faults if isinstance(fault.do, Delay)}
+        later = [p for p in points if p.begins >= candidate.since and p.fault.when not in taken]
         if not later:
             return None
         if new and candidate.added < ADDED_FAULTS[1]:

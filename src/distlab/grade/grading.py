@@ -112,7 +112,7 @@ class Grading:
         self.sample: list[tuple[str, int]] = []
         """(name, digest) of the first runs."""
         self._one_more_fault = OneMoreFault.of(lab, part)
-        self._redelivery = Redelivery(part.trouble)
+        self._redelivery = Redelivery(part)
         self._hidden_state = HiddenStateCheck(stream(seed, "lives", lab.name, part.code))
         self._explainer = Explainer(lab, part, solution, seed, prior, self._progressed)
 

@@ -189,6 +189,8 @@ class Part(Struct, frozen=True, kw_only=True):
     """The schedules: from ``schedules.py``."""
     trouble: frozenset[Trouble] = frozenset()
     """What may go wrong once more at each point of its schedules (:mod:`distlab.grade.one_more_fault`)."""
+    redelivers_across_restarts: bool = True
+    """False if the handout lets the student's nodes reuse request IDs after a restart (:mod:`.redelivery`)."""
     exhaustive: Sequence[Exhaustive] = ()
     runs: int = 0
     """Number of random runs in the normal budget."""

@@ -22,7 +22,7 @@ import msgspec
 
 from distlab.core.values import MS, Address, SessionMessage
 from distlab.faults import Crash, Duplicate, Fault, Nth
-from distlab.grade.lab import Run
+from distlab.grade.lab import Part, Run
 from distlab.grade.one_more_fault import Point, role_of, with_added_faults
 from distlab.grade.perform import Performance
 from distlab.grade.scenario import Scenario
@@ -52,8 +52,9 @@ def allows_redelivery(trouble: frozenset[Trouble]) -> bool:
 class Redelivery:
     """Collects redeliveries from the runs of a part's schedules, and combines them into scenarios."""
 
-    def __init__(self, trouble: frozenset[Trouble]) -> None:
-        self._is_enabled = allows_redelivery(trouble)
+    def __init__(self, part: Part) -> None:
+        self._is_enabled = allows_redelivery(part.trouble)
+        self._across_restarts = part.redelivers_across_restarts
         self._shortest: dict[Context, tuple[int, str, Point]] = {}
         """For each context: the events and the name of the shortest run that has it, and the duplicate there."""
         self._runs: dict[str, Run] = {}
@@ -62,7 +63,9 @@ class Redelivery:
         """Collect the redeliveries of a run in which ``nodes`` ran the student's code."""
         run = performance.run
         assert run is not None
-        for point in redeliveries(run, nodes) if self._is_enabled else ():
+        if not self._is_enabled:
+            return
+        for point in redeliveries(run, nodes, across_restarts=self._across_restarts):
             known = self._shortest.get(point.context)
             if known is None or known[0] > performance.events:
                 self._shortest[point.context] = performance.events, found, point
@@ -92,8 +95,14 @@ def _weight(points: list[Point]) -> int:
     return sum(4 if point.context[0] else 1 for point in points)
 
 
-def redeliveries(run: Run, nodes: set[Address]) -> Iterator[Point]:
-    """Yield the duplicates for each transition of a run, of the datagrams that ``nodes`` send or receive."""
+def redeliveries(run: Run, nodes: set[Address], *, across_restarts: bool = True) -> Iterator[Point]:
+    """Yield the duplicates for each transition of a run, of the datagrams that ``nodes`` send or receive.
+
+    Without ``across_restarts``, messages from or to an earlier incarnation of one of ``nodes`` are left out.
+    """
+    if _has_permanent_fault(run):
+        return
+    taken = {fault.when for fault in run.scenario.plan.faults}
     counts = Counter[tuple[str, str, str]]()
     oldest: dict[tuple[str, str, str], tuple[int, int]] = {}
     """For each sender, receiver and type: the number of the message on its link, and the time it was sent."""
@@ -109,7 +118,9 @@ def redeliveries(run: Run, nodes: set[Address]) -> Iterator[Point]:
                 if node in ("", source, to) and not is_repeated and context not in seen:
                     seen.add(context)
                     fault = Fault(Nth(source, to, n, name), Duplicate(time - sent_at))
-                    yield Point(context, fault, time, time)
+                    # The plan may already delay this message, and then the duplicate would arrive later.
+                    if time > sent_at and fault.when not in taken:
+                        yield Point(context, fault, time, time)
 
     last_outcome: Event | None = None
     for event in run.trace.of(Kind.SEND, Kind.START, Kind.RETURN):
@@ -130,15 +141,22 @@ def redeliveries(run: Run, nodes: set[Address]) -> Iterator[Point]:
             if last_outcome is None:
                 yield from after((False, "first outcome"), "", due)
             last_outcome = event
+        elif has_restarted and node in nodes and not across_restarts:
+            for link in [link for link in oldest if node in link[:2]]:
+                del oldest[link], newest[link]
         elif has_restarted:
             yield from after((True, role_of(node), "restart"), node, due)
     if last_outcome is not None:
         due = last_outcome.time + AFTER_LAST_OUTCOME
         has_restarts = any(event.incarnation for event in run.trace.of(Kind.START))
         transition = has_restarts, "last outcome", type(last_outcome.what[1]).__name__
-        for point in after(transition, "", due):
-            if isinstance(point.fault.do, Duplicate) and point.fault.do.after > 0:
-                yield point
+        yield from after(transition, "", due)
+
+
+def _has_permanent_fault(run: Run) -> bool:
+    """Whether a fault outlasts a run that never heals. A duplicate would extend the run until that fault ends."""
+    ends = (e.time + (getattr(e.what, "duration", 0) or 0) for e in run.trace.of(Kind.FAULT))
+    return run.scenario.plan.heal_at is None and any(end > run.time for end in ends)
 
 
 def with_fixed_restarts(performance: Performance) -> Run:
