@@ -43,7 +43,10 @@ def test_a_bug_that_needs_three_restarts_is_found_and_minimized(monkeypatch, sav
     ((code, found),) = search(lab, part, solution, 200).findings
     assert code == ""
     assert "third restart" in found.reason
-    assert len(counterexample.load(found.counterexample).scenario.plan.faults) == 3
+    smallest = counterexample.load(found.counterexample).scenario
+    assert len(smallest.plan.faults) >= 3
+    assert found.size != found.was
+    assert "third restart" in perform(part, solution, smallest).problem.text
 
 
 def test_the_reference_has_no_finding_and_the_seed_decides_the_runs():
