@@ -97,7 +97,7 @@ def ends_in_time(run: Run) -> Verdict:
             return verdict
         allowed = isinstance(entry.outcome, Fail) and entry.outcome.reason == p.TOO_MANY_ATTEMPTS
         is_quiet = not run.scenario.plan.faults and not run.scenario.noise.loss
-        is_quiet |= shape.get("ends_well", False) and len(hosts(shape)) > 1
+        is_quiet |= bool(stated(run, "ends_well")) and len(hosts(shape)) > 1
         if entry.value != len(entry.operation.tasks) and (is_quiet or not allowed):
             return broken(
                 f"the application ended as {entry.outcome!r}",
