@@ -159,9 +159,13 @@ def with_line(line: str, *, top: str = "") -> str:
 
 
 def _without_time(report: Report) -> Report:
+    """The report without its times, and without the imports that only a plain grading can observe."""
     labs = tuple(
         msgspec.structs.replace(
-            lab, parts=tuple(msgspec.structs.replace(part, seconds=0.0) for part in lab.parts)
+            lab,
+            parts=tuple(
+                msgspec.structs.replace(part, seconds=0.0, substituted=None) for part in lab.parts
+            ),
         )
         for lab in report.labs
     )

@@ -158,6 +158,8 @@ def class_(
         b"a".decode(codecs.lookup(encoding or "ascii").name, "replace")
     except (LookupError, UnicodeError):
         usage(f"there is no encoding {encoding!r}: try cp1252, cp1250 or shift_jis")
+    if out is not None and not dry_run:
+        _require_sandbox(partly_sealed)
     screen = Screen()
     found = _found(submissions, out, plan, screen)
     names = [submission.name for submission in found]
@@ -177,14 +179,6 @@ def class_(
         return PASSED
     if out is None:
         usage("name a folder for the results: --out FOLDER")
-    if reason := hindrance():
-        raise NotReady(reason)
-    if "partial" in level() and not partly_sealed:
-        raise NotReady(
-            f"this machine cannot seal submissions ({level()}): Linux 5.13 with Landlock and seccomp can, on "
-            f"{' or '.join(ARCHITECTURES)}, and this is {platform.machine()}; "
-            "--partly-sealed grades all the same, and the report says so"
-        )
     results, slugs = ClassResults(out, plan, is_anonymous=anonymous), set()
     found = [
         submission
@@ -230,6 +224,18 @@ def class_(
 def _warn(screen: Screen, warnings: list[str]) -> None:
     for text in warnings:
         screen.say(f"  {readably(text)}", "odd")
+
+
+def _require_sandbox(partly_sealed: bool) -> None:
+    """Raise ``NotReady`` if this machine cannot run submissions in the sandbox."""
+    if reason := hindrance():
+        raise NotReady(reason)
+    if "partial" in level() and not partly_sealed:
+        raise NotReady(
+            f"this machine cannot seal submissions ({level()}): Linux 5.13 with Landlock and seccomp can, on "
+            f"{' or '.join(ARCHITECTURES)}, and this is {platform.machine()}; "
+            "--partly-sealed grades all the same, and the report says so"
+        )
 
 
 def _found(download: Path, out: Path | None, plan: Plan, screen: Screen) -> list[Submission]:
