@@ -24,16 +24,19 @@ def assert_acquitted(
     whose: str,
     promise: str,
     excuse: Any,
-    beside: str = "",
+    beside: Any = "",
 ) -> None:
     """``excuse`` says what in the judge knows better, and what to put there: then the run is accused again.
 
-    So a run that shows nothing any more is noticed. ``beside`` is a variant of another part that the run needs.
+    So a run that shows nothing any more is noticed. ``beside`` is a variant of another part that the run needs,
+    or a function that changes the solution.
     """
     lab = load_lab(lab_name)
     part = lab.part(code)
     solution = load_solution(lab, part, whose)
-    if beside:
+    if callable(beside):
+        beside(solution, monkeypatch)
+    elif beside:
         patch(lab, find_mutant(lab, beside))
     scenario = msgspec.json.decode((FOLDER / f"{name}.json").read_bytes(), type=Scenario)
     promised = {known.code: known for known in part.promises}[promise]

@@ -111,7 +111,16 @@ ACQUITTED = (
     ("asked-again-of-one-that-is-deposed", "G2", "reference", "CG-S3", AS_ANSWERED),
 )
 
-BESIDE = {"answers-behind-the-next-beat": "variant:drops-late-answers"}
+
+def reuse_request_ids(solution: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Make the alternative's member start its IDs at 0 in every incarnation, which the handout allows."""
+    monkeypatch.setattr(solution.module("member"), "crc32", lambda name: 0)
+
+
+BESIDE = {
+    "answers-behind-the-next-beat": "variant:drops-late-answers",
+    "one-id-in-two-lives": reuse_request_ids,
+}
 """Run -> the variant of another part that it needs."""
 
 

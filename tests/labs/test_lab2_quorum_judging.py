@@ -355,6 +355,7 @@ def test_plays_end_when_they_should(lab: Lab) -> None:
         cluster.Script = original  # type: ignore[misc]
     in_vain = {
         "pre-votes of long ago",
+        "a pre-vote arrives after the election is won",
         "a leader of the past",
         "patience",
         "a sync fails",

@@ -303,11 +303,20 @@ class CommitsAtEachPoll(Member):
 
 
 @member()
+class ReusesRequestIds(Member):
+    """Numbers its requests from 1 in every incarnation, which the handout allows."""
+
+    def next_id(self) -> int:
+        self.numbers = self.numbers % (1 << 24) + 1
+        return self.numbers
+
+
+@member()
 class CountsFromAThousand(Member):
     """Its first question has the number 1,001, and each second number is left out."""
 
     def next_id(self) -> int:
-        self.numbers = max(self.numbers, 999) + 2
+        self.numbers = max(self.numbers % (1 << 24), 999) + 2
         return self.numbers
 
 
