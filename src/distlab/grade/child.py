@@ -26,7 +26,7 @@ from distlab.grade.deep_search import DeepSearch
 from distlab.grade.forbidden_calls import ForbiddenCalls
 from distlab.grade.garbage import uncollected
 from distlab.grade.grade_slips import tried
-from distlab.grade.grading import SAMPLE, Grading, quick_scenarios
+from distlab.grade.grading import GUARD_RUNS, SAMPLE, Grading, quick_scenarios
 from distlab.grade.lab import Lab, Part
 from distlab.grade.machine_speed import slowness
 from distlab.grade.perform import perform
@@ -68,7 +68,7 @@ from distlab.grade.solution import (
     root,
 )
 from distlab.grade.student_tests import score
-from distlab.grade.together import with_integration_tests_only
+from distlab.grade.together import choose_integration_tests, with_integration_tests_only
 from distlab.grade.verify_mutant import Kill, verify_mutant
 from distlab.grade.verify_names import Naming, names_of
 
@@ -195,8 +195,8 @@ def _run(
                 forbidden = ForbiddenCalls(solution.folders, [root() / "grading"])
             if ask.schedule:
                 part = only_schedules(part, ask.schedule)
-            elif ask.is_together:
-                part = with_integration_tests_only(part)
+            elif ask.integration_tests is not None:
+                part = with_integration_tests_only(part, ask.integration_tests)
             grading = Grading(
                 lab,
                 part,
@@ -206,6 +206,7 @@ def _run(
                 runs=ask.runs,
                 only=ask.only,
                 keep=ask.keep,
+                guard_runs=GUARD_RUNS if ask.integration_tests is None else 0,
                 progress=progress,
                 on_lost=lambda promises: tell(Lost(promises)),
             )
@@ -214,6 +215,9 @@ def _run(
                 result = msgspec.structs.replace(
                     result, refused=forbidden.told(root()), substituted=solution.substituted()
                 )
+            if result.substituted:
+                chosen = choose_integration_tests(lab, part, grading.events)
+                result = msgspec.structs.replace(result, integration_tests=chosen)
             return Graded(result, grading.sample)
         case GradeSeeds(first=first, count=count):
             grading = Grading(lab, part, solution, keep=False, progress=progress)

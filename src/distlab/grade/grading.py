@@ -77,6 +77,7 @@ class Grading:
         runs: int | None = None,
         only: str | None = None,
         keep: bool = True,
+        guard_runs: int = GUARD_RUNS,
         progress: Progress = lambda done, of: None,
         on_lost: Callable[[tuple[str, ...]], None] = lambda promises: None,
     ) -> None:
@@ -88,6 +89,7 @@ class Grading:
         self.runs = part.runs if runs is None else runs
         self.keep = keep
         """Whether to explain and save failures. The kill matrix needs the verdicts only."""
+        self._guard_runs = guard_runs
         self._progress = progress
         self._on_lost = on_lost
         """Called with the codes of all broken promises, soon after one more is broken."""
@@ -109,6 +111,8 @@ class Grading:
         self._performed = 0
         self._more = 0
         """Runs with one more fault so far: their number is not known in advance."""
+        self.events = Counter[str]()
+        """For each name of a run: the number of events that it took."""
         self.sample: list[tuple[str, int]] = []
         """(name, digest) of the first runs."""
         self._one_more_fault = OneMoreFault.of(lab, part)
@@ -350,6 +354,7 @@ class Grading:
         record = NOTICED | self.part.record | POINTS if finds_points else None
         performance = perform(self.part, self.solution, scenario, record=record)
         self._performed += 1
+        self.events[found] += performance.events
         self._digest = zlib.crc32(performance.digest.to_bytes(4, "big"), self._digest)
         if len(self.sample) < SAMPLE:
             self.sample.append((found, performance.digest))
@@ -409,7 +414,7 @@ class Grading:
     def _is_checked(self, problem: Problem | None) -> bool:
         """Whether to repeat the last run. Not if it hung: where the time limit strikes varies."""
         if problem is None:
-            return self._crashes.well < GUARD_RUNS
+            return self._crashes.well < self._guard_runs
         return problem.state is not State.STUCK and self._crashes.bad < GUARD_RUNS
 
     def _compare_lives(self) -> None:

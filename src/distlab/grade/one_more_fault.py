@@ -176,6 +176,8 @@ class OneMoreFault:
         """
         run, clocks_read = performance.run, performance.clocks_read
         assert run is not None
+        if self._trouble <= {Trouble.REDELIVERY}:
+            return
         nodes = self.targets(run)
         times = defaultdict[tuple[str, ...], int](int)
         """How often each effect has happened, in the terms of the triggers."""

@@ -33,8 +33,8 @@ class GradePart(Struct, frozen=True, tag=True):
     """``sealed``: the solution runs in a process of its own."""
     schedule: str = ""
     """Only schedules with this in their name; no exams, no random runs."""
-    is_together: bool = False
-    """Whether to run only the tests of :mod:`distlab.grade.together`."""
+    integration_tests: tuple[int, ...] | None = None
+    """Only the schedules at these positions (:mod:`distlab.grade.together`)."""
 
 
 class TakeDigests(Struct, frozen=True, tag=True):

@@ -137,6 +137,8 @@ class PartResult(Struct, frozen=True):
     """Error of distlab itself, with its traceback: the part was not graded."""
     substituted: tuple[str, ...] | None = None
     """The modules of other parts for which our code ran instead of the student's; None if that is not known."""
+    integration_tests: tuple[int, ...] = ()
+    """The positions of the schedules to run again on the student's other parts."""
     together: PartResult | None = None
     """The result of running the part again on the student's other parts. It does not affect the points."""
 

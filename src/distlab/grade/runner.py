@@ -45,7 +45,7 @@ from distlab.grade.result import (
 )
 from distlab.grade.solution import NoSuchThing, find_lab_name, lab_names, load_lab, root
 from distlab.grade.student_tests import OwnResult
-from distlab.grade.together import RANDOM_RUNS, parts_to_run_together
+from distlab.grade.together import parts_to_run_together
 
 _OTHER_HASH_SEED = "4242"
 _KILLED = "the grading process had to be killed: it no longer answered"
@@ -133,8 +133,8 @@ def _run_together(
     """Run the parts that passed again, on each other, and add the outcome to their results in ``by_lab``."""
 
     def run(lab: Lab, part: Part) -> PartResult:
-        runs = min(part.runs, RANDOM_RUNS)
-        ask = GradePart(lab.name, part.code, "own", "own", request.seed, runs, is_together=True)
+        (tests,) = (r.integration_tests for r in by_lab[lab.name] if r.code == part.code)
+        ask = GradePart(lab.name, part.code, "own", "own", request.seed, integration_tests=tests)
         stood: list[Frame] = []
         answer = children.ask(ask, "0", stood=stood)
         if isinstance(answer, Graded):

@@ -280,7 +280,9 @@ def unwritten(lab: Lab) -> list[Part]:
     return [
         part
         for part in lab.parts
-        if any(_is_open(folder / f"{m}.py") for m in needed(lab, part, reference, folder))
+        # Finding the needed modules parses them all, which a complete part can skip.
+        if any(_is_open(folder / f"{m}.py") for m in part.modules)
+        and any(_is_open(folder / f"{m}.py") for m in needed(lab, part, reference, folder))
     ]
 
 

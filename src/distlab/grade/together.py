@@ -4,21 +4,22 @@ Points come from grading each part alone, so that one bug does not cost the poin
 bug in one part which only the tests of another part expose. Each part that passed is therefore run again on the
 student's own modules. A failure there costs no points, but the lab is not done.
 
-To keep grading fast, this second pass runs the schedules and a few random scenarios. ``PRIOR=own`` runs every test.
+To keep grading fast, this second pass runs only a selection of the schedules. ``PRIOR=own`` runs every test.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from msgspec.structs import replace
 
+from distlab.grade.known_failures import tested_by_schedules
 from distlab.grade.lab import Lab, Part
 from distlab.grade.result import LabResult, PartResult, Report, State
 from distlab.grade.solution import written
 
-RANDOM_RUNS = 3
-"""The number of random scenarios for each part, besides those that show a known bug."""
+BUDGET = 0.12
+"""The cost of the second pass, as a share of the events that the first pass took."""
 
 _NOT_BROKEN = (State.PASSED, State.UNKNOWN)
 """The reduced set of tests may leave a promise untested, which is not a failure."""
@@ -42,10 +43,35 @@ def parts_to_run_together(lab: Lab, results: Sequence[PartResult]) -> list[Part]
     return chosen
 
 
-def with_integration_tests_only(part: Part) -> Part:
-    """The part without its unit tests, exhaustive searches and added faults."""
-    promises = [replace(promise, exams=(), needs=()) for promise in part.promises]
-    return replace(part, promises=promises, trouble=frozenset(), exhaustive=())
+def choose_integration_tests(lab: Lab, part: Part, events: Mapping[str, int]) -> tuple[int, ...]:
+    """The positions of the schedules that fit into the budget, given the events of each run in the first pass.
+
+    Short schedules come first, and those that are known to expose bugs.
+    """
+    tested = tested_by_schedules(lab)
+    names = [f"directed: {schedule.name}" for schedule in part.directed]
+
+    def cost_per_promise(position: int) -> float:
+        return events[names[position]] / (1 + len(tested.get(names[position], ())))
+
+    left, chosen = BUDGET * sum(events.values()), []
+    for position in sorted(range(len(names)), key=cost_per_promise):
+        if events[names[position]] <= left:
+            left -= events[names[position]]
+            chosen.append(position)
+    return tuple(sorted(chosen))
+
+
+def with_integration_tests_only(part: Part, positions: Sequence[int]) -> Part:
+    """The part with no tests but the schedules at these positions."""
+    return replace(
+        part,
+        promises=[replace(promise, exams=(), needs=()) for promise in part.promises],
+        directed=[part.directed[position] for position in positions],
+        trouble=frozenset(),
+        exhaustive=(),
+        runs=0,
+    )
 
 
 def failing_together(lab: LabResult) -> list[PartResult]:
