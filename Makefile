@@ -47,7 +47,7 @@ clean: ## remove .venv, caches and the built site; your labs and saved runs stay
 	rm -rf .venv $(if $(wildcard site/.built site/sitemap.xml),site) .cache .mypy_cache .ruff_cache .pytest_cache .hypothesis .import_linter_cache
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
-# BEGIN UNRELEASED: a student repository has none of these (src/distlab/grade/release_pages.py)
+# BEGIN UNRELEASED: a student repository has none of these (src/distlab/grade/publish/release_pages.py)
 # ------------------------------------------------------------------ for instructors
 
 .PHONY: class release gradescope classroom50 site dev check test verify-graders skeleton bench lock

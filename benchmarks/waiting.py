@@ -29,7 +29,7 @@ sys.path[:0] = [str(ROOT), str(ROOT / "benchmarks")]
 
 import measuring  # noqa: E402
 
-from distlab.grade.runner import Request, Step, grade  # noqa: E402
+from distlab.grade.engine.runner import Request, Step, grade  # noqa: E402
 from distlab.grade.solution import lab_names, load_lab, load_solution  # noqa: E402
 
 DISTLAB = str(Path(sys.executable).with_name("distlab"))

@@ -6,9 +6,9 @@ points that lab has.
 
 import re
 
+from distlab.grade.failures.recording import record
 from distlab.grade.lab import Lab
-from distlab.grade.perform import judge
-from distlab.grade.recording import record
+from distlab.grade.runs.perform import judge
 from distlab.grade.solution import load_lab, load_solution
 from distlab.trace.files import Head
 from distlab.trace.steps import roles, steps, to_html

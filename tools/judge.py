@@ -11,11 +11,18 @@ from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
+from distlab.grade.engine.request import (
+    Answer,
+    Ask,
+    Graded,
+    GradePart,
+    MutantsVerified,
+    VerifyMutants,
+)
+from distlab.grade.engine.runner import answers
 from distlab.grade.lab import Lab, Part
-from distlab.grade.request import Answer, Ask, Graded, GradePart, MutantsVerified, VerifyMutants
-from distlab.grade.runner import answers
+from distlab.grade.selfcheck.verify import correct_solutions, variants_of
 from distlab.grade.solution import lab_names, load_lab, load_solution
-from distlab.grade.verify import correct_solutions, variants_of
 from tools.cache import folder_for, inputs_of
 from tools.check import PARTLY
 from tools.touched import changed_files, touched_by

@@ -1,6 +1,6 @@
 """What the site draws from recorded runs while it is built: a hook of MkDocs, so that no picture can grow stale.
 
-A block of kind ``run`` becomes the picture of a recorded run (:mod:`distlab.grade.page_runs`).
+A block of kind ``run`` becomes the picture of a recorded run (:mod:`distlab.grade.teaching.page_runs`).
 ``<!-- warmup: lab0_rpc -->`` on a page becomes the lab's warm-up: each run up to the moment of the question, the
 question, and, folded, the answer with the rest of the run. ``<!-- museum: lab0_rpc -->`` becomes the list of the lab's
 known bugs, each with a page of its own beside the list, and ``<!-- museum: all -->`` the list of all labs' bugs. Making
@@ -21,10 +21,10 @@ from mkdocs.structure.files import File, Files
 from distlab.cli.progress import last_report
 from distlab.core.errors import ScenarioError
 from distlab.grade import museum
-from distlab.grade.page_runs import scene_of
-from distlab.grade.release import MANIFEST
+from distlab.grade.publish.release import MANIFEST
 from distlab.grade.solution import lab_names, load_lab, root
-from distlab.grade.warmup import Question, answered, asked, questions, run_of
+from distlab.grade.teaching.page_runs import scene_of
+from distlab.grade.teaching.warmup import Question, answered, asked, questions, run_of
 from distlab.trace import Trace
 from distlab.trace.layout import compose
 from distlab.trace.svg import STYLE, figure

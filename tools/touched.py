@@ -46,7 +46,7 @@ def _imports() -> grimp.ImportGraph:
         **{lab: f"labs.{lab.partition('.')[2]}" for lab in labs.values()},
     }
     for importer, package in by_name.items():
-        for module in graph.find_children(package):
+        for module in graph.find_descendants(package):
             graph.add_import(importer=importer, imported=module)
     # A lab finds its mutants and variants by the names of their files.
     for changed in [

@@ -23,7 +23,7 @@ from packaging.requirements import Requirement
 
 from distlab.core.overlay import modules_in
 from distlab.grade.lab import Lab, Part
-from distlab.grade.skeleton import derived_tree
+from distlab.grade.publish.skeleton import derived_tree
 from distlab.grade.solution import lab_names, load_lab
 from tools.cache import ROOT, kept
 

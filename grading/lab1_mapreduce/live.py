@@ -26,9 +26,9 @@ from distlab.core.errors import HarnessBug
 from distlab.grade.lab import Promise, Run
 from distlab.grade.live import LIMIT, BadInput, Judged, LiveStage, NotFit, killed, stopped
 from distlab.grade.solution import Solution
-from distlab.live.follow import as_event
-from distlab.live.recorder import Line
-from distlab.live.store import FolderStore
+from distlab.live.records.follow import as_event
+from distlab.live.records.recorder import Line
+from distlab.live.storage.store import FolderStore
 from distlab.trace import Kind
 from grading.lab1_mapreduce import LAB
 from grading.lab1_mapreduce.jobs.facts import Answer, jobs

@@ -11,9 +11,9 @@ A lab's ``own_test.py`` imports from here::
 from distlab.check import History, Verdict, broken, kept
 from distlab.faults import *  # noqa: F403 - the whole vocabulary of faults
 from distlab.faults import __all__ as _faults
+from distlab.grade.engine.student_tests import Property, Schedule
 from distlab.grade.lab import Run
 from distlab.grade.scenario import Call, Scenario
-from distlab.grade.student_tests import Property, Schedule
 from distlab.sim import Simulation
 from distlab.trace import EVERYTHING, Event, Kind
 

@@ -7,7 +7,7 @@ import sys
 import time
 from pathlib import Path
 
-from distlab.live.control_socket import ControlClient
+from distlab.live.supervision.control_socket import ControlClient
 
 ROOT = Path(__file__).resolve().parents[2]
 COMMAND = [sys.executable, "-m", "distlab"]

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Any
 
-from distlab.grade.result import (
+from distlab.grade.reports.result import (
     Break,
     Frame,
     LabResult,

@@ -12,8 +12,8 @@ from distlab.check import Entry, History
 from distlab.check.linear import REGISTER, Read, Write, examine
 from distlab.check.linear.drawing import Timeline, timeline
 from distlab.cli.program import FAILED, PASSED, SETUP, USAGE, run
-from distlab.cli.screen import Screen, joined
 from distlab.cli.state_folder import shown as shown_path
+from distlab.cli.terminal.screen import Screen, joined
 from distlab.core import Ok
 
 KEPT = """\

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from distlab.cli.class_grades import LatePolicy
+from distlab.cli.instructor.class_grades import LatePolicy
 from distlab.grade.classroom.course import Record
 from distlab.grade.classroom.lateness import lateness
 from distlab.grade.classroom.rosters import Roster

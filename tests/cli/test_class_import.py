@@ -5,8 +5,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from distlab.cli.class_import import ClassList
-from distlab.cli.screen import Screen
+from distlab.cli.instructor.class_import import ClassList
+from distlab.cli.terminal.screen import Screen
 from distlab.grade.classroom.course import Plan
 from distlab.grade.classroom.seeds import Seeds
 from tests.grade.test_merging import graded

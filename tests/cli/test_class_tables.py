@@ -9,10 +9,10 @@ import click
 import pytest
 from msgspec.structs import replace
 
-from distlab.cli.class_feedback import write_feedback
-from distlab.cli.class_grades import LatePolicy, grades
-from distlab.cli.class_import import ClassList
-from distlab.cli.screen import Screen
+from distlab.cli.instructor.class_feedback import write_feedback
+from distlab.cli.instructor.class_grades import LatePolicy, grades
+from distlab.cli.instructor.class_import import ClassList
+from distlab.cli.terminal.screen import Screen
 from distlab.grade.classroom.course import Plan, Record
 from distlab.grade.classroom.seeds import Seeds
 from tests.grade.test_merging import graded

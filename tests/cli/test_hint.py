@@ -2,11 +2,11 @@
 
 import pytest
 
-from distlab.cli import hint
 from distlab.cli.progress import hints_file
-from distlab.grade import hints
-from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
+from distlab.cli.student import hint
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 from distlab.grade.solution import load_lab
+from distlab.grade.teaching import hints
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ import pytest
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from distlab.cli.kafka_workload import Workload
+from distlab.cli.histories.kafka_workload import Workload
 from tests.cli.kafka import PATIENCE, Kafka, until
 from tests.cli.kept_log import COMMAND
 

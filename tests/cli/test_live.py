@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from distlab.cli.live import why_not
+from distlab.cli.student.live import why_not
 from distlab.grade.solution import load_lab
 
 

@@ -5,7 +5,8 @@ import threading
 
 import pytest
 
-from distlab.cli import doctor, program
+from distlab.cli import program
+from distlab.cli.student import doctor
 from tests.cli.test_commands import COMMAND, CRASHING, Toy, planted
 
 ASCII = {"PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0", "LC_ALL": "C"}

@@ -1,7 +1,15 @@
 """The state of a lab in a few words."""
 
 from distlab.cli.views.overview import status
-from distlab.grade.result import Break, Frame, LabResult, PartResult, Problem, PromiseResult, State
+from distlab.grade.reports.result import (
+    Break,
+    Frame,
+    LabResult,
+    PartResult,
+    Problem,
+    PromiseResult,
+    State,
+)
 
 
 def test_not_started_names_the_file_with_the_unwritten_function():

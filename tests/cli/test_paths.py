@@ -9,7 +9,7 @@ import pytest
 from distlab.cli.paths import Typed
 from distlab.cli.program import COMMANDS, program
 from distlab.cli.state_folder import write
-from distlab.grade.exports import WRITERS
+from distlab.grade.reports.exports import WRITERS
 from tests.cli.test_commands import Toy, planted
 
 

@@ -9,16 +9,16 @@ import pytest
 from rich.text import Text
 
 from distlab.check import broken, kept
-from distlab.cli.live import judged_lines
-from distlab.cli.screen import Screen, View
-from distlab.cli.stepper import StepView
+from distlab.cli.student.live import judged_lines
+from distlab.cli.student.stepper import StepView
+from distlab.cli.terminal.screen import Screen, View
 from distlab.cli.views.failure import TALLEST, Evidence, FailureScreen, as_asked
 from distlab.cli.views.lab_page import LabPage
 from distlab.cli.views.overview import NextStep, Overview
 from distlab.cli.views.progress_page import progress_page
 from distlab.grade.lab import Promise
 from distlab.grade.live import Judged
-from distlab.grade.result import Break, PromiseResult, State
+from distlab.grade.reports.result import Break, PromiseResult, State
 from distlab.trace.files import Head
 from tests.cli import samples as s
 from tests.trace.test_text import storm

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from distlab.cli.log_cluster import WORDS
+from distlab.cli.log_tool.log_cluster import WORDS
 
 ROOT = Path(__file__).resolve().parents[2]
 GIVEN = ROOT / "grading" / "lab2_log" / "given"

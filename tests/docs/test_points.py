@@ -4,7 +4,7 @@ import re
 import shutil
 from pathlib import Path
 
-from distlab.grade.handout_points import write_points
+from distlab.grade.publish.handout_points import write_points
 from distlab.grade.solution import root
 
 

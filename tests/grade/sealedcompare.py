@@ -13,7 +13,7 @@ from typing import Any
 
 import msgspec
 
-from distlab.grade.result import Problem
+from distlab.grade.reports.result import Problem
 
 
 class Outcome(msgspec.Struct):
@@ -40,8 +40,8 @@ def compare(
 
 def _main(root: str, lab_name: str, part_code: str, solution: str, count: str, *words: str) -> None:
     os.environ["DISTLAB_ROOT"] = root
-    from distlab.grade.grading import Grading, quick_scenarios
-    from distlab.grade.perform import perform
+    from distlab.grade.engine.grading import Grading, quick_scenarios
+    from distlab.grade.runs.perform import perform
     from distlab.grade.sealed import link
     from distlab.grade.sealed.solution import load_sealed
     from distlab.grade.solution import load_lab, load_solution

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.children import open_children
-from distlab.grade.request import Digests, TakeDigests
+from distlab.grade.engine.children import open_children
+from distlab.grade.engine.request import Digests, TakeDigests
 from tests.grade import toygrader
 from tests.live.listing import listing
 

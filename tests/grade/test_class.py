@@ -20,7 +20,7 @@ from distlab.grade.classroom import work
 from distlab.grade.classroom.course import Record
 from distlab.grade.classroom.seeds import Seeds, WeakSecret
 from distlab.grade.classroom.submissions import Submission
-from distlab.grade.exports import from_json
+from distlab.grade.reports.exports import from_json
 from tests.grade.toygrader import reference, tree
 
 SOURCE = str(Path(__file__).resolve().parents[2] / "src")

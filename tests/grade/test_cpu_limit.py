@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from distlab.grade.cpu_limit import Stuck, processor_time
+from distlab.grade.limits.cpu_limit import Stuck, processor_time
 
 
 def endless() -> None:
@@ -59,7 +59,7 @@ def test_long_calls_into_c_count_in_full() -> None:
 def test_a_loop_that_spends_its_time_in_the_kernel_is_stuck_and_not_killed() -> None:
     program = """
 import os
-from distlab.grade import cpu_limit
+from distlab.grade.limits import cpu_limit
 cpu_limit.IN_C, cpu_limit.TICK = 0.5, 0.004
 try:
     with cpu_limit.processor_time(0.3):

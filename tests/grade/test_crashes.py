@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 
 from distlab.check import broken, kept
-from distlab.grade.crashes import FIRST, MOST_STUCK, CrashedRuns
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
 from distlab.grade.lab import Exam, Part, Promise, Situation
-from distlab.grade.result import Frame, PartResult, Problem, State
+from distlab.grade.reports.result import Frame, PartResult, Problem, State
+from distlab.grade.runs.crashes import FIRST, MOST_STUCK, CrashedRuns
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import load_lab, load_solution
 

@@ -3,7 +3,7 @@
 from distlab.cli.views.difficulties_page import difficulties_page
 from distlab.grade.classroom.course import Record
 from distlab.grade.classroom.difficulties import difficulties, spreads
-from distlab.grade.result import Break, LabResult, PartResult, PromiseResult, Report, State
+from distlab.grade.reports.result import Break, LabResult, PartResult, PromiseResult, Report, State
 
 
 def student(name: str, *states: State, reason: str = "", size: str = "") -> Record:

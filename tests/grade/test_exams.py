@@ -6,10 +6,10 @@ import pytest
 from msgspec import structs
 
 from distlab.check import Verdict, broken, kept, unknown
+from distlab.grade.engine.grading import Grading
 from distlab.grade.exams import Bench, last_story
-from distlab.grade.grading import Grading
 from distlab.grade.lab import Exam, Promise
-from distlab.grade.result import PromiseResult, State
+from distlab.grade.reports.result import PromiseResult, State
 from distlab.grade.solution import Solution, load_lab, load_solution
 from tests.programs.echo import Server
 

@@ -8,8 +8,8 @@ import msgspec
 import pytest
 
 from distlab.cli.views.class_page import _is_suspicious
-from distlab.grade.grading import Grading
-from distlab.grade.result import Break, PartResult, Problem
+from distlab.grade.engine.grading import Grading
+from distlab.grade.reports.result import Break, PartResult, Problem
 from distlab.grade.sealed.solution import load_sealed
 from distlab.grade.solution import load_lab, load_solution, root
 

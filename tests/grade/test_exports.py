@@ -8,8 +8,15 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 
-from distlab.grade.exports import COLUMNS, from_json, to_csv, to_gradescope, to_json, to_junit
-from distlab.grade.result import Break, LabResult, Report, State
+from distlab.grade.reports.exports import (
+    COLUMNS,
+    from_json,
+    to_csv,
+    to_gradescope,
+    to_json,
+    to_junit,
+)
+from distlab.grade.reports.result import Break, LabResult, Report, State
 from tests.cli import samples as s
 
 PROMISES = [promise for lab in s.REPORT.labs for part in lab.parts for promise in part.promises]

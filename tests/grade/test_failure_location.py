@@ -11,7 +11,7 @@ from distlab.check import History, bounded_liveness, broken
 from distlab.core.cluster import Cluster, Member
 from distlab.core.node import Node
 from distlab.core.overlay import overlay
-from distlab.grade.failure_location import (
+from distlab.grade.failures.failure_location import (
     decisive_line,
     last_news,
     shown_by,
@@ -19,7 +19,7 @@ from distlab.grade.failure_location import (
     stopped_before,
 )
 from distlab.grade.lab import Lab, Run
-from distlab.grade.perform import Performance
+from distlab.grade.runs.perform import Performance
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.trace import Kind

@@ -5,7 +5,7 @@ import weakref
 
 import pytest
 
-from distlab.grade.garbage import uncollected
+from distlab.grade.limits.garbage import uncollected
 
 
 class Cycle:

@@ -10,12 +10,12 @@ from functools import cache
 import msgspec
 import pytest
 
-from distlab.grade.known_failures import listed
-from distlab.grade.result import State
-from distlab.grade.runner import Request, grade
+from distlab.grade.engine.runner import Request, grade
+from distlab.grade.reports.result import State
+from distlab.grade.runs.known_failures import listed
+from distlab.grade.selfcheck.verify import SolutionResult, verify
+from distlab.grade.selfcheck.verify_mutant import Kill, is_shown_by, load_witness
 from distlab.grade.solution import lab_names, load_lab, load_solution, root
-from distlab.grade.verify import SolutionResult, verify
-from distlab.grade.verify_mutant import Kill, is_shown_by, load_witness
 from tools.cache import folder_for, inputs_of
 
 LABS = lab_names()

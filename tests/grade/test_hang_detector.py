@@ -9,8 +9,8 @@ from contextlib import contextmanager
 
 import pytest
 
-from distlab.grade import hang_detector
-from distlab.grade.hang_detector import HangDetector
+from distlab.grade.limits import hang_detector
+from distlab.grade.limits.hang_detector import HangDetector
 
 
 @contextmanager

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.install import DamagedManifest, apply, changes
+from distlab.grade.publish.install import DamagedManifest, apply, changes
 
 
 def test_what_stands_in_the_way_is_kept(tmp_path: Path) -> None:

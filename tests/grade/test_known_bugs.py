@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from distlab.grade.copies import in_copy
-from distlab.grade.known_bugs import likeness
+from distlab.grade.failures.known_bugs import likeness
+from distlab.grade.limits.copies import in_copy
+from distlab.grade.selfcheck.verify_names import Naming, names_of
 from distlab.grade.solution import load_lab, load_solution
-from distlab.grade.verify_names import Naming, names_of
 
 
 def named(bug: str) -> Naming:

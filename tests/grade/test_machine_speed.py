@@ -2,7 +2,7 @@
 
 import pytest
 
-from distlab.grade import machine_speed
+from distlab.grade.limits import machine_speed
 
 
 @pytest.fixture(autouse=True)

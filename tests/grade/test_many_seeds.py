@@ -4,10 +4,10 @@ import msgspec
 import pytest
 
 from distlab.cli.program import FAILED, PASSED, run
-from distlab.grade import many_seeds
-from distlab.grade.grading import Grading
-from distlab.grade.many_seeds import SeedsOfPart
-from distlab.grade.result import State
+from distlab.grade.engine.grading import Grading
+from distlab.grade.reports.result import State
+from distlab.grade.selfcheck import many_seeds
+from distlab.grade.selfcheck.many_seeds import SeedsOfPart
 from distlab.grade.solution import load_lab, load_solution
 
 

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from distlab.cli.class_results import ClassResults
+from distlab.cli.instructor.class_results import ClassResults
 from distlab.grade.classroom.course import Plan
 from distlab.grade.classroom.matching import listed
 from distlab.grade.classroom.rosters import Roster

@@ -13,10 +13,10 @@ import pytest
 
 from distlab.core.errors import HarnessBug
 from distlab.grade import museum
-from distlab.grade.counterexample import Counterexample
+from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.museum import exhibits, of_solved
 from distlab.grade.museum.difference import differences
-from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 from distlab.grade.solution import load_lab, load_solution
 
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.name_clashes import name_clashes
-from distlab.grade.runner import Request, grade
+from distlab.grade.engine.runner import Request, grade
+from distlab.grade.lints.name_clashes import name_clashes
 from distlab.grade.solution import load_lab, root
 
 ENTER = '''

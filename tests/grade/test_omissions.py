@@ -5,9 +5,9 @@ from functools import cache
 
 import pytest
 
-from distlab.grade.many_slips import try_slips
-from distlab.grade.omissions import Omission, idle_with_reason, omissions_of, outermost
-from distlab.grade.slips import written
+from distlab.grade.selfcheck.many_slips import try_slips
+from distlab.grade.selfcheck.omissions import Omission, idle_with_reason, omissions_of, outermost
+from distlab.grade.selfcheck.slips import written
 from distlab.grade.solution import lab_names, load_lab, root
 
 

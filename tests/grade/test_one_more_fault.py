@@ -6,10 +6,10 @@ import pytest
 
 from distlab.core import MS, Node
 from distlab.faults import At
-from distlab.grade.grading import Grading
-from distlab.grade.one_more_fault import POINTS, OneMoreFault
-from distlab.grade.perform import perform
-from distlab.grade.result import State
+from distlab.grade.engine.grading import Grading
+from distlab.grade.reports.result import State
+from distlab.grade.runs.one_more_fault import POINTS, OneMoreFault
+from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_lab, load_solution
 from distlab.grade.trouble import ALL_TROUBLE
 from distlab.trace import NOTICED

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.meters import entries
-from distlab.grade.result import State
+from distlab.grade.limits.meters import entries
+from distlab.grade.reports.result import State
 from tests.grade.toygrader import grade, promise, reference, tree
 
 

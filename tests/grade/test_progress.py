@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.runner import Request, Step, grade
+from distlab.grade.engine.runner import Request, Step, grade
 from distlab.grade.solution import root
 
 

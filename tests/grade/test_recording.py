@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from distlab.grade import recording
+from distlab.grade.failures import recording
 from distlab.grade.solution import load_lab, load_solution
 
 

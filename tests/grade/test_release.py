@@ -11,11 +11,11 @@ from shutil import copytree
 
 import pytest
 
-from distlab.cli.gradescope import SETUP
+from distlab.cli.instructor.gradescope import SETUP
 from distlab.core.errors import DistlabError
 from distlab.core.overlay import code_of, is_there, overlay, packed, text_of
-from distlab.grade.release import MANIFEST, STUB, Leak, leaks, release_tree
-from distlab.grade.release_pages import released
+from distlab.grade.publish.release import MANIFEST, STUB, Leak, leaks, release_tree
+from distlab.grade.publish.release_pages import released
 
 PROJECT = Path(__file__).resolve().parents[2]
 
@@ -26,7 +26,7 @@ def tree() -> dict[str, bytes]:
 
 
 def lay_out(tree: dict[str, bytes], folder: Path) -> Path:
-    from distlab.grade.install import apply, changes
+    from distlab.grade.publish.install import apply, changes
 
     apply(folder, tree, changes(folder, tree, manifest=MANIFEST), manifest=MANIFEST)
     return folder

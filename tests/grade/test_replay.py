@@ -5,7 +5,7 @@ import pytest
 
 from distlab.core import MS
 from distlab.faults import At, Crash, Doing, Drop, Fault, Noise, Nth, Plan
-from distlab.grade.replay import SHIFT, neighbour, ordinal, trigger_words
+from distlab.grade.engine.replay import SHIFT, neighbour, ordinal, trigger_words
 from distlab.grade.scenario import Call, Scenario
 from distlab.sim import stream
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from distlab.grade.result import Report, State
+from distlab.grade.reports.result import Report, State
 from tests.grade.sealedcompare import Outcome, compare
 from tests.grade.toygrader import grade, promise, reference, tree
 

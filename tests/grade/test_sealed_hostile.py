@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 from distlab.core import Node
 from distlab.core.errors import Halt
 from distlab.core.solo import Solo
-from distlab.grade.cpu_limit import Stuck
-from distlab.grade.result import State
+from distlab.grade.limits.cpu_limit import Stuck
+from distlab.grade.reports.result import State
 from distlab.grade.sealed import frames as fr
 from distlab.grade.sealed import link
 from distlab.grade.sealed.channel import Channel

@@ -5,8 +5,8 @@ from shutil import copytree
 
 import pytest
 
-from distlab.grade.result import PartResult
-from distlab.grade.runner import Request, grade
+from distlab.grade.engine.runner import Request, grade
+from distlab.grade.reports.result import PartResult
 
 PROJECT = Path(__file__).parents[2]
 REFERENCE = PROJECT / "grading/lab0_rpc/reference"

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from distlab.grade import counterexample
-from distlab.grade.copies import in_copy
-from distlab.grade.counterexample import Counterexample
-from distlab.grade.explain import Explainer, Found
-from distlab.grade.result import Break
-from distlab.grade.second_opinion import SecondOpinion
+from distlab.grade.failures import counterexample
+from distlab.grade.failures.counterexample import Counterexample
+from distlab.grade.failures.explain import Explainer, Found
+from distlab.grade.failures.second_opinion import SecondOpinion
+from distlab.grade.limits.copies import in_copy
+from distlab.grade.reports.result import Break
 from distlab.grade.solution import find_mutant, load_lab, load_mutant, load_solution
 
 

@@ -4,7 +4,7 @@ import signal
 
 import pytest
 
-from distlab.grade.signals import uninterrupted
+from distlab.grade.limits.signals import uninterrupted
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])

@@ -7,8 +7,8 @@ import pytest
 
 from distlab.grade.classroom.similarity import with_copies_named
 from distlab.grade.classroom.submissions import Submission
-from distlab.grade.obscure import obscured
-from distlab.grade.skeleton import derive
+from distlab.grade.publish.obscure import obscured
+from distlab.grade.publish.skeleton import derive
 from distlab.grade.solution import root
 
 PATH = "lab0_rpc/client.py"

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.install import apply, changes
-from distlab.grade.skeleton import MarkerError, Style, blocks, derive, derived_tree
+from distlab.grade.publish.install import apply, changes
+from distlab.grade.publish.skeleton import MarkerError, Style, blocks, derive, derived_tree
 from distlab.grade.solution import root
 
 ROOT = Path(__file__).resolve().parents[2]

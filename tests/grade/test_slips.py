@@ -4,8 +4,8 @@ import ast
 
 import pytest
 
-from distlab.grade.many_slips import chosen, try_slips
-from distlab.grade.slips import SLIPS, Slip, slips_of, written
+from distlab.grade.selfcheck.many_slips import chosen, try_slips
+from distlab.grade.selfcheck.slips import SLIPS, Slip, slips_of, written
 from distlab.grade.solution import lab_names, load_lab, root
 
 COUNT = 30

@@ -8,7 +8,7 @@ import pytest
 
 from distlab.core.errors import ScenarioError
 from distlab.faults import At, Crash, Fault, Plan
-from distlab.grade.minimise import minimise
+from distlab.grade.failures.minimise import minimise
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import smaller_shapes
 

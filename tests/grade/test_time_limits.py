@@ -5,8 +5,8 @@ import signal
 import pytest
 
 from distlab.grade.classroom import time_limits
-from distlab.grade.result import PartResult, PromiseResult, State
-from distlab.grade.runner import Request, Step
+from distlab.grade.engine.runner import Request, Step
+from distlab.grade.reports.result import PartResult, PromiseResult, State
 
 
 @pytest.mark.parametrize("runaway", "ABD")

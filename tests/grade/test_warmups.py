@@ -3,7 +3,7 @@
 import pytest
 
 from distlab.grade.solution import lab_names, load_lab
-from distlab.grade.warmup import Question, asked, questions, record, recorded, run_of
+from distlab.grade.teaching.warmup import Question, asked, questions, record, recorded, run_of
 
 RECORDED = [(lab, run) for lab in lab_names() for run in recorded(lab)]
 
@@ -25,6 +25,6 @@ def test_a_recorded_run_is_what_the_program_does_today(lab, run) -> None:
 
 
 def _lines(lab, run) -> list[bytes]:
-    from distlab.grade.warmup import folder
+    from distlab.grade.teaching.warmup import folder
 
     return (folder(lab) / f"{run.name}.jsonl").read_bytes().splitlines()

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
 from distlab.grade.solution import load_lab, load_solution, load_whole, unwritten
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -11,7 +11,7 @@ from shutil import copytree
 
 import msgspec
 
-from distlab.grade.result import PromiseResult, Report
+from distlab.grade.reports.result import PromiseResult, Report
 
 TOY = Path(__file__).parent / "toy"
 
@@ -44,7 +44,7 @@ def reference() -> str:
 
 if __name__ == "__main__":
     os.environ["DISTLAB_ROOT"] = sys.argv[1]
-    from distlab.grade import runner
+    from distlab.grade.engine import runner
 
     given = dict(argument.split("=", 1) for argument in sys.argv[2:])
     request = runner.Request(

@@ -8,8 +8,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from distlab.grade.explain import judge
-from distlab.grade.perform import perform
+from distlab.grade.failures.explain import judge
+from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import find_mutant, load_lab, load_solution, patch
 

@@ -6,7 +6,7 @@ import pytest
 
 from distlab.core import MS
 from distlab.faults import Delay
-from distlab.grade.perform import perform
+from distlab.grade.runs.perform import perform
 from distlab.grade.schedules import nth
 from distlab.grade.solution import load_lab, load_solution
 from grading.lab0_rpc.calls.facts import Requests

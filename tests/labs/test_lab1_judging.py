@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from distlab.grade.cpu_limit import Stuck
 from distlab.grade.lab import Lab
-from distlab.grade.perform import perform
+from distlab.grade.limits.cpu_limit import Stuck
+from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_lab, load_solution
 from tests.labs.variants import graded, missed
 
@@ -230,8 +230,8 @@ def test_drawn_scenarios_are_the_same_for_the_same_numbers(lab: Lab) -> None:
 
 
 def test_every_promise_has_three_hints_and_a_place_in_the_handout(lab: Lab) -> None:
-    from distlab.grade.hints import key_of, load
     from distlab.grade.solution import root
+    from distlab.grade.teaching.hints import key_of, load
 
     hints = load(root() / "grading" / lab.name / "hints.toml")
     handout = (root() / "docs" / "labs" / "lab1.md").read_text()

@@ -8,8 +8,8 @@ from distlab.core import effects as fx
 from distlab.core.solo import Solo
 from distlab.explore import Finding, explore
 from distlab.faults import At, Crash, Fault, Plan
-from distlab.grade.exhaustive import search
-from distlab.grade.perform import perform
+from distlab.grade.runs.exhaustive import search
+from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.sealed.solution import load_sealed
 from distlab.grade.solution import load_lab

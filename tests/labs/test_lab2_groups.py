@@ -9,9 +9,9 @@ import pytest
 
 from distlab.core import MS, Address
 from distlab.faults import Noise
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
 from distlab.grade.lab import Lab, Mutant
-from distlab.grade.perform import perform
+from distlab.grade.runs.perform import perform
 from distlab.grade.schedules import scenario
 from distlab.grade.solution import Solution, load_lab, load_solution, patch
 from distlab.trace import Kind

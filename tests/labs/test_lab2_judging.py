@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
 from distlab.grade.lab import Lab
 from distlab.grade.solution import load_lab, load_solution
 from tests.labs.late import put

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from distlab.core import Fail, Info
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
 from distlab.grade.lab import Lab, Mutant
-from distlab.grade.result import State
+from distlab.grade.reports.result import State
 from distlab.grade.solution import load_lab, load_solution, patch
 from grading.lab2_log.producer.judges import hashing
 from tests.labs.lab2 import Modules

@@ -11,11 +11,11 @@ from typing import Any
 import pytest
 
 from distlab.core.errors import ScenarioError
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
+from distlab.grade.engine.runner import Request, grade
 from distlab.grade.lab import Lab, Mutant
-from distlab.grade.perform import perform
-from distlab.grade.result import State
-from distlab.grade.runner import Request, grade
+from distlab.grade.reports.result import State
+from distlab.grade.runs.perform import perform
 from distlab.grade.solution import Solution, load_lab, load_solution, patch, root
 from tests.labs.solutions import Modules, assert_done_alone
 
@@ -376,8 +376,8 @@ def test_drawn_scenarios_are_the_same_for_the_same_numbers(lab: Lab) -> None:
 
 
 def test_every_promise_has_three_hints_and_a_place_in_the_handout(lab: Lab) -> None:
-    from distlab.grade.hints import load
     from distlab.grade.solution import root
+    from distlab.grade.teaching.hints import load
 
     hints = load(root() / "grading" / lab.name / "hints.toml")
     handout = (root() / "docs" / "labs" / "lab2-quorum.md").read_text()

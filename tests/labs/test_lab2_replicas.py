@@ -4,7 +4,7 @@ import pytest
 
 from distlab.core import MS
 from distlab.faults import At, Fault, Pause
-from distlab.grade.perform import judge, perform
+from distlab.grade.runs.perform import judge, perform
 from distlab.grade.solution import load_lab, load_solution
 from grading.lab2_log.replication.exams.three_brokers import STORIES
 from tests.labs.lab2 import Modules, broker, sent, state

@@ -8,8 +8,8 @@ import msgspec
 import pytest
 
 from distlab.core import Ok
-from distlab.grade.explain import judge
-from distlab.grade.perform import perform
+from distlab.grade.failures.explain import judge
+from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_lab, load_solution
 
 

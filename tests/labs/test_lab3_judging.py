@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
 from distlab.grade.solution import load_lab, load_solution
 from tests.labs.variants import missed
 

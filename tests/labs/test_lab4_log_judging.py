@@ -9,11 +9,11 @@ import pytest
 from msgspec import structs
 
 from distlab.core import Address
-from distlab.grade.explain import judge
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
+from distlab.grade.failures.explain import judge
 from distlab.grade.lab import Lab, Mutant, Part
-from distlab.grade.perform import perform
-from distlab.grade.result import State
+from distlab.grade.reports.result import State
+from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_lab, load_solution, patch
 
 

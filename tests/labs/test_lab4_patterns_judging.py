@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
 from distlab.grade.lab import Lab, Mutant, Part
-from distlab.grade.perform import perform
+from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_lab, load_solution, patch, root
 from distlab.trace import Kind
 
@@ -176,7 +176,7 @@ def test_every_order_of_six_messages_is_played() -> None:
 
 
 def test_every_promise_has_three_hints_and_a_place_in_the_handout(lab: Lab) -> None:
-    from distlab.grade.hints import key_of, load
+    from distlab.grade.teaching.hints import key_of, load
 
     hints = load(root() / "grading" / lab.name / "hints.toml")
     handout = (root() / "docs" / "labs" / "lab4-patterns.md").read_text()

@@ -14,7 +14,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.faults import At, Crash, Fault, Noise, Plan, Survival
 from distlab.grade import draw
 from distlab.grade.lab import RECORD_MESSAGES, Run
-from distlab.grade.perform import as_run, set_up
+from distlab.grade.runs.perform import as_run, set_up
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.solution import load_lab, load_whole
 from distlab.trace import NOTICED

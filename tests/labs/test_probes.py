@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from distlab.grade.perform import judge, perform
+from distlab.grade.runs.perform import judge, perform
 from distlab.grade.solution import load_lab, load_solution
 
 

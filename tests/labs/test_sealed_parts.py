@@ -11,9 +11,9 @@ import pytest
 
 from distlab.check import Verdict
 from distlab.core.errors import HarnessBug
-from distlab.grade.cpu_limit import RUN_LIMIT
-from distlab.grade.perform import perform
+from distlab.grade.limits.cpu_limit import RUN_LIMIT
 from distlab.grade.prices import LoadExam, count
+from distlab.grade.runs.perform import perform
 from distlab.grade.sealed.solution import EXAM_LIMIT, load_sealed
 from distlab.grade.solution import lab_names, load_lab, load_solution
 

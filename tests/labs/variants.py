@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from distlab.grade.grading import Grading
+from distlab.grade.engine.grading import Grading
 from distlab.grade.lab import Lab, Mutant
-from distlab.grade.result import PartResult, State
+from distlab.grade.reports.result import PartResult, State
 from distlab.grade.solution import load_solution, patch
 
 

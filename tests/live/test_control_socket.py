@@ -13,7 +13,13 @@ from hypothesis import strategies as st
 from distlab.core import Ok
 from distlab.core.errors import DistlabError
 from distlab.live import Live
-from distlab.live.control_socket import Ask, ControlClient, ControlSocket, NotRunning, _write
+from distlab.live.supervision.control_socket import (
+    Ask,
+    ControlClient,
+    ControlSocket,
+    NotRunning,
+    _write,
+)
 from tests.live.helpers import KV, eventually
 from tests.programs.kv import Read, Write
 

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 from distlab.core import DamagedFile, DiskFull, NoSuchFile
 from distlab.core.errors import BadPath
 from distlab.core.files import Files
-from distlab.live.disk import LiveDisk, Mark, make_durable
+from distlab.live.storage.disk import LiveDisk, Mark, make_durable
 from tests.programs.echo import Ping
 
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from distlab.live import durable
-from distlab.live.store import FolderStore
+from distlab.live.storage.store import FolderStore
+from distlab.live.system import durable
 
 FULL = 51
 """macOS: sys/fcntl.h."""

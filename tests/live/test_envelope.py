@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from hypothesis import given
 from hypothesis import strategies as st
 
-from distlab.live.envelope import APART, Envelope, Frame, Hostile, seal, unseal
+from distlab.live.wire.envelope import APART, Envelope, Frame, Hostile, seal, unseal
 
 KEY = b"the-key!"
 

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from distlab.live.file_locks import exclusive, lockable_folder
-from distlab.live.sockets import socket_folder, sweep
+from distlab.live.system.file_locks import exclusive, lockable_folder
+from distlab.live.system.sockets import socket_folder, sweep
 
 
 @pytest.fixture(autouse=True, params=[errno.ENOLCK, errno.ENOSYS, errno.EOPNOTSUPP])

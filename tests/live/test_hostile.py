@@ -13,8 +13,8 @@ from zmq.utils.monitor import recv_monitor_message
 from distlab.core import Address, Ok
 from distlab.core.codec import encode
 from distlab.live import Live
-from distlab.live.curve import is_local, new_keys
-from distlab.live.envelope import Envelope, seal
+from distlab.live.wire.curve import is_local, new_keys
+from distlab.live.wire.envelope import Envelope, seal
 from tests.live.helpers import ECHO, ECHO_ONCE, ask, probe
 from tests.programs import echo
 

@@ -7,8 +7,8 @@ import pytest
 from distlab.core import Address
 from distlab.core.values import Ok
 from distlab.grade.solution import Solution, load_lab, load_solution
-from distlab.live.portable import to_plain
-from distlab.live.recorder import Line
+from distlab.live.records.portable import to_plain
+from distlab.live.records.recorder import Line
 from distlab.trace import Kind
 from tests.live.helpers import said_by_live
 

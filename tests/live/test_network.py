@@ -2,8 +2,8 @@
 
 from distlab.core import MS, SECOND
 from distlab.faults import Clog, Cut, Delay, Drop, Duplicate, Flip, Noise, Nth, Partition
-from distlab.live.envelope import CLOSE, CONNECT, DATAGRAM, FLIPPED, STREAM, Envelope
-from distlab.live.network import SILENCE, Link, Network, Parcel
+from distlab.live.wire.envelope import CLOSE, CONNECT, DATAGRAM, FLIPPED, STREAM, Envelope
+from distlab.live.wire.network import SILENCE, Link, Network, Parcel
 
 MEMBERS = ["a", "b", "c"]
 MINUTE = 60 * SECOND

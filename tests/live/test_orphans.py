@@ -43,9 +43,9 @@ with Live(COUNTER, proxied=True) as live:
 
 ELSEWHERE = """
 import os
-import distlab.live.parent_death
+import distlab.live.system.parent_death
 
-distlab.live.parent_death._libc = None
+distlab.live.system.parent_death._libc = None
 fork = os.fork
 
 

@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from distlab.live.outbox import Outbox
+from distlab.live.storage.outbox import Outbox
 
 
 def test_an_effect_behind_nothing_takes_place_at_once() -> None:

@@ -13,8 +13,8 @@ from distlab.core import Fail, Info, Level, Ok
 from distlab.core.errors import BadValue, ScenarioError
 from distlab.core.log import LogLine
 from distlab.faults import Crash, Partition
-from distlab.live.portable import blob_to_plain, from_json, from_plain, to_json, to_plain
-from distlab.live.recorder import Recorder, merged
+from distlab.live.records.portable import blob_to_plain, from_json, from_plain, to_json, to_plain
+from distlab.live.records.recorder import Recorder, merged
 from distlab.trace import EVERYTHING, NOTICED, Kind
 from tests.programs.echo import Ping
 

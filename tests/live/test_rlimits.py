@@ -35,7 +35,7 @@ def test_a_limit_of_others_stays_below_ours() -> None:
     "user",
     [
         "rlimits.allow_many_files()",
-        "from distlab.grade.runner import open_children\nwith open_children(): pass",
+        "from distlab.grade.engine.runner import open_children\nwith open_children(): pass",
         "from tests.live.helpers import COUNTER; from distlab.live import Live\nwith Live(COUNTER): pass",
     ],
 )

@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from distlab.core import Address, NotConnected, SessionFull
-from distlab.live.envelope import ACCEPT, CLOSE, CONNECT, CREDIT, STREAM
-from distlab.live.sessions import WINDOW, WINDOW_BYTES, Session, Sessions
+from distlab.live.wire.envelope import ACCEPT, CLOSE, CONNECT, CREDIT, STREAM
+from distlab.live.wire.sessions import WINDOW, WINDOW_BYTES, Session, Sessions
 
 Frame = tuple[int, int, int]
 

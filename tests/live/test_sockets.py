@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from distlab.live.sockets import socket_folder, sweep
+from distlab.live.system.sockets import socket_folder, sweep
 
 
 @pytest.fixture(autouse=True)
@@ -25,7 +25,7 @@ def temporary(monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 def held_by_another(temporary: Path) -> tuple[subprocess.Popen[str], Path]:
     """A process that has such a folder, and waits."""
     program = (
-        "import time; from distlab.live.sockets import socket_folder\n"
+        "import time; from distlab.live.system.sockets import socket_folder\n"
         "with socket_folder() as folder: print(folder, flush=True); time.sleep(60)"
     )
     process = subprocess.Popen(

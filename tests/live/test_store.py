@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 from distlab.core import NoSuchFile
 from distlab.core.errors import BadPath
 from distlab.core.objects import Objects
-from distlab.live.rename import link_if_absent, rename_if_absent
-from distlab.live.store import FolderStore
+from distlab.live.storage.store import FolderStore
+from distlab.live.system.rename import link_if_absent, rename_if_absent
 
 ROOT = Path(__file__).parents[2]
 
@@ -76,7 +76,7 @@ def test_a_link_that_was_killed_between_its_steps_is_finished(tmp_path: Path) ->
 
 def test_of_many_processes_one_wins_each_key(tmp_path: Path) -> None:
     program = (
-        "import sys; from pathlib import Path; from distlab.live.store import FolderStore\n"
+        "import sys; from pathlib import Path; from distlab.live.storage.store import FolderStore\n"
         "store, me = FolderStore(Path(sys.argv[1])), sys.argv[2]\n"
         "print(sum(store.put_if_absent(f'k{i}', me.encode() * 1000) for i in range(100)))\n"
     )
@@ -93,7 +93,7 @@ def test_of_many_processes_one_wins_each_key(tmp_path: Path) -> None:
 
 def test_kill_9_leaves_every_object_whole_or_absent(tmp_path: Path) -> None:
     program = (
-        "import sys; from pathlib import Path; from distlab.live.store import FolderStore\n"
+        "import sys; from pathlib import Path; from distlab.live.storage.store import FolderStore\n"
         "store = FolderStore(Path(sys.argv[1]))\n"
         "for i in range(10**6):\n"
         "    store.append(f'draft{i}', b'x' * 100_000); store.put_if_absent(f'p{i}', b'x' * 100_000)\n"

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from distlab.live.disk import Mark
-from distlab.live.syncer import Completed, Syncer
+from distlab.live.storage.disk import Mark
+from distlab.live.storage.syncer import Completed, Syncer
 from tests.live.helpers import eventually
 
 

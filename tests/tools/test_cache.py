@@ -15,7 +15,7 @@ from tools.cache import Tree
 
 FILES = {
     "src/distlab/sim/network.py": "",
-    "src/distlab/cli/show.py": "",
+    "src/distlab/cli/student/show.py": "",
     "src/distlab/trace/page/draw.js": "",
     "grading/lab3_jobs/promises.py": "from labs.lab1_words import protocol",
     "grading/lab3_jobs/witnesses/forgetful.json": "{}",

@@ -12,8 +12,8 @@ ROOT = Path(__file__).resolve().parents[2]
 
 WHOLES = {
     "distlab.grade.solution",
-    "distlab.live.run",
-    "distlab.live.supervisor",
+    "distlab.live.supervision.run",
+    "distlab.live.supervision.supervisor",
     "distlab.sim.process",
     "distlab.sim.simulation",
 }

@@ -45,7 +45,7 @@ def test_node_code_may_not_reach_past_its_node(code: str) -> None:
     assert len(banned("grading/lab0_rpc/reference/client.py", code)) == 1
     assert len(banned("grading/lab0_rpc/alternative.py", code)) == 1
     assert banned("grading/lab0_rpc/promises.py", code) == []
-    assert banned("src/distlab/live/run.py", code) == []
+    assert banned("src/distlab/live/supervision/run.py", code) == []
 
 
 def test_a_ban_says_what_to_use_instead() -> None:

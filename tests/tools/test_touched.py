@@ -4,8 +4,8 @@ import sys
 
 import pytest
 
-from distlab.grade.request import GradePart, MutantsVerified, VerifyMutants
-from distlab.grade.verify_mutant import Kill
+from distlab.grade.engine.request import GradePart, MutantsVerified, VerifyMutants
+from distlab.grade.selfcheck.verify_mutant import Kill
 from tools.judge import asks, faults_in
 from tools.touched import module_of, touched_by
 from tools.touched import tests_touched as touched_tests
@@ -23,7 +23,7 @@ def _imports_are_read() -> None:
     ("changed", "touched", "untouched"),
     [
         ("src/distlab/sim/disk.py", "tests/sim/test_disk.py", "tests/check/test_edn.py"),
-        ("src/distlab/cli/doctor.py", "tests/cli/test_log.py", "tests/sim/test_disk.py"),
+        ("src/distlab/cli/student/doctor.py", "tests/cli/test_log.py", "tests/sim/test_disk.py"),
         ("src/distlab/trace/page/draw.js", "tests/trace/test_page.py", "tests/sim/test_disk.py"),
         ("grading/lab1_mapreduce/given/protocol.py", "tests/labs/test_lab3_jobs.py", "tests/sim/test_disk.py"),
         ("grading/lab1_mapreduce/hints.toml", "tests/grade/test_hints.py", "tests/labs/test_lab2_whole.py"),

@@ -14,7 +14,7 @@ from distlab.check import Entry as Call
 from distlab.check import History, Verdict
 from distlab.core import MS, SECOND, Address
 from distlab.faults import Noise, Survival
-from distlab.grade.perform import as_run, set_up
+from distlab.grade.runs.perform import as_run, set_up
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import load_lab, load_solution
 from distlab.trace import NOTICED, Kind

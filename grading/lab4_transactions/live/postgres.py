@@ -22,7 +22,7 @@ from typing import Any
 
 from distlab.core import Config, Node
 from distlab.core.errors import EnvironmentFault
-from distlab.live.parent_death import tie_to_parent
+from distlab.live.system.parent_death import tie_to_parent
 
 PORT = 54321
 """Part of the socket's name. Nothing listens on the network."""

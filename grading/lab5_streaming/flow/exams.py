@@ -9,7 +9,7 @@ from random import Random
 from distlab.core import MS, Address, Message
 from distlab.core.effects import Sent
 from distlab.grade.exams import Bench, Wrong, expect, require
-from distlab.grade.meters import entries_with_tables
+from distlab.grade.limits.meters import entries_with_tables
 from distlab.grade.solution import Solution
 from grading.lab5_streaming.flow.judges import SPARE
 from labs.lab5_streaming.graph import Edge, Job, Vertex

@@ -25,8 +25,8 @@ from distlab.grade.lab import Promise, Run
 from distlab.grade.live import LIMIT, Judged, LiveStage, killed
 from distlab.grade.live_progress import Operations
 from distlab.grade.solution import Solution, load_lab, root
-from distlab.live.follow import as_event
-from distlab.live.recorder import Line
+from distlab.live.records.follow import as_event
+from distlab.live.records.recorder import Line
 from distlab.trace import NOTICED, Kind
 
 LINES: Final = 12_000

@@ -11,7 +11,7 @@ import click
 
 from distlab.core import SECOND
 from distlab.grade.solution import root
-from distlab.live.control_socket import ControlClient, NotRunning
+from distlab.live.supervision.control_socket import ControlClient, NotRunning
 
 
 @click.command()

@@ -22,7 +22,7 @@ from typing import NoReturn
 
 import click
 
-from distlab.cli import stdio
+from distlab.cli.terminal import stdio
 from distlab.core.errors import DistlabError, HarnessBug
 
 PASSED, FAILED, USAGE, SETUP, OUR_FAULT = range(5)
@@ -71,6 +71,9 @@ INSTRUCTORS = (
 )
 """Commands for instructors."""
 
+_PACKAGES = {"check": "histories", "record": "histories", "log": "log_tool"}
+"""The package of each command that is in neither ``cli.student`` nor ``cli.instructor``."""
+
 
 class NotReady(DistlabError):
     """The machine or the environment is not ready; the text says what to do. Exit code 3."""
@@ -86,7 +89,9 @@ class _Commands(click.Group):
         if name not in COMMANDS:
             return None
         identifier = name.replace("-", "_") + "_" * keyword.iskeyword(name)
-        command = getattr(importlib.import_module(f"distlab.cli.{identifier}"), identifier)
+        package = _PACKAGES.get(name, "instructor" if name in INSTRUCTORS else "student")
+        module = importlib.import_module(f"distlab.cli.{package}.{identifier}")
+        command = getattr(module, identifier)
         assert isinstance(command, click.Command)
         return command
 
@@ -155,8 +160,8 @@ def _failed(error: BaseException) -> int:
         context = getattr(error, "ctx", None)
         _say(f"  see: {context.command_path if context else 'distlab'} --help")
         return USAGE
-    from distlab.grade.counterexample import DamagedCounterexample
-    from distlab.grade.install import DamagedManifest
+    from distlab.grade.failures.counterexample import DamagedCounterexample
+    from distlab.grade.publish.install import DamagedManifest
     from distlab.grade.solution import NoSuchThing
 
     if isinstance(error, NoSuchThing):

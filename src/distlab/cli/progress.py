@@ -14,10 +14,18 @@ from distlab.cli.views.failure import Evidence
 from distlab.cli.views.progress_page import progress_page
 from distlab.cli.views.states import BROKEN
 from distlab.core.errors import DistlabError
-from distlab.grade import exports, hints
-from distlab.grade.counterexample import Counterexample, load, trace_file
-from distlab.grade.result import Frame, LabResult, PartResult, PromiseResult, Report, found_by
+from distlab.grade.failures.counterexample import Counterexample, load, trace_file
+from distlab.grade.reports import exports
+from distlab.grade.reports.result import (
+    Frame,
+    LabResult,
+    PartResult,
+    PromiseResult,
+    Report,
+    found_by,
+)
 from distlab.grade.solution import root
+from distlab.grade.teaching import hints
 from distlab.trace.files import Head, read
 from distlab.trace.page import Run, to_page
 

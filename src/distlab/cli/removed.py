@@ -13,22 +13,22 @@ import msgspec
 from rich.text import Text
 
 from distlab.check.linear.drawing import Timeline
-from distlab.cli.doctor import CHECKS
 from distlab.cli.progress import shown_before
-from distlab.cli.screen import joined
+from distlab.cli.student.doctor import CHECKS
+from distlab.cli.terminal.screen import joined
 from distlab.grade.classroom.child import make_project
 from distlab.grade.classroom.submissions import Submission, read_download
 from distlab.grade.classroom.work import Task, Work, skeletons
-from distlab.grade.known_failures import listed
 from distlab.grade.lab import Lab, Mutant
 from distlab.grade.museum import exhibits
 from distlab.grade.museum.difference import differences
-from distlab.grade.perform import Performance
-from distlab.grade.result import Break
+from distlab.grade.reports.result import Break
+from distlab.grade.runs.known_failures import listed
+from distlab.grade.runs.perform import Performance
 from distlab.grade.sealed.outside import Outside
+from distlab.grade.selfcheck.verify import correct_solutions
+from distlab.grade.selfcheck.verify_mutant import Kill, verify_mutant
 from distlab.grade.solution import load_solution, root
-from distlab.grade.verify import correct_solutions
-from distlab.grade.verify_mutant import Kill, verify_mutant
 from distlab.sim import Simulation
 
 # Limits of wall time, in seconds. They have no effect: only processor time is limited.

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from distlab.cli.program import NotReady, usage
-from distlab.grade.runner import Request
+from distlab.grade.engine.runner import Request
 from distlab.grade.solution import (
     CHANGED,
     PRIORS,

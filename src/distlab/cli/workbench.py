@@ -24,21 +24,22 @@ from msgspec import Struct
 
 from distlab.cli.progress import draw_pictures, hints_file
 from distlab.cli.state_folder import own_folder
-from distlab.cli.submit import archive_of
+from distlab.cli.student.submit import archive_of
 from distlab.cli.views.explained import explained, replay_verdict, warnings
 from distlab.cli.views.progress_page import promises_of
 from distlab.cli.views.replayed import ReplayVerdict, as_report
-from distlab.grade import counterexample, hints
-from distlab.grade import replay as replaying
 from distlab.grade.classroom import submissions
-from distlab.grade.counterexample import Counterexample
-from distlab.grade.cpu_limit import Silence, processor_time
-from distlab.grade.grading import Grading, Progress
+from distlab.grade.engine import replay as replaying
+from distlab.grade.engine.grading import Grading, Progress
+from distlab.grade.failures import counterexample
+from distlab.grade.failures.counterexample import Counterexample
+from distlab.grade.failures.prints import printed
 from distlab.grade.lab import Lab
-from distlab.grade.lint import lint
-from distlab.grade.prints import printed
-from distlab.grade.result import PartResult
+from distlab.grade.limits.cpu_limit import Silence, processor_time
+from distlab.grade.lints.lint import lint
+from distlab.grade.reports.result import PartResult
 from distlab.grade.solution import load_lab, load_solution, root
+from distlab.grade.teaching import hints
 
 SEED = 1
 

@@ -188,7 +188,7 @@ class Part(Struct, frozen=True, kw_only=True):
     directed: Sequence[Schedule] = ()
     """The schedules: from ``schedules.py``."""
     trouble: frozenset[Trouble] = frozenset()
-    """What may go wrong once more at each point of its schedules (:mod:`distlab.grade.one_more_fault`)."""
+    """What may go wrong once more at each point of its schedules (:mod:`distlab.grade.runs.one_more_fault`)."""
     redelivers_across_restarts: bool = True
     """False if the handout lets the student's nodes reuse request IDs after a restart (:mod:`.redelivery`)."""
     exhaustive: Sequence[Exhaustive] = ()

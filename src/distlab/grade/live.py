@@ -32,10 +32,10 @@ from distlab.grade.live_progress import Operations
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.live import Failure, Live, ProgramError
-from distlab.live.follow import Follower, as_event
-from distlab.live.recorder import Line
-from distlab.live.run import Call
-from distlab.live.status import Row
+from distlab.live.records.follow import Follower, as_event
+from distlab.live.records.recorder import Line
+from distlab.live.supervision.run import Call
+from distlab.live.supervision.status import Row
 from distlab.trace import NOTICED, Event, Kind
 
 PATIENCE: Final = 60

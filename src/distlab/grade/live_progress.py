@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from distlab.live.portable import from_plain
-from distlab.live.recorder import Line
+from distlab.live.records.portable import from_plain
+from distlab.live.records.recorder import Line
 from distlab.trace import Kind
 
 

@@ -19,8 +19,8 @@ from distlab.core.cluster import Cluster, Member
 from distlab.core.values import MS, Address
 from distlab.grade.live import STRIKING, Moment
 from distlab.live import Live
-from distlab.live.control_socket import ControlSocket
-from distlab.live.follow import Follower, as_event
+from distlab.live.records.follow import Follower, as_event
+from distlab.live.supervision.control_socket import ControlSocket
 
 HOST: Final = "127.0.0.1"
 """The only address at which gateways listen."""
@@ -63,8 +63,8 @@ def free_ports(names: Sequence[str], variable: str, usual: int) -> dict[str, int
 def serve(playground: Playground, folder: Path, tell: Callable[[Moment], None]) -> NoReturn:
     """Run it in ``folder``, and call ``tell`` twice a second, until an exception such as ``KeyboardInterrupt``.
 
-    ``folder/door`` holds the path of the control socket (:mod:`distlab.live.control_socket`) while it is open. A node
-    whose program fails stays down. No process outlives this call.
+    ``folder/door`` holds the path of the control socket (:mod:`distlab.live.supervision.control_socket`) while it is
+    open. A node whose program fails stays down. No process outlives this call.
     """
     began = time.monotonic()
     live = Live(playground.live_cluster, folder=folder, record=STRIKING, keep_going=True)

@@ -26,8 +26,8 @@ from distlab.core.errors import headline
 from distlab.core.objects import Objects
 from distlab.core.values import MS
 from distlab.grade.lab import Exam, Lab, Stage
-from distlab.grade.meters import Lines
-from distlab.grade.perform import set_up
+from distlab.grade.limits.meters import Lines
+from distlab.grade.runs.perform import set_up
 from distlab.grade.scenario import Scenario
 from distlab.grade.sealed.errors import IsolationBroken
 from distlab.grade.solution import Solution, load_solution, root

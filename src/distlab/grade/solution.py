@@ -24,12 +24,12 @@ from distlab.core import log
 from distlab.core.errors import DistlabError, headline
 from distlab.core.node import Node
 from distlab.core.overlay import is_packed, is_there, overlay, text_of
-from distlab.grade import meters
-from distlab.grade.cpu_limit import RUN_LIMIT, processor_time
-from distlab.grade.import_rule import ImportRule, enforce
 from distlab.grade.lab import Exam, Lab, Mutant, Part
+from distlab.grade.limits import meters
+from distlab.grade.limits.cpu_limit import RUN_LIMIT, processor_time
+from distlab.grade.lints.import_rule import ImportRule, enforce
+from distlab.grade.reports.result import Problem, State
 from distlab.grade.required_modules import needed
-from distlab.grade.result import Problem, State
 from distlab.sim.simulation import Calls
 
 SOLUTIONS = ("own", "reference", "alternative")
@@ -137,7 +137,7 @@ class Solution:
         return ours
 
     def entries(self, node: Node) -> int:
-        """How much the node keeps in memory: see :func:`distlab.grade.meters.entries`."""
+        """How much the node keeps in memory: see :func:`distlab.grade.limits.meters.entries`."""
         return meters.entries(node)
 
     def extended(self, program: type[Node], given: type[Node]) -> type[Node]:

@@ -1,4 +1,4 @@
-"""Kinds of trouble that the programs of a part must stand at any moment: see :mod:`distlab.grade.one_more_fault`."""
+"""The faults that a part's programs must tolerate at any moment: see :mod:`distlab.grade.runs.one_more_fault`."""
 
 from __future__ import annotations
 

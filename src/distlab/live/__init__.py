@@ -18,18 +18,18 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from distlab.live.run import Call, Live, ProgramError
-    from distlab.live.slot import Failure
-    from distlab.live.support import unsupported
+    from distlab.live.supervision.run import Call, Live, ProgramError
+    from distlab.live.supervision.slot import Failure
+    from distlab.live.supervision.support import unsupported
 
 __all__ = ["Call", "Failure", "Live", "ProgramError", "unsupported"]
 
 _HOMES = {
-    "Call": "run",
-    "Failure": "slot",
-    "Live": "run",
-    "ProgramError": "run",
-    "unsupported": "support",
+    "Call": "supervision.run",
+    "Failure": "supervision.slot",
+    "Live": "supervision.run",
+    "ProgramError": "supervision.run",
+    "unsupported": "supervision.support",
 }
 
 

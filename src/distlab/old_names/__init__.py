@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from importlib import import_module
 from importlib.abc import Loader
 from importlib.machinery import ModuleSpec, PathFinder
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Any
 
 from distlab.old_names.tables import KEYWORDS, MEMBERS, MODULES, NAMES
@@ -43,6 +43,12 @@ class _Alias(Loader):
     def exec_module(self, module: ModuleType) -> None:
         today = MODULES[module.__name__.removeprefix(_PACKAGE)]
         sys.modules[module.__name__] = import_module(_PACKAGE + today)
+
+    def get_code(self, name: str) -> CodeType:
+        """The code that ``python -m`` runs for the old name."""
+        today = _PACKAGE + MODULES[name.removeprefix(_PACKAGE)]
+        source = f"import runpy; runpy.run_module({today!r}, run_name='__main__', alter_sys=True)"
+        return compile(source, name, "exec")
 
 
 class _Adding(Loader):

@@ -8,7 +8,7 @@ from typing import Any
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS
 from distlab.grade.lab import Run
-from distlab.grade.one_more_fault import stated
+from distlab.grade.runs.one_more_fault import stated
 from distlab.trace import Event, Kind
 from grading.lab2_log.groups.facts import Answer, Facts, facts, is_cooperative, settings
 from labs.lab2_log.groups import (

@@ -6,7 +6,7 @@ from distlab.check import Entry as Call
 from distlab.check import Verdict, broken, kept, unknown
 from distlab.core import MS, Address
 from distlab.grade.lab import Run
-from distlab.grade.one_more_fault import stated
+from distlab.grade.runs.one_more_fault import stated
 from grading.lab2_log.quorum.facts import facts
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (

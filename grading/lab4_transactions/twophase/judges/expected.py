@@ -17,7 +17,7 @@ from distlab.check import Verdict, broken, kept, never
 from distlab.check.history import Entry
 from distlab.core import MS
 from distlab.grade.lab import Run
-from distlab.grade.one_more_fault import stated
+from distlab.grade.runs.one_more_fault import stated
 from distlab.grade.scenario import Scenario
 from labs.lab4_transactions.twophase import Transact
 

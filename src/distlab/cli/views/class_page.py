@@ -6,15 +6,15 @@ import re
 from collections.abc import Sequence
 from html import escape
 
-from distlab.cli.screen import plural
+from distlab.cli.terminal.screen import plural
 from distlab.cli.views.progress_page import STYLE, labs_of
 from distlab.cli.views.states import WORDS, broken, is_done, with_state
 from distlab.grade.classroom.course import Origin, Record, Summary
 from distlab.grade.classroom.merging import apart, news
 from distlab.grade.classroom.rosters import NOTHING
-from distlab.grade.exports import parts_of_all
-from distlab.grade.hidden_state import SHARED_MEMORY
-from distlab.grade.result import Break, PartResult, State
+from distlab.grade.reports.exports import parts_of_all
+from distlab.grade.reports.result import Break, PartResult, State
+from distlab.grade.runs.hidden_state import SHARED_MEMORY
 
 _TABLE = """
 body { max-width: 76rem } table { width: auto } .scroll { overflow-x: auto }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Sequence
 from html import escape
 
-from distlab.cli.screen import plural
+from distlab.cli.terminal.screen import plural
 from distlab.cli.views.progress_page import STYLE
 from distlab.grade.classroom.difficulties import Difficulty, Spread
 

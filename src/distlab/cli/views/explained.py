@@ -9,8 +9,8 @@ from types import MappingProxyType
 
 from distlab.cli.views.failure import is_nobodys
 from distlab.cli.views.states import BROKEN, WORDS, with_state
-from distlab.grade.lint import Finding
-from distlab.grade.result import Break, Frame, PartResult, PromiseResult, State, found_by
+from distlab.grade.lints.lint import Finding
+from distlab.grade.reports.result import Break, Frame, PartResult, PromiseResult, State, found_by
 
 
 def explained(

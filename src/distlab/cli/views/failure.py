@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from msgspec import Struct
 from rich.text import Text
 
-from distlab.cli.screen import joined, plural, rule, styled, wrapped
+from distlab.cli.terminal.screen import joined, plural, rule, styled, wrapped
 from distlab.cli.views.lab_page import first_step
-from distlab.grade.result import (
+from distlab.grade.reports.result import (
     Break,
     Frame,
     LabResult,

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from rich.cells import cell_len, set_cell_size
 from rich.text import Text
 
-from distlab.cli.screen import joined, plural, styled, wrapped
+from distlab.cli.terminal.screen import joined, plural, styled, wrapped
 from distlab.grade.classroom.file_names import readably
 from distlab.grade.classroom.submissions import Submission
 

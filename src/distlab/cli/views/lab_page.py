@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from rich.text import Text
 
-from distlab.cli.screen import joined, plural, seconds, styled, wrapped
+from distlab.cli.terminal.screen import joined, plural, seconds, styled, wrapped
 from distlab.cli.views.states import BROKEN, WORDS, broken, short_name
-from distlab.grade.result import LabResult, PartResult, PromiseResult, State, found_by
-from distlab.grade.together import failing_together
+from distlab.grade.engine.together import failing_together
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, State, found_by
 
 STATE, POINTS, CODE, EVIDENCE = 9, 7, 9, 15
 """Widths of the columns beside the promise itself."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from rich.text import Text
 
-from distlab.cli.screen import joined, plural, seconds, styled, wrapped
+from distlab.cli.terminal.screen import joined, plural, seconds, styled, wrapped
 from distlab.cli.views.states import (
     broken,
     is_done,
@@ -12,8 +12,8 @@ from distlab.cli.views.states import (
     short_name,
     with_state,
 )
-from distlab.grade.result import LabResult, PartResult, Report, State
-from distlab.grade.together import failing_together
+from distlab.grade.engine.together import failing_together
+from distlab.grade.reports.result import LabResult, PartResult, Report, State
 
 BAR = 10
 

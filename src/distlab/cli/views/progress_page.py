@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Container
 from html import escape
 
-from distlab.cli.screen import plural, seconds
+from distlab.cli.terminal.screen import plural, seconds
 from distlab.cli.views.lab_page import how_looked, why_unknown
 from distlab.cli.views.overview import status
 from distlab.cli.views.states import WORDS, is_graded_apart, short_name
-from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
-from distlab.grade.together import failing_together
+from distlab.grade.engine.together import failing_together
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 
 STYLE = """
 :root { color-scheme: light dark; --line: #8884; --good: #1a7f37; --bad: #c62828; --odd: #9a6700 }

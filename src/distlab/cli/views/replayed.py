@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from rich.text import Text
 
-from distlab.cli.screen import joined, plural, styled, wrapped
-from distlab.grade.counterexample import Counterexample
+from distlab.cli.terminal.screen import joined, plural, styled, wrapped
+from distlab.grade.engine.replay import Outcome, Replayed
+from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.lab import Lab
-from distlab.grade.replay import Outcome, Replayed
-from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 
 
 class ReplayVerdict:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from distlab.grade.result import LabResult, PartResult, PromiseResult, Report, State
-from distlab.grade.together import failing_together
+from distlab.grade.engine.together import failing_together
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 
 WORDS = {
     State.PASSED: ("ok", "good"),

@@ -21,12 +21,12 @@ import msgspec
 from distlab.grade.classroom.own_tests import Bonus, bonus
 from distlab.grade.classroom.time_limits import grade_within
 from distlab.grade.classroom.work import Graded, Task
-from distlab.grade.counterexample import Counterexample
-from distlab.grade.result import Report
-from distlab.grade.runner import Request, grade
+from distlab.grade.engine.runner import Request, grade
+from distlab.grade.failures.counterexample import Counterexample
+from distlab.grade.reports.result import Report
 from distlab.grade.sealed.confine import die_with_parent, level
 from distlab.grade.solution import root
-from distlab.live.rlimits import lower
+from distlab.live.system.rlimits import lower
 
 LARGEST_TRACE = 1 << 20
 """Most bytes of a recorded run that is handed on."""

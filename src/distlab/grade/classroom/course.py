@@ -24,9 +24,9 @@ from distlab.grade.classroom.own_tests import Bonus
 from distlab.grade.classroom.seeds import Seeds
 from distlab.grade.classroom.submissions import Submission
 from distlab.grade.classroom.work import Graded, GradingFailed, Work, carry_out, decoded
-from distlab.grade.counterexample import Counterexample
-from distlab.grade.result import Report
-from distlab.grade.runner import parts_of
+from distlab.grade.engine.runner import parts_of
+from distlab.grade.failures.counterexample import Counterexample
+from distlab.grade.reports.result import Report
 from distlab.grade.sealed.confine import level
 from distlab.grade.solution import lab_names, load_lab, root
 

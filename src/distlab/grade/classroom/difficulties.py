@@ -9,8 +9,8 @@ from collections.abc import Iterable, Sequence
 from msgspec import Struct
 
 from distlab.grade.classroom.course import Record
-from distlab.grade.exports import parts_of_all
-from distlab.grade.result import PromiseResult, State
+from distlab.grade.reports.exports import parts_of_all
+from distlab.grade.reports.result import PromiseResult, State
 
 _UNTRIED = (State.NOT_STARTED, State.UNKNOWN)
 

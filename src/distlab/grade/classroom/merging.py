@@ -12,7 +12,7 @@ from collections import defaultdict
 from msgspec.structs import replace
 
 from distlab.grade.classroom.course import Origin, Record
-from distlab.grade.result import LabResult, PartResult, Report
+from distlab.grade.reports.result import LabResult, PartResult, Report
 
 
 def merged(old: Record | None, new: Record, *, are_labs_whole: bool) -> Record:

@@ -16,11 +16,11 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta, Struct
 
-from distlab.grade.cpu_limit import Silence
-from distlab.grade.hang_detector import HangDetector
+from distlab.grade.engine.student_tests import BONUS, score
+from distlab.grade.limits.cpu_limit import Silence
+from distlab.grade.limits.hang_detector import HangDetector
 from distlab.grade.sealed.confine import confine, die_with_parent
 from distlab.grade.solution import load_lab, root
-from distlab.grade.student_tests import BONUS, score
 
 LONGEST = 200
 """Most characters of a remark."""

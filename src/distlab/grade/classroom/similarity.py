@@ -23,7 +23,7 @@ from msgspec.structs import replace
 
 from distlab.core.overlay import is_there, text_of
 from distlab.grade.classroom.submissions import Submission
-from distlab.grade.skeleton import skeleton_of
+from distlab.grade.publish.skeleton import skeleton_of
 from distlab.grade.solution import root
 
 K = 16

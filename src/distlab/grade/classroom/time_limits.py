@@ -15,9 +15,17 @@ from types import FrameType
 from msgspec.structs import replace
 
 from distlab import __version__
+from distlab.grade.engine.runner import Request, Step, grade, parts_of
 from distlab.grade.lab import Part
-from distlab.grade.result import Break, LabResult, PartResult, Problem, PromiseResult, Report, State
-from distlab.grade.runner import Request, Step, grade, parts_of
+from distlab.grade.reports.result import (
+    Break,
+    LabResult,
+    PartResult,
+    Problem,
+    PromiseResult,
+    Report,
+    State,
+)
 from distlab.grade.solution import lab_names, load_lab
 
 _Key = tuple[str, str]

@@ -22,10 +22,10 @@ from msgspec import Struct
 
 import distlab
 from distlab.grade.classroom.own_tests import Bonus
-from distlab.grade.counterexample import Counterexample
-from distlab.grade.hang_detector import HangDetector
-from distlab.grade.result import Report
-from distlab.grade.skeleton import derived_tree
+from distlab.grade.failures.counterexample import Counterexample
+from distlab.grade.limits.hang_detector import HangDetector
+from distlab.grade.publish.skeleton import derived_tree
+from distlab.grade.reports.result import Report
 from distlab.grade.solution import root
 
 LOOK_EVERY = 10.0

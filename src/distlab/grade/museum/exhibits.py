@@ -16,17 +16,17 @@ from multiprocessing import get_context
 from pathlib import Path
 
 from distlab.core.errors import HarnessBug, ScenarioError
-from distlab.grade.copies import in_copy
-from distlab.grade.counterexample import Counterexample
-from distlab.grade.cpu_limit import Stuck
-from distlab.grade.failure_location import shown_by, troubled_by
+from distlab.grade.failures.counterexample import Counterexample
+from distlab.grade.failures.failure_location import shown_by, troubled_by
+from distlab.grade.failures.recording import Recording, record
 from distlab.grade.lab import Exam, Lab, Mutant, Part
+from distlab.grade.limits.copies import in_copy
+from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.museum.difference import ADDED, GONE, ORIGINAL, Change, differences
-from distlab.grade.perform import judge
-from distlab.grade.recording import Recording, record
-from distlab.grade.result import found_by
+from distlab.grade.reports.result import found_by
+from distlab.grade.runs.perform import judge
+from distlab.grade.selfcheck.verify_mutant import load_witness
 from distlab.grade.solution import Solution, load_lab, load_mutant, load_solution
-from distlab.grade.verify_mutant import load_witness
 from distlab.trace.files import Head
 from distlab.trace.page import Run, assets, to_page
 

@@ -8,7 +8,7 @@ from html import escape
 from distlab.grade.lab import Lab, Mutant
 from distlab.grade.museum.exhibits import address, known_bugs
 from distlab.grade.museum.origins import papers_in, systems_in
-from distlab.grade.result import Report
+from distlab.grade.reports.result import Report
 
 FILTERS = '<div id="find-bugs"></div>\n<script defer src="../js/museum.js"></script>'
 """Where the script puts the fields of its filters."""

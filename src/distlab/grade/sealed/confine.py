@@ -29,7 +29,7 @@ import sysconfig
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from distlab.grade.machine_speed import slowness
+from distlab.grade.limits.machine_speed import slowness
 
 MEMORY_LIMIT = 2 << 30
 """Address space of the inside, in bytes."""

@@ -11,8 +11,8 @@ from functools import lru_cache
 
 from distlab.core import errors
 from distlab.core.errors import DistlabError, EnvironmentFault, NoSuchFile, StudentError
-from distlab.grade.cpu_limit import Stuck
-from distlab.grade.result import Frame
+from distlab.grade.limits.cpu_limit import Stuck
+from distlab.grade.reports.result import Frame
 
 _TEXT_LIMIT = 10_000
 

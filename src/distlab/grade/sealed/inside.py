@@ -30,8 +30,8 @@ from distlab.core.job import Failed, Finished
 from distlab.core.node import Node
 from distlab.core.overlay import overlay, read_ahead
 from distlab.core.values import Message
-from distlab.grade.import_rule import ImportRule, enforce
-from distlab.grade.machine_speed import slowness
+from distlab.grade.limits.machine_speed import slowness
+from distlab.grade.lints.import_rule import ImportRule, enforce
 from distlab.grade.sealed import frames as fr
 from distlab.grade.sealed.channel import Channel, Closed
 from distlab.grade.sealed.confine import confine, die_with_parent

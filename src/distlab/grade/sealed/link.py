@@ -13,10 +13,10 @@ from pathlib import Path
 from typing import NoReturn
 
 from distlab.core.errors import HarnessBug
-from distlab.grade.cpu_limit import RUN_LIMIT
-from distlab.grade.machine_speed import slowness
-from distlab.grade.perform import frame_at
-from distlab.grade.result import Frame
+from distlab.grade.limits.cpu_limit import RUN_LIMIT
+from distlab.grade.limits.machine_speed import slowness
+from distlab.grade.reports.result import Frame
+from distlab.grade.runs.perform import frame_at
 from distlab.grade.sealed import frames as fr
 from distlab.grade.sealed.channel import Channel, Closed, Nonsense
 from distlab.grade.sealed.errors import Hung, IsolationBroken

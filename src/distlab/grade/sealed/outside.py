@@ -19,9 +19,9 @@ from distlab.core.job import Job
 from distlab.core.log import Log
 from distlab.core.node import Node
 from distlab.core.values import Message, Operation, Timer
-from distlab.grade.cpu_limit import RUN_LIMIT, Stuck, processor_time
-from distlab.grade.perform import frame_at
-from distlab.grade.result import Frame
+from distlab.grade.limits.cpu_limit import RUN_LIMIT, Stuck, processor_time
+from distlab.grade.reports.result import Frame
+from distlab.grade.runs.perform import frame_at
 from distlab.grade.sealed import frames as fr
 from distlab.grade.sealed.affinity import on_this_processor
 from distlab.grade.sealed.answers import answer_to, is_question
@@ -51,7 +51,7 @@ class Outside:
         fork_server: ForkServer | None = None,
     ) -> None:
         self.lives_apart = False
-        """Whether each incarnation of a node has a process of its own (:mod:`distlab.grade.hidden_state`)."""
+        """Whether each incarnation of a node has a process of its own (:mod:`distlab.grade.runs.hidden_state`)."""
         self._lives: list[Outside] = []
         """The outsides of these processes, in this run."""
         self._fork_server: ForkServer | None = None

@@ -19,10 +19,10 @@ from typing import Any
 
 from distlab.core.node import Node
 from distlab.core.overlay import overlay
-from distlab.grade import meters
-from distlab.grade.cpu_limit import RUN_LIMIT
 from distlab.grade.lab import Exam, Lab, Part
-from distlab.grade.result import Problem, State
+from distlab.grade.limits import meters
+from distlab.grade.limits.cpu_limit import RUN_LIMIT
+from distlab.grade.reports.result import Problem, State
 from distlab.grade.sealed.frames import Prepare
 from distlab.grade.sealed.outside import Outside, Remote
 from distlab.grade.sealed.standins import StandIn, StandInModule, extended, function

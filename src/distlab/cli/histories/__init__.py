@@ -1,0 +1,1 @@
+"""The commands that record and check the history of any system."""

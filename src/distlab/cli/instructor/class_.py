@@ -1,0 +1,343 @@
+"""``distlab class``: grades a folder of submissions, each in a sandbox, and writes a page, tables and results.
+
+Files in the folder ``--out``::
+
+    index.html         the class, as a page
+    difficulties.html  what was difficult for the class
+    class.csv          a row for each student; class.excel.csv is the same for Excel
+    promises.csv       a row for each promise of each student
+    class.json         seeds, limits and versions of the run
+    grades/            a copy of the class list with grades; their calculation, with late days and own tests
+    feedback.zip       the students' pages, as Moodle and Canvas import them
+    students/NAME/     index.html, report.json, results.json (Gradescope), classroom50.json, junit.xml,
+                       runs/ (counterexamples), earlier/ (replaced reports)
+
+Runs with the same ``--out`` are merged into one class.
+"""
+
+from __future__ import annotations
+
+import codecs
+import platform
+import zipfile
+from pathlib import Path
+
+import click
+
+from distlab.cli.instructor.class_feedback import write_feedback
+from distlab.cli.instructor.class_grades import LatePolicy, write_calculation
+from distlab.cli.instructor.class_import import ClassList
+from distlab.cli.instructor.class_results import ClassResults, state
+from distlab.cli.instructor.class_tables import Table
+from distlab.cli.paths import Typed
+from distlab.cli.program import OUR_FAULT, PASSED, NotReady, usage
+from distlab.cli.state_folder import shown
+from distlab.cli.targets import chosen
+from distlab.cli.terminal.screen import Screen, plural
+from distlab.cli.views.intake_table import IntakeTable
+from distlab.grade.classroom import executors
+from distlab.grade.classroom.course import Plan, Record, Summary, grade_class
+from distlab.grade.classroom.entries import Refused
+from distlab.grade.classroom.file_names import readably
+from distlab.grade.classroom.matching import CHECK, NOT_LISTED, UNMATCHED
+from distlab.grade.classroom.merging import apart
+from distlab.grade.classroom.rosters import NOTHING
+from distlab.grade.classroom.seeds import Seeds, WeakSecret
+from distlab.grade.classroom.similarity import MUCH_LIKE, with_copies_named
+from distlab.grade.classroom.submissions import Submission, known_labs, read_download
+from distlab.grade.limits.signals import uninterrupted
+from distlab.grade.sealed.confine import ARCHITECTURES, hindrance, level
+from distlab.grade.solution import NoSuchThing, lab_names
+
+
+@click.command("class")
+@click.argument("submissions", type=Typed(exists=True, path_type=Path))
+@click.option("--out", type=Typed(file_okay=False, path_type=Path), help="where results go")
+@click.option(
+    "--dry-run", is_flag=True, help="show what would be graded as whom, and grade nothing"
+)
+@click.option(
+    "--roster", type=Typed(exists=True, dir_okay=False, path_type=Path),
+    help="the class list, such as your platform's gradebook: grades go into a copy of it",
+)  # fmt: skip
+@click.option("--column", default="", help="of the class list: where grades go")
+@click.option(
+    "--groups", type=Typed(exists=True, dir_okay=False, path_type=Path),
+    help="with --roster: a table with the columns name and group, such as Canvas's group export",
+)  # fmt: skip
+@click.option("--encoding", default="", help="of tables that are not in Unicode, such as cp1250")
+@click.option(
+    "--late", type=Typed(exists=True, dir_okay=False, path_type=Path),
+    help="a table with the columns name, days late, extension",
+)  # fmt: skip
+@click.option(
+    "--penalty", type=click.IntRange(0, 100), help="with --late: per cent off for each day"
+)
+@click.option(
+    "--free-days", type=click.IntRange(0), default=0, help="with --late: days that cost nothing"
+)
+@click.option("--own-tests", is_flag=True, help="extra points for own_test.py")
+@click.option("--student", default="", help="only this one, by name")
+@click.option("--anonymous", is_flag=True, help="no names in difficulties.html")
+@click.option("--lab", default="", help="only this lab")
+@click.option("--part", default="", help="only this part: c or 1c")
+@click.option(
+    "--prior", default="oracle", help="whose code stands under it: own, reference, oracle"
+)
+@click.option(
+    "--runs", type=click.IntRange(1), help="random schedules for each part, in place of its budget"
+)
+@click.option("--seed", default=1, help="the same for all, known to them")
+@click.option(
+    "--secret", type=Typed(exists=True, dir_okay=False, path_type=Path),
+    help="a file: the seed is made from it, and shown to nobody",
+)  # fmt: skip
+@click.option("--per-student", is_flag=True, help="and from the student's name")
+@click.option("--executor", type=click.Choice(executors.NAMES), default="local", show_default=True)
+@click.option(
+    "--address", default="", help="of a Dask scheduler or a Ray cluster that runs already"
+)
+@click.option(
+    "--jobs",
+    type=click.IntRange(0),
+    default=0,
+    help="submissions at a time; 0: one for each processor",
+)
+@click.option(
+    "--partly-sealed", is_flag=True, help="grade also where this machine cannot put up every wall"
+)
+@click.option(
+    "--time-limit", type=click.IntRange(0), default=0,
+    help="seconds for each submission, shared among its parts; 0: no limit",
+)  # fmt: skip
+@click.option("--memory-limit", type=click.IntRange(384), help="megabytes for each submission")
+def class_(
+    submissions: Path,
+    out: Path | None,
+    dry_run: bool,
+    roster: Path | None,
+    column: str,
+    late: Path | None,
+    penalty: int | None,
+    free_days: int,
+    own_tests: bool,
+    student: str,
+    anonymous: bool,
+    lab: str,
+    part: str,
+    prior: str,
+    runs: int | None,
+    seed: int,
+    secret: Path | None,
+    per_student: bool,
+    executor: str,
+    address: str,
+    jobs: int,
+    partly_sealed: bool,
+    groups: Path | None = None,
+    encoding: str = "",
+    time_limit: int = 0,
+    memory_limit: int | None = None,
+) -> int:
+    """Grade SUBMISSIONS: what a learning platform gave you, or a folder with a folder or an archive of each student."""
+    request = chosen(lab, part, "", seed, "own", prior, runs)
+    try:
+        seeds = Seeds(seed, secret.read_bytes().strip() if secret else b"", per_student)
+    except WeakSecret as error:
+        usage(str(error))
+    plan = Plan(
+        seeds, request.labs, request.part, prior, runs, own_tests, time_limit, memory_limit or 0
+    )
+    if (late is None) != (penalty is None) or (free_days and late is None):
+        usage("say who was late, and what a day costs: --late late.csv --penalty 10")
+    if own_tests and request.part:
+        usage("extra points are those of a whole lab: --own-tests and --part do not go together")
+    if (groups or column) and roster is None:
+        usage("--groups and --column need a class list: --roster FILE")
+    try:
+        b"a".decode(codecs.lookup(encoding or "ascii").name, "replace")
+    except (LookupError, UnicodeError):
+        usage(f"there is no encoding {encoding!r}: try cp1252, cp1250 or shift_jis")
+    if out is not None and not dry_run:
+        _require_sandbox(partly_sealed)
+    screen = Screen()
+    found = _found(submissions, out, plan, screen)
+    names = [submission.name for submission in found]
+    class_list = None
+    if roster:
+        members = Table(groups, encoding, names) if groups else None
+        class_list = ClassList(roster, column, plan, groups=members, encoding=encoding, names=names)
+        found = class_list.listed(found)
+        names += [submission.name for submission in found]
+    policy = LatePolicy(late, penalty or 0, free_days, encoding, names) if late else None
+    found = with_copies_named(found, plan.parts)
+    warnings = [text for table in (class_list, policy) if table for text in table.warnings()]
+    if dry_run:
+        known = ClassResults(out, plan).under_known_names(found) if out else found
+        screen.show(IntakeTable(known))
+        _warn(screen, warnings)
+        return PASSED
+    if out is None:
+        usage("name a folder for the results: --out FOLDER")
+    results, slugs = ClassResults(out, plan, is_anonymous=anonymous), set()
+    found = [
+        submission
+        for submission in results.under_known_names(found)
+        if submission.refused != NOTHING or results.find(submission.slug) is None
+    ]
+    if student:
+        named = {submission.name: submission for submission in found}
+        if student not in named:
+            raise NoSuchThing("student", student, list(named))
+        found = [named[student]]
+    try:
+        with (
+            _Progress(screen, len(found)) as progress,
+            executors.open_executor(executor, jobs, address) as pool,
+        ):
+            for record in grade_class(found, plan, pool, lambda s: results.find(s.slug)):
+                progress.done(results.keep(record))
+                slugs.add(record.slug)
+    except executors.NotInstalled as error:
+        raise NotReady(str(error)) from None
+    except KeyboardInterrupt:
+        with uninterrupted():
+            results.close()  # also after Ctrl-C: the tables show all finished submissions
+        raise
+    records, total = results.close()
+    code = _say(screen, results, records, slugs, total, plan)
+    write_feedback([record for record in records if record.slug in slugs], out, screen)
+    if policy or own_tests:
+        write_calculation(records, plan, policy, out, screen)
+    if class_list:
+        class_list.write_grades(records, out, screen, policy)
+    warnings += [
+        f"{submission.name}: {remark}"
+        for submission in found
+        for remark in submission.remarks
+        if remark.startswith((CHECK, NOT_LISTED, UNMATCHED))
+    ]
+    _warn(screen, warnings)
+    return code
+
+
+def _warn(screen: Screen, warnings: list[str]) -> None:
+    for text in warnings:
+        screen.say(f"  {readably(text)}", "odd")
+
+
+def _require_sandbox(partly_sealed: bool) -> None:
+    """Raise ``NotReady`` if this machine cannot run submissions in the sandbox."""
+    if reason := hindrance():
+        raise NotReady(reason)
+    if "partial" in level() and not partly_sealed:
+        raise NotReady(
+            f"this machine cannot seal submissions ({level()}): Linux 5.13 with Landlock and seccomp can, on "
+            f"{' or '.join(ARCHITECTURES)}, and this is {platform.machine()}; "
+            "--partly-sealed grades all the same, and the report says so"
+        )
+
+
+def _found(download: Path, out: Path | None, plan: Plan, screen: Screen) -> list[Submission]:
+    """The submissions of a download; reports the files that belong to no student."""
+    try:
+        found, others = read_download(
+            download, (out, out / "students") if out else (), known_labs(plan.labs)
+        )
+    except (zipfile.BadZipFile, Refused) as error:
+        raise NotReady(
+            f"{shown(download)} cannot be read: {error}. Name a folder, or the zip file as you downloaded it"
+        ) from None
+    if any(one.name == "labs" or one.name in lab_names() for one in found):
+        raise NotReady(f"{shown(download)} is one submission: name the folder above it")
+    if not found:
+        raise NotReady(
+            f"there are no submissions in {shown(download)}: a folder or an archive each"
+        )
+    if others:
+        names = ", ".join(map(readably, others))
+        screen.say(f"  neither a folder nor an archive, and nobody's: {names}", "odd")
+    return found
+
+
+def _say(
+    screen: Screen,
+    results: ClassResults,
+    records: list[Record],
+    slugs: set[str],
+    total: Summary,
+    plan: Plan,
+) -> int:
+    these = [record for record in records if record.slug in slugs]
+    failed = [record for record in these if record.failed]
+    screen.say(
+        f"{shown(results.folder / 'index.html')}: {plural(total.graded, 'submission')} graded"
+    )
+    screen.say(
+        f"  {total.seeds}; {total.isolation}; prior {total.prior}; release {total.release}", "dim"
+    )
+    screen.say(f"  {total.rate:.0f} submissions in an hour of one processor core", "dim")
+    if others := len(records) - len(these):
+        screen.say(
+            f"  not among these submissions, and left as they were: {plural(others, 'student')}"
+        )
+    how = plan.origin()
+    if differing := sum(bool(apart(record, how)) for record in records):
+        screen.say(
+            f"  {plural(differing, 'student')} with parts of another release, seed, budget or submission: "
+            "class.csv notes which",
+            "odd",
+        )
+    if copies := sum(any(r.startswith(MUCH_LIKE) for r in record.remarks) for record in these):
+        screen.say(
+            f"  much like another program: {plural(copies, 'submission')}; class.csv notes which",
+            "odd",
+        )
+    for path in results.changed:
+        screen.say(f"  somebody had changed a file: it is {shown(path)} now", "odd")
+    if missing := [readably(record.name) for record in these if state(record) == "missing"]:
+        screen.say(f"  nothing was handed in: {', '.join(missing)}", "odd")
+    for record in these:
+        if record.refused and record.refused != NOTHING:
+            screen.say(f"  refused: {readably(record.name)}: {record.refused}", "odd")
+    for record in failed:
+        screen.say(f"  NOT GRADED: {readably(record.name)}: {record.failed}", "bad")
+    if failed:
+        screen.say("  the same command tries these again, and only these", "dim")
+    return OUR_FAULT if failed else PASSED
+
+
+class _Progress:
+    """A bar on a terminal, a line for each submission elsewhere."""
+
+    def __init__(self, screen: Screen, of: int) -> None:
+        self._screen, self._of, self._count = screen, of, 0
+
+    def __enter__(self) -> _Progress:
+        self._bar = None
+        if self._screen.is_terminal:
+            from rich.progress import BarColumn, MofNCompleteColumn, TextColumn, TimeElapsedColumn
+            from rich.progress import Progress as Bar
+
+            columns = (
+                TextColumn("  graded"),
+                BarColumn(24),
+                MofNCompleteColumn(),
+                TimeElapsedColumn(),
+            )
+            self._bar = Bar(*columns, console=self._screen.console, transient=True)
+            self._bar.start()
+            self._task = self._bar.add_task("", total=self._of)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if self._bar is not None:
+            self._bar.stop()
+
+    def done(self, record: Record) -> None:
+        self._count += 1
+        if self._bar is not None:
+            self._bar.update(self._task, completed=self._count)
+        else:
+            points = f"{record.earned}/{record.report.points}" if record.report else state(record)
+            self._screen.say(f"  {self._count}/{self._of}  {readably(record.name)}  {points}")

@@ -1,0 +1,95 @@
+"""Writes ``feedback.zip``: each student's report, in the form that Moodle and Canvas import.
+
+Canvas shows a feedback file under the name of the upload that it answers, whatever the file is called in the zip
+(``infer_comment_context_from_filename`` in its ``assignment.rb``). So the content must fit that name: an archive gets
+an archive with the page in it, and a source file gets the report as comments.
+"""
+
+from __future__ import annotations
+
+import bz2
+import gzip
+import io
+import tarfile
+import zipfile
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+
+from distlab.cli.state_folder import shown, write
+from distlab.cli.terminal.screen import Screen, plural
+from distlab.grade.classroom.course import Record
+from distlab.grade.classroom.file_names import readably
+from distlab.grade.classroom.merging import news
+from distlab.grade.classroom.platforms import canvas_upload, feedback_name
+from distlab.grade.reports.exports import in_words, parts_of_all
+
+PAGE = "feedback.html"
+
+
+def write_feedback(records: Sequence[Record], out: Path, screen: Screen) -> None:
+    """Write ``feedback.zip``, with a file for each student or group of a Moodle or Canvas download."""
+    files, without = {}, []
+    for record in records:
+        sources = [source for source in record.sources if feedback_name(source)]
+        if not sources:
+            continue
+        page = (out / "students" / record.slug / "index.html").read_bytes()
+        if not canvas_upload(sources[-1]):
+            files[feedback_name(sources[-1])] = page
+        elif fitting := [
+            (s, f) for e, f in _FORMATS.items() for s in sources if s.lower().endswith(e)
+        ]:
+            source, convert = fitting[0]
+            files[source] = convert(page, record)
+        else:
+            without.append(readably(record.name))
+    if files:
+        file = write(out / "feedback.zip", _zipped(files))
+        screen.say(f"{shown(file)}: {plural(len(files), 'page')} for students, to import")
+    if without:
+        names = ", ".join(without)
+        screen.say(f"  no feedback file fits the type of the Canvas upload of: {names}", "odd")
+
+
+def _zipped(files: Mapping[str, bytes]) -> bytes:
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
+        for name, content in sorted(files.items()):
+            archive.writestr(zipfile.ZipInfo(name), content, zipfile.ZIP_DEFLATED)
+    return buffer.getvalue()
+
+
+def _tarred(page: bytes) -> bytes:
+    buffer, entry = io.BytesIO(), tarfile.TarInfo(PAGE)
+    entry.size = len(page)
+    with tarfile.open(fileobj=buffer, mode="w") as archive:
+        archive.addfile(entry, io.BytesIO(page))
+    return buffer.getvalue()
+
+
+def _as_comments(record: Record) -> bytes:
+    lines = ["Feedback from distlab. Canvas has named this file after your upload.", *news(record)]
+    for name, part in parts_of_all([record.report] if record.report else []).items():
+        lines += ["", f"Part {name}, {part.title}: {part.earned} of {part.points} points"]
+        for promise in part.promises:
+            lines.append(f"  {promise.code} ({promise.earned}/{promise.points}): {promise.title}")
+            lines += [f"    {line}" for line in in_words(promise).splitlines()]
+    return "".join(f"# {line}\n" for line in "\n".join(lines).splitlines()).encode(errors="replace")
+
+
+_FORMATS: dict[tuple[str, ...], Callable[[bytes, Record], bytes]] = {
+    (".html", ".htm"): lambda page, _: page,
+    (".zip",): lambda page, _: _zipped({PAGE: page}),
+    (".gz", ".tgz"): lambda page, _: gzip.compress(_tarred(page), mtime=0),
+    (".tar",): lambda page, _: _tarred(page),
+    (".bz2", ".tbz", ".tbz2"): lambda page, _: bz2.compress(_tarred(page)),
+    (".xz", ".txz"): lambda page, _: _xz(_tarred(page)),
+    (".py", ".txt", ".md"): lambda _, record: _as_comments(record),
+}
+"""Endings of an upload -> the feedback in that format, from the page and the record; the best format first."""
+
+
+def _xz(content: bytes) -> bytes:
+    import lzma  # absent in some Pythons
+
+    return lzma.compress(content)

@@ -1,0 +1,123 @@
+"""The class list of ``distlab class``: names the submissions, and gets the grades for the platform to import."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from distlab.cli.instructor.class_grades import LatePolicy, grades
+from distlab.cli.instructor.class_tables import Table
+from distlab.cli.program import usage
+from distlab.cli.state_folder import shown, write
+from distlab.cli.terminal.screen import Screen, plural
+from distlab.grade.classroom.course import Plan, Record
+from distlab.grade.classroom.file_names import readably
+from distlab.grade.classroom.matching import UNMATCHED, Matcher, listed, rows_of
+from distlab.grade.classroom.rosters import Listed
+from distlab.grade.classroom.sheets import NoTable, number
+from distlab.grade.classroom.submissions import Submission
+from distlab.grade.reports.exports import parts_of_all
+from distlab.grade.solution import lab_names, load_lab
+
+
+class ClassList:
+    """The class list that an instructor has named, and the column for the points in it."""
+
+    def __init__(
+        self,
+        file: Path,
+        column: str,
+        plan: Plan,
+        *,
+        groups: Table | None = None,
+        encoding: str = "",
+        names: Collection[str] = (),
+    ) -> None:
+        self._file, self._plan, self._groups = file, plan, groups
+        self._table = Table(file, encoding, names)
+        self.roster = self._table.roster
+        if groups and not groups.roster.has("group"):
+            usage(f"{shown(groups.file)}: it has no column of groups: call one of them group")
+        self._matcher = Matcher(self.roster, groups.roster if groups else None)
+        try:
+            labs = {load_lab(lab).number for lab in plan.labs or lab_names()}
+            self._column = self.roster.grade_column(column, labs, plan.part)
+        except NoTable as error:
+            usage(f"{shown(file)}: {error}")
+
+    def listed(self, found: Sequence[Submission]) -> list[Submission]:
+        """A submission for each student of the list, and those that belong to none."""
+        return listed(found, self.roster, self._groups.roster if self._groups else None)
+
+    def warnings(self) -> Iterator[str]:
+        """What was guessed or not read, and whether there is no place for grades."""
+        yield from self._table.warnings()
+        if self._groups:
+            yield from self._groups.warnings()
+            if unknown := self._matcher.unknown_members:
+                yield f"{shown(self._groups.file)}: not in the class list: {rows_of(unknown)}"
+        if self._column is None:
+            yield (
+                f"{shown(self._file)} has no column for grades, so none are written: add a column 'points', "
+                f"or use --column with one of {', '.join(filter(None, self.roster.headings))}"
+            )
+
+    def write_grades(
+        self, records: Sequence[Record], out: Path, screen: Screen, late: LatePolicy | None = None
+    ) -> None:
+        """Write a copy of the table with the points of the parts that were asked for."""
+        if (column := self._column) is None:
+            return
+        parts = parts_of_all(record.report for record in records if record.report)
+        asked = parts.keys() & self._plan.parts.keys()
+        of = sum(parts[name].points for name in asked)
+        points, unplaced = self._points(records, late)
+        before = {student: self.roster.text(student.row, column) for student in points}
+        kept = [student for student in points if not self.roster.is_writable(student.row, column)]
+        best = self.roster.fill(column, {student.row: n for student, n in points.items()}, of)
+        file = write(out / "grades" / self._file.name, bytes(self.roster.sheet))
+        count = len(points) - len(kept)
+        converted = f", with {best:g} for all {of} points" if count and best != of else ""
+        heading = readably(self.roster.heading(column))
+        screen.say(f"{shown(file)}: {plural(count, 'grade')} to import as {heading}{converted}")
+        if (parts.keys() - asked) & replace(self._plan, part="").parts.keys():
+            only = ", ".join(sorted(asked))
+            screen.say(
+                f"  of {only} alone: for grades of the whole lab, give the command without a part",
+                "odd",
+            )
+        for what, which in (
+            ("replaced an earlier grade", self._replaced(before, column)),
+            (
+                "not written, because the cell holds text",
+                [f"{s.name} ({before[s]!r})" for s in kept],
+            ),
+            ("not written, because no row matches", unplaced),
+        ):
+            if which:
+                screen.say(f"  {what}: {', '.join(map(readably, which))}", "odd")
+        if others := len(self.roster.students) - len(points):
+            screen.say(
+                f"  without points, and left as they were: {plural(others, 'student')}", "odd"
+            )
+
+    def _points(
+        self, records: Sequence[Record], late: LatePolicy | None
+    ) -> tuple[dict[Listed, float], list[str]]:
+        """Student -> points, and the names of graded submissions without a row."""
+        found = grades(records, self._plan, late)
+        usable = [g for g in found if not any(r.startswith(UNMATCHED) for r in g.student.remarks)]
+        matches = self._matcher.all([(one.student.ids, one.student.name) for one in usable])
+        pairs = [(s, grade) for grade, m in zip(usable, matches, strict=True) for s in m.students]
+        placed = {grade.student.name for _, grade in pairs}
+        unplaced = [grade.student.name for grade in found if grade.student.name not in placed]
+        return {student: grade.total for student, grade in pairs}, unplaced
+
+    def _replaced(self, before: Mapping[Listed, str], column: int) -> list[str]:
+        return [
+            f"{student.name} ({old} -> {new})"
+            for student, old in before.items()
+            if number(old) not in (None, number(new := self.roster.text(student.row, column)))
+        ]

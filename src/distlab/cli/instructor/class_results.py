@@ -1,0 +1,335 @@
+"""Results folder of a class: adds records, and keeps all other files consistent with them.
+
+``students/NAME/record.json`` is the source; all other files are derived from the records after each run. A derived file
+that somebody has edited is renamed, not overwritten.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import hashlib
+import os
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from html import unescape
+from pathlib import Path
+
+import msgspec
+from msgspec.structs import asdict, replace
+
+from distlab.cli.program import usage
+from distlab.cli.state_folder import write
+from distlab.cli.views.class_page import class_page, student_page
+from distlab.cli.views.difficulties_page import difficulties_page
+from distlab.core.errors import DistlabError
+from distlab.grade.classroom.course import Plan, Record, Summary, summary
+from distlab.grade.classroom.difficulties import Difficulty, difficulties, spreads
+from distlab.grade.classroom.merging import apart, merged, news, with_origins
+from distlab.grade.classroom.names import agree
+from distlab.grade.classroom.rosters import NOTHING
+from distlab.grade.classroom.submissions import ARCHIVES, Submission
+from distlab.grade.limits.signals import uninterrupted
+from distlab.grade.reports import exports
+from distlab.trace.files import read
+from distlab.trace.page import Run, to_page
+
+_TITLE = re.compile(r"<title>(.*?)(?:: \d+ of \d+ points)?</title>", re.DOTALL)
+_NO_POINTS = re.compile(r'<p class="odd">(?:refused: (.*)|not graded yet)</p></html>', re.DOTALL)
+_RUN = re.compile(r"[0-9a-f]{6}\.(?:json|trace\.jsonl)")
+
+
+class ClassResults:
+    """The results folder of a class, during one run of ``distlab class``."""
+
+    def __init__(self, folder: Path, plan: Plan, *, is_anonymous: bool = False) -> None:
+        self.folder = folder
+        self._is_anonymous = is_anonymous
+        """Whether the page for the lecture is without names."""
+        self.changed: list[Path] = []
+        """New paths of edited files."""
+        self._plan = plan
+        self._students = folder / "students"
+        if not self._students.exists() and not (folder / "class.json").exists():
+            for name in ("index.html", "class.csv", "promises.csv"):
+                if (folder / name).exists():
+                    usage(
+                        f"{folder / name} is there, and no results of a class: name another folder"
+                    )
+
+    def find(self, slug: str) -> Record | None:
+        """A student's record, or None. Reads the formats of earlier releases, too."""
+        folder = self._students / slug
+        try:
+            return msgspec.json.decode((folder / "record.json").read_bytes(), type=Record)
+        except (OSError, msgspec.DecodeError):
+            return _from_page(folder)
+
+    def under_known_names(self, found: Sequence[Submission]) -> list[Submission]:
+        """The submissions under the names that their students have here, who are known by the platform's numbers.
+
+        Earlier releases kept no numbers, and named students as their files.
+        """
+        known: dict[str, str] = {}
+        ids: dict[str, tuple[str, ...]] = {}
+        for file in self._students.glob("*/record.json"):
+            with suppress(OSError, msgspec.DecodeError):
+                student = msgspec.json.decode(file.read_bytes(), type=_Student)
+                known |= dict.fromkeys(student.ids or (f"file {student.name}",), student.name)
+                ids[student.name] = student.ids
+        names = [_known_name(submission, known, ids) for submission in found]
+        count = Counter(names)
+        return [
+            replace(submission, name=name) if count[name] == 1 else submission
+            for submission, name in zip(found, names, strict=True)
+        ]
+
+    @contextmanager
+    def _locked(self) -> Iterator[None]:
+        """Lock the folder against other runs with the same ``--out``, such as that of another lab."""
+        self._students.mkdir(parents=True, exist_ok=True)
+        folder = os.open(self._students, os.O_RDONLY)
+        try:
+            with suppress(OSError):  # some network file systems have no locks
+                fcntl.flock(folder, fcntl.LOCK_EX)
+            yield
+        finally:
+            os.close(folder)
+
+    def keep(self, new: Record) -> Record:
+        """Merge a result into the student's record; the reports that it replaces go to ``earlier/``."""
+        with self._locked():
+            return self._keep(new)
+
+    def _keep(self, new: Record) -> Record:
+        old = self.find(new.slug)
+        record = merged(old, new, are_labs_whole=not self._plan.part)
+        if old is not None and len(record.earlier) > len(old.earlier):
+            place = self._students / new.slug / "earlier" / str(len(record.earlier))
+            for name, content in _views(with_origins(old)).items():
+                write(place / name, content)
+        self._write(record, old)
+        return record
+
+    def close(self) -> tuple[list[Record], Summary]:
+        """Write all derived files; returns all records, without counterexamples, and the class's summary."""
+        with self._locked():
+            return self._close()
+
+    def _close(self) -> tuple[list[Record], Summary]:
+        records = []
+        for folder in sorted(self._students.iterdir()):
+            if (old := self.find(folder.name)) is not None:
+                record = with_origins(old)
+                if not _is_current(folder, old):
+                    self._write(record, old)
+                records.append(replace(record, counterexamples=[]))
+        records.sort(key=lambda record: record.name)
+        total = summary(records, self._plan)
+        self._write_tables(records, total)
+        return records, total
+
+    def _write(self, record: Record, old: Record | None) -> None:
+        folder = self._students / record.slug
+        views = {name: text.encode() for name, text in _views(record).items()}
+        runs = {name for name in views if name.startswith("runs/")}
+        known = dict.fromkeys(views, None if old else "") | (old.written if old else {})
+        written = {name: _digest(views[name]) for name in views if name not in runs}
+        text = msgspec.json.encode(replace(record, written=written, traces={}))
+        with uninterrupted():
+            if not _is(folder / "record.json", text):
+                write(folder / "record.json", text)
+            for name, content in views.items():
+                self._put(folder / name, content, None if name in runs else known[name])
+            for one in record.counterexamples:
+                if trace := record.traces.get(one.id):
+                    write(folder / "runs" / f"{one.id}.trace.jsonl", trace)
+            for file in (folder / "runs").glob("*.json*"):
+                if _RUN.fullmatch(file.name) and f"runs/{file.name[:6]}.json" not in runs:
+                    file.unlink()
+
+    def _write_tables(self, records: list[Record], total: Summary) -> None:
+        how = self._plan.origin()
+        hard = difficulties(records)
+        notes = {
+            record.name: "; ".join(
+                (*news(record), *_change(record), *apart(record, how), *record.remarks)
+            )
+            for record in records
+        }
+        tables = {
+            "index.html": class_page(records, total, how),
+            "difficulties.html": difficulties_page(
+                hard, spreads(records), self._pictures(hard), is_anonymous=self._is_anonymous
+            ),
+            "class.csv": exports.class_table(
+                [(r.name, state(r), r.report) for r in records], notes
+            ),
+            "promises.csv": exports.promises_table(
+                [(r.name, r.report) for r in records if r.report]
+            ),
+        }
+        views = {name: text.encode() for name, text in tables.items()}
+        views["class.excel.csv"] = exports.for_excel(tables["class.csv"])
+        about = {
+            **asdict(total),
+            "submissions_per_core_hour": round(total.rate, 1),
+            "written": {name: _digest(content) for name, content in views.items()},
+        }
+        with uninterrupted():
+            known = self._known_tables()
+            for name, content in views.items():
+                self._put(self.folder / name, content, known.get(name))
+            write(
+                self.folder / "class.json", msgspec.json.format(msgspec.json.encode(about)) + b"\n"
+            )
+
+    def _pictures(self, hard: Sequence[Difficulty]) -> set[str]:
+        """Draw the typical runs that break promises; returns the ids of those that could be drawn."""
+        drawn = set()
+        for one in hard:
+            failed, _ = one.typical
+            name = failed.promise.broken.counterexample if failed.promise.broken else ""
+            file = self._students / failed.student.slug / f"runs/{name}.trace.jsonl"
+            with suppress(OSError, DistlabError):
+                trace, head = read(file.read_bytes())
+                about = [("Promise:", one.promise.title), ("Broken:", failed.reason)]
+                page = to_page([Run(trace, head)], title=one.promise.code, about=about)
+                write(self.folder / "pictures" / f"{name}.html", page)
+                drawn.add(name)
+        for file in (self.folder / "pictures").glob("*.html"):
+            if re.fullmatch("[0-9a-f]{6}", file.stem) and file.stem not in drawn:
+                file.unlink()
+        return drawn
+
+    def _known_tables(self) -> dict[str, str]:
+        """File -> digest, of the tables as written by the last run.
+
+        Earlier releases wrote no digests, and ``class.json`` last: a table that is newer counts as edited.
+        """
+        file = self.folder / "class.json"
+        try:
+            known = msgspec.json.decode(file.read_bytes(), type=_About).written
+            end = file.stat().st_mtime + 1
+        except (OSError, msgspec.DecodeError):
+            return {}
+        if known:
+            return known
+        tables = [path for path in self.folder.glob("*.*") if path.stat().st_mtime > end]
+        return {path.name: "" for path in tables}
+
+    def _put(self, file: Path, content: bytes, known: str | None) -> None:
+        """Write a derived file. An edited one, whose digest is not ``known``, is renamed first, unless that is None."""
+        if _is(file, content):
+            return
+        if known is not None and file.exists() and _digest(file.read_bytes()) != known:
+            number, beside = 1, file.with_suffix(f".yours{file.suffix}")
+            while beside.exists():
+                number += 1
+                beside = file.with_suffix(f".yours{number}{file.suffix}")
+            file.rename(beside)
+            self.changed.append(beside)
+        write(file, content)
+
+
+class _Student(msgspec.Struct):
+    """The fields of a record that say who it is."""
+
+    name: str
+    ids: tuple[str, ...] = ()
+
+
+def _known_name(
+    submission: Submission, known: Mapping[str, str], ids: Mapping[str, tuple[str, ...]]
+) -> str:
+    """The name of the student's record. ``known``: ID -> name of a record; ``ids``: the reverse."""
+    files = (next((f[: -len(e)] for e in ARCHIVES if f.endswith(e)), f) for f in submission.sources)
+    names = {known[f"file {f}"] for f in files if f"file {f}" in known and not submission.group}
+    for one in known.keys() & submission.ids:
+        # Moodle's groups and participants share numbers, and Canvas lists a group under a member's number.
+        may_be_group = one.startswith("moodle " if not submission.group else ("moodle ", "canvas "))
+        if not may_be_group or agree(known[one], submission.name):
+            names.add(known[one])
+    if len(names) == 1:
+        return names.pop()
+    # A namesake must not replace the record. Moodle's numbers prove nothing: each assignment has its own.
+    kinds = {one.partition(" ")[0] for one in ids.get(submission.name, ())} & {"canvas", "sid"}
+    other = [one.partition(" ")[2] for one in submission.ids if one.partition(" ")[0] in kinds]
+    return f"{submission.name} {other[0]}" if other and not names else submission.name
+
+
+class _About(msgspec.Struct):
+    """The fields of ``class.json`` that are read again."""
+
+    written: dict[str, str] = {}
+
+
+def _change(record: Record) -> list[str]:
+    """Changes in points since the previous result, in words."""
+    before = record.earlier[-1:]
+    return [f"{points} points before" for points in before if points != record.earned]
+
+
+def state(record: Record) -> str:
+    """State of a submission in one word, for the table."""
+    if record.report is not None:
+        return "graded"
+    if record.refused == NOTHING:
+        return "missing"
+    return "refused" if record.refused else "not graded"
+
+
+def _is_current(folder: Path, record: Record) -> bool:
+    """Whether all of the student's derived files exist, unedited, and match this record."""
+    runs = {f"{one.id}.json" for one in record.counterexamples}
+    return (
+        bool(record.written)
+        and runs == {file.name for file in folder.glob("runs/*.json")}
+        and all(
+            (folder / name).is_file() and _digest((folder / name).read_bytes()) == digest
+            for name, digest in record.written.items()
+        )
+    )
+
+
+def _views(record: Record) -> Mapping[str, str]:
+    """The student's derived files: name -> content."""
+    views = {"index.html": student_page(record)}
+    if record.report is not None:
+        is_hidden = any(origin.is_hidden for origin in record.origins.values())
+        views |= {
+            "report.json": exports.to_json(record.report),
+            "results.json": exports.to_gradescope(record.report, is_hidden=is_hidden),
+            "classroom50.json": exports.to_classroom50(record.report),
+            "junit.xml": exports.to_junit(record.report),
+        }
+        views |= {
+            f"runs/{one.id}.json": msgspec.json.encode(one).decode()
+            for one in record.counterexamples
+        }
+    return views
+
+
+def _from_page(folder: Path) -> Record | None:
+    """A record made from the student's page: for submissions refused by an earlier release, and damaged records."""
+    try:
+        page = (folder / "index.html").read_text()
+    except (OSError, UnicodeDecodeError):
+        return None
+    title, why = _TITLE.search(page), _NO_POINTS.search(page)
+    if title is None:
+        return None
+    record = Record(unescape(title[1]), folder.name, "")
+    try:
+        return replace(record, report=exports.from_json((folder / "report.json").read_bytes()))
+    except (OSError, msgspec.DecodeError):
+        return replace(record, refused=unescape(why[1] or "")) if why else None
+
+
+def _is(file: Path, content: bytes) -> bool:
+    return file.is_file() and file.read_bytes() == content
+
+
+def _digest(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()

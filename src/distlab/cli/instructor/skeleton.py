@@ -1,0 +1,85 @@
+"""``distlab skeleton``: writes ``labs/`` anew from the reference solutions."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from distlab.cli.program import FAILED, PASSED, NotReady
+from distlab.grade.prices import write_prices
+from distlab.grade.publish.handout_points import write_points
+from distlab.grade.publish.install import apply, changes
+from distlab.grade.publish.skeleton import Style, derived_tree
+from distlab.grade.runs.known_failures import as_file, file_of
+from distlab.grade.selfcheck.verify import correct_solutions
+from distlab.grade.selfcheck.verify_mutant import known_failures
+from distlab.grade.solution import find_lab_name, lab_names, load_lab, root
+
+style_option = click.option(
+    "--style",
+    type=click.Choice([style.value for style in Style]),
+    default=Style.GUIDED.value,
+    help="guided: what each function is to do; bare: signatures and contracts alone",
+)
+
+
+@click.command()
+@click.option("--lab", default="", help="only this lab: 1, lab1 or lab1_mapreduce")
+@style_option
+@click.option("--check", is_flag=True, help="change nothing; fail if something would change")
+@click.option("--force", is_flag=True, help="also overwrite files that somebody has worked on")
+def skeleton(lab: str, style: str, check: bool, force: bool) -> int:
+    """Write anew what is derived: labs/ from the reference solutions, what known bugs look like, handouts' points."""
+    grading, labs = root() / "grading", root() / "labs"
+    if not any(grading.glob("lab*_*/reference")):
+        raise NotReady("there are no reference solutions here: a student's release has none")
+    tree = derived_tree(grading, Style(style))
+    todo = changes(labs, tree, lab=_folder(lab) if lab else "")
+    before = _derived_files()
+    if not check:
+        apply(labs, tree, todo, force=force)
+        for name in [find_lab_name(lab)] if lab else lab_names():
+            known = load_lab(name)
+            file_of(known).write_bytes(as_file(known_failures(known)))
+            write_prices(known, correct_solutions(known))
+        write_points(root() / "docs" / "labs")
+    words = {
+        "new": "new",
+        "update": "update",
+        "remove": "remove",
+        "keep": "overwrite" if force else "KEPT",
+    }
+    for change in todo:
+        click.echo(f"  {words[change.kind]:<9} labs/{change.path}")
+    for file, content in _derived_files().items():
+        if content != before.get(file):
+            click.echo(f"  update    {file.relative_to(root())}")
+    kept = [change for change in todo if change.kind == "keep"]
+    if check:
+        click.echo(
+            f"{len(todo)} files of labs/ differ: make skeleton" if todo else "labs/ is up to date"
+        )
+        return FAILED if todo else PASSED
+    if kept and not force:
+        click.echo(f"{len(kept)} files were changed by hand and kept; --force overwrites them")
+        return FAILED
+    click.echo(
+        f"labs/ is up to date ({len(todo)} files changed)" if todo else "labs/ is up to date"
+    )
+    return PASSED
+
+
+def _derived_files() -> dict[Path, bytes]:
+    """What is derived outside of labs/."""
+    places = ("docs/labs/*.md", "grading/*/known_failures.json", "grading/*/prices.json")
+    return {file: file.read_bytes() for place in places for file in sorted(root().glob(place))}
+
+
+def _folder(name: str) -> str:
+    """The name of a lab's folder, also if the lab is not finished and cannot be loaded."""
+    folders = sorted(f.name for f in (root() / "grading").glob("lab*_*") if f.is_dir())
+    for full in folders:
+        if name.lower() in (full, full.split("_")[0], full.split("_")[0].removeprefix("lab")):
+            return full
+    return find_lab_name(name)

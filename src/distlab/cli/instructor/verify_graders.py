@@ -1,0 +1,327 @@
+"""``distlab verify-graders``: tests the graders with correct solutions and mutants, and writes the kill matrix.
+
+Both correct solutions of each lab run in many random scenarios, and must keep all promises; each mutant is graded like
+a student's submission, and must break one. Prints a line for each, and what is wrong at the end. With ``--gradings``
+and ``--variants``, what is correct is graded as students are, once for each of many seeds.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING
+
+import click
+
+from distlab.cli.program import FAILED, PASSED, usage
+from distlab.cli.state_folder import write
+from distlab.cli.targets import chosen
+from distlab.grade.reports.result import State, found_by
+from distlab.grade.solution import lab_names, root
+
+if TYPE_CHECKING:
+    from distlab.grade.selfcheck.many_seeds import SeedsOfPart
+
+
+@click.command()
+@click.option("--lab", default="", help="only this lab")
+@click.option("--part", default="", help="only this part of it: c or 1c")
+@click.option("--mutant", default="", help="only this known bug of --lab")
+@click.option("--runs", default=1000, show_default=True, help="random scenarios for each part")
+@click.option("--seed", default=1, show_default=True)
+@click.option(
+    "--gradings",
+    type=click.IntRange(1),
+    help="only grade the correct solutions wholly, with so many seeds from --seed on",
+)
+@click.option(
+    "--variants",
+    type=click.IntRange(1),
+    help="only grade each variant, with as many seeds from --seed on as make so many random scenarios",
+)
+@click.option(
+    "--search",
+    type=click.FloatRange(0, min_open=True),
+    metavar="SECONDS",
+    help="only run the deep search on the correct solutions, for this much CPU time on each part",
+)
+@click.option(
+    "--slips",
+    type=click.IntRange(0),
+    help="only make beginners' slips in a right program: so many, or 0 for all there are",
+)
+@click.option("--unnoticed", is_flag=True, help="with --slips: list those that keep full points")
+@click.option(
+    "--idle",
+    is_flag=False,
+    flag_value="reference",
+    type=click.Choice(("reference", "alternative")),
+    help="only leave out each statement of this solution in turn, and list those that no promise misses",
+)
+@click.option(
+    "--named",
+    type=click.IntRange(1),
+    help="only ask what so many known bugs are called in programs of another build",
+)
+@click.option(
+    "--record", is_flag=True, help="write a witness for each bug that has none which shows it"
+)
+@click.option(
+    "--quick",
+    is_flag=True,
+    help="ask each bug's own promise only, and variants no random scenarios",
+)
+@click.option(
+    "--sealed", is_flag=True, help="grade solutions, variants and bugs as a class is graded"
+)
+@click.option("--page", is_flag=True, help="write docs/labs/kill-matrix.md, or its part on --lab")
+def verify_graders(
+    lab: str,
+    part: str,
+    mutant: str,
+    runs: int,
+    seed: int,
+    gradings: int | None,
+    variants: int | None,
+    search: float | None,
+    slips: int | None,
+    unnoticed: bool,
+    idle: str | None,
+    named: int | None,
+    record: bool,
+    quick: bool,
+    sealed: bool,
+    page: bool,
+) -> int:
+    """Prove the graders: every reference passes, every known bug is caught (the kill matrix)."""
+    from distlab.grade.selfcheck.verify import SolutionResult, kill_matrix_page, verify
+    from distlab.grade.selfcheck.verify_mutant import Kill
+    from distlab.grade.solution import load_lab
+
+    wanted = chosen(lab, part, "", seed, "reference", "oracle")
+    if page and (wanted.part or mutant):
+        usage("the page shows whole labs: --page goes with neither --part nor --mutant")
+    if mutant and len(wanted.labs) != 1:
+        usage("say whose mutant it is: --lab 2 --mutant NAME")
+    campaigns = (gradings, variants, search, slips, idle, named)
+    if sealed and (record or page or any(option is not None for option in campaigns)):
+        usage("--sealed goes with --lab, --part, --mutant, --runs, --seed and --quick only")
+    names = list(wanted.labs) or lab_names()
+    if gradings is not None:
+        return _grade_with_seeds(names, wanted.part, range(seed, seed + gradings))
+    if variants is not None:
+        return _grade_variants(names, wanted.part, variants, seed)
+    if search is not None:
+        return _search_deeply(names, wanted.part, seed, search)
+    if slips is not None:
+        return _try_slips(names, wanted.part, slips, seed, unnoticed)
+    if idle is not None:
+        return _leave_out_statements(names, wanted.part, idle)
+    if named is not None:
+        return _ask_for_names(names, wanted.part, named, seed)
+    kills: dict[str, list[Kill]] = {name: [] for name in names}
+    faults: list[str] = []
+    scenarios = 0
+    for name in names:
+        click.echo(f"{name}")
+        for done in verify(
+            [name],
+            part=wanted.part,
+            mutant=mutant,
+            runs=runs,
+            seed=seed,
+            record=record,
+            quick=quick,
+            isolation="sealed" if sealed else "plain",
+        ):
+            match done:
+                case SolutionResult():
+                    scenarios += done.result.runs
+                    line = f"{done.solution} {done.part}: {done.result.runs:,} runs"
+                    wrong = [f"{p.code} {p.state}" for p in done.accusations]
+                    if wrong:
+                        faults.append(f"{name} {line}: {', '.join(wrong)}")
+                case Kill():
+                    kills[name].append(done)
+                    first = next(iter(done.caught_by.items()), ("nothing", "-"))
+                    line = (
+                        f"{done.mutant} ({done.part}): caught by {first[0]}, {found_by(first[1])}"
+                    )
+                    line += "; witness written" if done.is_recorded else ""
+                    wrong = _what_is_wrong(done)
+                    faults += [f"{name} {done.mutant}: {what}" for what in wrong]
+            click.echo(f"  {'ok  ' if not wrong else 'BAD '}  {line}")
+    if page:
+        labs = [
+            (load_lab(name), sorted(kills[name], key=lambda k: (k.part, k.mutant)))
+            for name in names
+        ]
+        file = root() / "docs/labs/kill-matrix.md"
+        before = file.read_text() if wanted.labs and file.exists() else ""
+        write(file, kill_matrix_page(labs, whole=not quick, before=before))
+    graded = sum(map(len, kills.values()))
+    click.echo(f"{graded} mutants graded, {scenarios:,} scenarios with correct solutions")
+    for fault in faults:
+        click.echo(f"  {fault}")
+    click.echo(
+        "all as it should be" if not faults else f"{len(faults)} things are not as they should be"
+    )
+    return FAILED if faults else PASSED
+
+
+def _grade_with_seeds(names: list[str], part: str, seeds: range) -> int:
+    """Grade the correct solutions with each seed: all must get full points."""
+    from distlab.grade.selfcheck.many_seeds import grade_with_seeds
+
+    solutions: set[str] = set()
+    not_full: set[tuple[str, int]] = set()
+    for done in grade_with_seeds(names, seeds, part=part):
+        solutions.add(done.solution)
+        not_full |= {(done.solution, seed) for seed in done.not_full}
+        _tell(done)
+    total = len(solutions) * len(seeds)
+    click.echo(f"{total} gradings of correct solutions, {total - len(not_full)} with full points")
+    return FAILED if not_full else PASSED
+
+
+def _grade_variants(names: list[str], part: str, runs: int, seed: int) -> int:
+    """Grade each variant with seeds of its own: all must get full points."""
+    from distlab.grade.selfcheck.many_seeds import grade_variants
+
+    variants = gradings = not_full = 0
+    for done in grade_variants(names, runs, seed, part=part):
+        variants += 1
+        gradings += len(done.seeds)
+        not_full += len(done.not_full)
+        _tell(done)
+    click.echo(
+        f"{variants} variants, {gradings:,} gradings of a part, {gradings - not_full:,} with full points"
+    )
+    return FAILED if not_full else PASSED
+
+
+def _search_deeply(names: list[str], part: str, seed: int, seconds: float) -> int:
+    """Run the deep search on both correct solutions of each part. It must find nothing."""
+    from distlab.grade.selfcheck.many_seeds import search_deeply
+
+    runs = findings = 0
+    spent = 0.0
+    for ask, result in search_deeply(names, seed, seconds, part=part):
+        runs += result.runs
+        spent += result.seconds
+        findings += len(result.findings)
+        number = ask.lab.removeprefix("lab").partition("_")[0]
+        click.echo(
+            f"  {'BAD ' if result.findings else 'ok  '}  {ask.solution} {number}{ask.part}: "
+            f"{result.runs:,} runs, {result.contexts:,} contexts"
+        )
+        for code, found in result.findings:
+            click.echo(f"        {code or 'crash'}, {found_by(found.found)}: {found.reason}")
+            click.echo(f"          make replay ID={found.counterexample} SOLUTION={ask.solution}")
+    click.echo(f"{runs:,} runs in {spent:,.0f} s of CPU time, {findings} findings")
+    return FAILED if findings else PASSED
+
+
+def _tell(done: SeedsOfPart) -> None:
+    """Print a line for a batch of seeds, and one for each way in which a promise was not kept."""
+    number = done.lab.removeprefix("lab").partition("_")[0]
+    mark = "BAD " if done.not_full else "ok  "
+    click.echo(
+        f"  {mark}  {done.solution} {number}{done.part}: seeds {done.seeds[0]} to {done.seeds[-1]}"
+    )
+    seeds: dict[str, list[int]] = {}
+    for seed, result in done.not_full.items():
+        for promise in result.promises:
+            if promise.state is not State.PASSED:
+                broken = promise.broken
+                why = (
+                    f"{found_by(broken.found)}: {broken.reason}"
+                    if broken
+                    else "; ".join(promise.unseen)
+                )
+                seeds.setdefault(f"{promise.code} {promise.state}, {why}", []).append(seed)
+    for what, (first, *others) in seeds.items():
+        click.echo(f"        seed {first}{f' and {len(others)} more' if others else ''}, {what}")
+
+
+def _try_slips(names: list[str], part: str, count: int, seed: int, list_unnoticed: bool) -> int:
+    """Grade beginners' slips: each must be reported within seconds, with its place, and not as an error of distlab."""
+    from distlab.grade.selfcheck.many_slips import chosen as chosen_slips
+    from distlab.grade.selfcheck.many_slips import try_slips
+
+    tried = troubled = 0
+    unnoticed = []
+    for told in try_slips(chosen_slips(names, part, count, seed)):
+        tried += 1
+        if told.trouble:
+            troubled += 1
+            click.echo(f"  BAD   {told.slip.function} {told.slip.kind}: {told.trouble}")
+        elif not told.is_noticed:
+            unnoticed.append(f"{told.slip.function} {told.slip.kind}")
+    for line in sorted(unnoticed) if list_unnoticed else ():
+        click.echo(f"  full points: {line}")
+    click.echo(
+        f"{tried:,} slips: {tried - troubled - len(unnoticed):,} told as they should be, "
+        f"{troubled:,} not, {len(unnoticed):,} keep full points"
+    )
+    return FAILED if troubled else PASSED
+
+
+def _leave_out_statements(names: list[str], part: str, solution: str) -> int:
+    """Grade a correct solution without each of its statements in turn: each must be missed, or be listed as idle."""
+    from distlab.grade.selfcheck.many_slips import chosen_omissions, try_slips
+    from distlab.grade.selfcheck.omissions import Omission, idle_with_reason, outermost
+    from distlab.grade.solution import load_lab
+
+    tried = 0
+    idle = []
+    for told in try_slips(chosen_omissions(names, part, solution), solution=solution):
+        tried += 1
+        assert isinstance(told.slip, Omission)
+        if told.fault:
+            click.echo(f"  BAD   {told.slip.place} {told.slip.kind}: {told.trouble}")
+        elif not told.is_noticed:
+            idle.append(told.slip)
+    listed = {name: idle_with_reason(load_lab(name), solution) for name in names}
+    unknown = [o for o in outermost(idle) if o.key not in listed[o.function.lab]]
+    for each in unknown:
+        click.echo(f"  idle  {each.place} {each.function.name}: {each.key[-1]}")
+    click.echo(
+        f"{tried:,} statements left out, one at a time: {tried - len(idle):,} missed by a promise, "
+        f"{len(idle):,} idle, {len(unknown):,} of them without a reason"
+    )
+    return FAILED if unknown else PASSED
+
+
+def _ask_for_names(names: list[str], part: str, count: int, seed: int) -> int:
+    """Have known bugs named in programs of another build: nine of ten names must be right."""
+    from distlab.grade.selfcheck.verify import names_of_mutants
+
+    told: dict[str, Counter[str]] = {"known": Counter(), "not known": Counter()}
+    for done in names_of_mutants(names, part=part, count=count, seed=seed):
+        for case, name in (("known", done.known), ("not known", done.unknown)):
+            verdict = done.verdict(name)
+            told[case][verdict] += 1
+            if verdict == "wrong":
+                click.echo(f"  BAD   {done.part} {done.bug} ({case}) is called {name}")
+    for case, verdicts in told.items():
+        figures = ", ".join(f"{verdicts[v]} {v}" for v in ("right", "twin", "wrong", "silent"))
+        click.echo(f"the bug is {case}: {figures}")
+    verdicts = told["known"] + told["not known"]
+    named = verdicts.total() - verdicts["silent"]
+    return FAILED if 10 * verdicts["wrong"] > named else PASSED
+
+
+def _what_is_wrong(kill: object) -> list[str]:
+    from distlab.grade.selfcheck.verify_mutant import Kill
+
+    assert isinstance(kill, Kill)
+    wrong = []
+    if not kill.passes_smoke_test:
+        wrong.append("it shows in the first schedule of its part, which a known bug must pass")
+    if kill.is_witnessed is False:
+        wrong.append("its recorded witness does not show it: record it anew")
+    if not kill.caught_by:
+        wrong.append("it SURVIVES")
+    elif kill.expected not in kill.caught_by:
+        wrong.append(f"it was to break {kill.expected}, and breaks {', '.join(kill.caught_by)}")
+    return wrong

@@ -1,0 +1,142 @@
+"""Client of the running log, for ``distlab log``: requests, and Kafka's error codes in words.
+
+Requests go through the cluster's gateway, which looks for the partition's leader for up to 15 seconds.
+"""
+
+from __future__ import annotations
+
+import importlib
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+
+from distlab.cli.program import NotReady
+from distlab.cli.state_folder import own_folder
+from distlab.core.values import SECOND, Info, Ok, Operation
+from distlab.grade.solution import load_lab
+
+_LAB: Final = "lab2_log"
+_GATEWAY: Final = "gateway"
+
+WORDS: Final = {
+    "UNKNOWN_TOPIC_OR_PARTITION": "there is no such topic or partition; `distlab log topics` lists them",
+    "TOPIC_ALREADY_EXISTS": "there is a topic of that name already",
+    "INVALID_TOPIC_EXCEPTION": "a topic's name has letters, digits, '.', '_' and '-', 100 at most",
+    "INVALID_PARTITIONS": "a topic has 1 to 64 partitions",
+    "INVALID_REPLICATION_FACTOR": "there are not so many brokers to keep a copy each",
+    "MESSAGE_TOO_LARGE": "a record and what is sent with it has one megabyte at most",
+    "OFFSET_OUT_OF_RANGE": "there is nothing at that offset: it was deleted, or not written yet",
+    "INVALID_RECORD": "a record is a line of text in UTF-8",
+    "CORRUPT_MESSAGE": "what is stored there does not fit its checksum; another broker has it: crash the leader",
+    "UNSUPPORTED_COMPRESSION_TYPE": "the batch is intact, but compressed with snappy, lz4 or zstd; "
+    "read it with a Kafka client such as kcat, or produce with gzip",
+    "RECORD_LIST_TOO_LARGE": "the batch is intact, but decompresses to more than 16 MB; read it with a Kafka client",
+    "INVALID_COMPRESSED_DATA": "the batch matches its checksum, but its producer sent invalid gzip data",
+    "NOT_LEADER_OR_FOLLOWER": "whoever was asked does not lead the partition, and a leader could not be found in time",
+    "LEADER_NOT_AVAILABLE": "nobody leads the partition: all that were in sync are down",
+    "NOT_ENOUGH_REPLICAS": "fewer replicas are in sync than min.insync.replicas asks for; nothing was written",
+    "NOT_ENOUGH_REPLICAS_AFTER_APPEND": "too few replicas were in sync to be sure; it may be in the log",
+    "REQUEST_TIMED_OUT": "no answer in time; what was to be written may be in the log",
+    "COORDINATOR_NOT_AVAILABLE": "nobody looks after groups now; `distlab log describe` tells who is down",
+    "GROUP_ID_NOT_FOUND": "nobody has ever consumed as that group; `distlab log groups` lists them",
+    "INVALID_GROUP_ID": "a group's name has letters, digits, '.', '_' and '-', 100 at most",
+    "UNKNOWN_MEMBER_ID": "the member is not in its group any more, and another one may read on in its place",
+    "UNKNOWN_PRODUCER_ID": "the producer was started anew meanwhile; what was under way may be in the log",
+    "SEAT_TAKEN": "all members, or producers, are in use; one is free a moment after whoever uses it ends",
+}
+"""Kafka error code -> its meaning, and what to do."""
+
+UNREADABLE: Final = (
+    "UNSUPPORTED_COMPRESSION_TYPE",
+    "RECORD_LIST_TOO_LARGE",
+    "INVALID_COMPRESSED_DATA",
+)
+"""Error codes for an intact batch that ``consume`` cannot decompress."""
+
+
+class Cluster:
+    """Connection to the running cluster."""
+
+    def __init__(self) -> None:
+        from distlab.live.supervision.control_socket import ControlClient, NotRunning
+
+        load_lab(_LAB)
+        self.requests: Any = importlib.import_module(f"grading.{_LAB}.playground.requests")
+        self.table: Any = importlib.import_module(f"grading.{_LAB}.playground.status_table")
+        self.brokers: Any = importlib.import_module(f"labs.{_LAB}.brokers")
+        where = own_folder() / "live" / _LAB / "door"
+        nobody = "no log is running here. Start one in another terminal: make live LAB=2 KEEP=1"
+        try:
+            self._client = ControlClient(Path(where.read_text()))
+        except (FileNotFoundError, NotRunning):
+            raise NotReady(nobody) from None
+
+    def ask(self, operation: Operation, node: str = _GATEWAY) -> Any:
+        """Send an operation to the gateway, or to ``node``; returns its result. Raises ``Refusal``."""
+        from distlab.live.supervision.control_socket import NotRunning
+
+        try:
+            outcome = self._client.ask(node, operation)
+        except NotRunning:
+            raise NotReady("the log has ended meanwhile") from None
+        if isinstance(outcome, Ok):
+            return outcome.value
+        about = "nobody knows whether it was done" if isinstance(outcome, Info) else ""
+        raise Refusal(outcome.reason, about)
+
+    def borrow(self, request: Operation, nodes: Iterable[str]) -> tuple[int, str]:
+        """Lease the first free one of these nodes: its token, and its name. Raises ``Refusal``."""
+        refusals = []
+        for node in nodes:
+            try:
+                return self.ask(request, node), node
+            except Refusal as refusal:
+                refusals.append(refusal)
+        raise max(refusals, key=lambda refusal: refusal.code == self.requests.TAKEN)
+
+    def partitions(self, topic: str) -> list[Any]:
+        """The controller's state of a topic's partitions, or of all topics'. Raises ``Refusal`` if there is none."""
+        kind: Any = self.brokers.PartitionState
+        found = [msgspec.convert(each, kind) for each in self.ask(self.requests.List())]
+        found.sort(key=lambda state: self.table.in_order(state.partition))
+        found = [s for s in found if topic in ("", s.partition.rpartition("-")[0])]
+        if topic and not found:
+            raise Refusal("UNKNOWN_TOPIC_OR_PARTITION", topic)
+        return found
+
+    def statuses(self) -> list[Any]:
+        """Each broker's state of its partitions."""
+        probes = self._client.probe().probes
+        kind = self.brokers.BrokerProbe
+        return list(
+            self.table.statuses(
+                {
+                    name: msgspec.convert(probe, kind)
+                    for name, probe in probes.items()
+                    if isinstance(probe, dict) and probe.keys() == {"replicas"}
+                }
+            )
+        )
+
+    def crash(self, node: str, seconds: float) -> None:
+        self._client.crash(node, int(seconds * SECOND))
+
+    def nodes(self) -> list[Any]:
+        return list(self._client.probe().nodes)
+
+
+class Refusal(Exception):
+    """The log has refused a request, with an error code."""
+
+    def __init__(self, code: str, about: str = "") -> None:
+        super().__init__(code)
+        self.code = code
+        self.about = about
+
+    def __str__(self) -> str:
+        words = WORDS.get(self.code, "")
+        return (
+            f"{self.code}{f' ({self.about})' if self.about else ''}{f': {words}' if words else ''}"
+        )

@@ -1,0 +1,380 @@
+"""``distlab live``: runs a lab as real processes under real faults, and shows its progress.
+
+The run is :func:`distlab.grade.live.perform`; its workload and faults are in the lab's ``live.py``. Its files are in
+``.distlab/live/<lab>`` until the lab's next run.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+import importlib.util
+import os
+import shutil
+import time
+import traceback
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+import click
+from rich.live import Live as Alive
+from rich.text import Text
+
+from distlab.check import Verdict
+from distlab.cli.paths import Typed
+from distlab.cli.program import FAILED, INTERRUPTED, MORE_FILES, PASSED, NotReady, usage
+from distlab.cli.state_folder import own_folder
+from distlab.cli.terminal.screen import Screen, joined, styled, wrapped
+from distlab.core import source
+from distlab.core.errors import StudentError, headline
+from distlab.grade.lab import Lab, Part
+from distlab.grade.live import (
+    BadInput,
+    Judged,
+    LiveReport,
+    Moment,
+    NotFit,
+    live_module,
+    perform,
+    staged,
+)
+from distlab.grade.playground import serve
+from distlab.grade.solution import SOLUTIONS, NoSuchThing, find_lab_name, load_lab, load_whole, root
+from distlab.live.system.file_locks import exclusive
+from distlab.live.system.forkserver import fork_server
+from distlab.live.system.rlimits import FEWEST_FILES, allow_many_files
+from distlab.trace import Event, Kind
+from distlab.trace.labels import event_words
+
+_EVERY = 5.0
+"""Seconds between two progress lines, if standard output is no terminal."""
+
+
+@click.command()
+@click.option("--lab", default="", help="which lab: 0, lab1, lab1_mapreduce")
+@click.option("--part", default="", help="a part that has a live run of its own: d of lab 2")
+@click.option(
+    "--input",
+    "source",
+    type=Typed(),
+    default="",
+    help="what it works on: a folder, for labs that read one",
+)
+@click.option("--solution", default="own", help="whose: own, reference, alternative")
+@click.option(
+    "--keep", is_flag=True, help="no faults and no judge: run it until Ctrl-C, to be used"
+)
+def live(lab: str, part: str, source: str, solution: str, keep: bool) -> int:
+    """Run a lab as real processes under real faults."""
+    if not lab:
+        usage("which lab? Say LAB=1")
+    if solution not in SOLUTIONS:
+        raise NoSuchThing("solution", solution, SOLUTIONS)
+    name = find_lab_name(lab)
+    if (files := allow_many_files()) < FEWEST_FILES:
+        raise NotReady(
+            f"only {files} files may be open at once here, and a live run needs {FEWEST_FILES}: {MORE_FILES}"
+        )
+    fork_server()  # it imports while this process does
+    known = load_lab(name)
+    module = live_module(known, part)
+    if module is None or (part and keep):
+        usage(f"part {part} has no live run of its own; without PART the whole lab is run")
+    if keep:
+        module = f"grading.{name}.playground"
+    if importlib.util.find_spec(module) is None:
+        if keep:
+            usage(f"{name} cannot be kept running: it has nothing for people to use")
+        raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
+    with _locked_folder(own_folder() / "live", name) as folder:
+        if keep:
+            return _keep(module, known, solution, folder)
+        return _run(module, known, solution, Path(source) if source else None, folder)
+
+
+def _run(module: str, known: Lab, solution: str, source: Path | None, folder: Path) -> int:
+    screen = Screen()
+    try:
+        loaded, missing = load_whole(known, solution)
+        stage = staged(module, loaded, source, folder)
+    except BadInput as error:
+        usage(str(error))
+    except NotFit as error:
+        raise NotReady(str(error)) from error
+    except Exception as error:
+        screen.say(f"{known.name} cannot begin: {why_not(error, known)}", "bad")
+        return FAILED
+    screen.show(Head(f"{known.name} live", solution, [*stage.head, *_stand_ins(missing)]))
+    _forget_earlier(folder)
+    try:
+        with _painter(screen) as paint:
+            report = perform(stage, folder, paint)
+    except KeyboardInterrupt:
+        screen.say(
+            f"stopped: every process has ended. Kept: {_shown(folder)} (events, logs, the nodes' files)"
+        )
+        return INTERRUPTED
+    screen.show(Ending(report, folder))
+    return PASSED if report.is_passed else FAILED
+
+
+def why_not(error: Exception, known: Lab) -> str:
+    """The error in the student's program that keeps the lab from starting. Raises ``error`` if it is not theirs."""
+    folder = root() / "labs" / known.name
+    found = source.explained(error, [folder])
+    places = [
+        f" ({Path(place.filename).name}, line {place.lineno})"
+        for place in traceback.extract_tb(error.__traceback__)
+        if Path(place.filename).is_relative_to(folder)
+    ]
+    if isinstance(found, SyntaxError):  # its headline names the place
+        return headline(found)
+    if not places and not isinstance(found, (NotImplementedError, StudentError)):
+        raise error
+    return f"{headline(found)}{''.join(places[-1:])}"
+
+
+def _stand_ins(missing: Sequence[Part]) -> list[str]:
+    """Lines that say which parts the reference solution plays, because the student has not written them."""
+    codes = ", ".join(part.code for part in missing)
+    return [f"not written yet, and played by the reference: {codes}"] if missing else []
+
+
+def _keep(module: str, known: Lab, solution: str, folder: Path) -> int:
+    screen = Screen()
+    try:
+        loaded, missing = load_whole(known, solution)
+        playground = importlib.import_module(f"{module}.cluster").playground(loaded)
+    except Exception as error:
+        screen.say(f"{known.name} cannot begin: {why_not(error, known)}", "bad")
+        return FAILED
+    screen.show(Head(f"{known.name} running", solution, [*playground.about, *_stand_ins(missing)]))
+    _forget_earlier(folder)
+    try:
+        with _painter(screen) as paint:
+            serve(playground, folder, paint)
+    except KeyboardInterrupt:
+        screen.say(f"stopped: every process has ended. Kept until the next run: {_shown(folder)}")
+        return INTERRUPTED
+
+
+@contextlib.contextmanager
+def _locked_folder(folder: Path, name: str) -> Iterator[Path]:
+    """The folder of the run's files, locked against other runs.
+
+    The files of the earlier run are deleted when this one begins (:func:`_forget_earlier`), and stay if it does not.
+    """
+    folder.mkdir(parents=True, exist_ok=True)
+    lock = folder / f"{name}.lock"
+    with contextlib.ExitStack() as stack:
+        try:
+            stack.enter_context(exclusive(lock))
+        except BlockingIOError:
+            raise NotReady(
+                f"{name} is running live in this folder already: one at a time. "
+                f"If it is not, delete {_shown(lock)}"
+            ) from None
+        place, earlier = folder / name, _earlier(folder / name)
+        if place.exists():
+            _forget_earlier(place)
+            place.rename(earlier)
+        place.mkdir()
+        try:
+            yield place
+        finally:
+            if earlier.exists():
+                shutil.rmtree(place)
+                earlier.rename(place)
+
+
+def _earlier(place: Path) -> Path:
+    return place.with_name(f"{place.name}.earlier")
+
+
+def _forget_earlier(place: Path) -> None:
+    if _earlier(place).exists():
+        shutil.rmtree(_earlier(place))
+
+
+def _shown(folder: Path) -> str:
+    return os.path.relpath(folder)
+
+
+# -- while it runs ----------------------------------------------------------------------------------------------------
+
+
+class Head:
+    """View before the run: workload and planned faults."""
+
+    def __init__(self, title: str, solution: str, about: Sequence[str]) -> None:
+        self.title, self.solution, self.about = title, solution, about
+
+    def render(self, width: int) -> list[Text]:
+        title = self.title + (f" - {self.solution}" if self.solution != "own" else "")
+        lines = [styled(title, "head")]
+        for text in self.about:
+            lines += [styled(line) for line in wrapped(text, width, "    ", "  ")]
+        return lines
+
+
+class Table:
+    """View of the nodes: state, traffic, progress."""
+
+    def __init__(self, moment: Moment) -> None:
+        self.moment = moment
+
+    def render(self, width: int) -> list[Text]:
+        moment = self.moment
+        head = (
+            f"  {'node':<12}{'is':<10}{'pid':>8}{'life':>6}{'jobs':>6}{'messages/s':>12}{'MB/s':>8}"
+        )
+        lines = [styled(head, "dim")]
+        for row in moment.rows:
+            style = "" if row.state == "up" else "fault"
+            lines.append(
+                joined(
+                    f"  {row.address[:11]:<12}", (f"{row.state:<10}", style),
+                    f"{row.pid or '-':>8}{row.incarnation + 1:>6}{row.figures.jobs:>6}"
+                    f"{row.messages:>12,.0f}{row.bytes / 1e6:>8,.1f}",
+                )
+            )  # fmt: skip
+        lines += [styled(f"  {text}") for text in moment.lines]
+        lines.append(styled(f"  {moment.seconds:.0f} s  {moment.doing}".rstrip(), "dim"))
+        return lines
+
+
+class FaultLine:
+    """View of one fault that was applied to a node."""
+
+    def __init__(self, event: Event) -> None:
+        self.event = event
+
+    def render(self, width: int) -> list[Text]:
+        style = "fault" if self.event.kind in (Kind.FAULT, Kind.CRASH) else "dim"
+        first = f"  {self.event.time / 1e6:6.2f} s  {self.event.node:<10}  "
+        words = wrapped(fault_words(self.event), width, " " * len(first), first)
+        return [styled(line, style) for line in words]
+
+
+def fault_words(event: Event) -> str:
+    """A fault in words, with the system call that applied it, such as ``kill -9``."""
+    if event.kind == Kind.FAULT:
+        name = type(event.what).__name__
+        if name == "Pause":
+            return f"stopped (SIGSTOP) for {event.what.duration / 1e6:.1f} s"
+        if name == "Crash":
+            after = event.what.restart_after
+            return "killed (kill -9)" + (
+                f", to start again after {after / 1e6:.1f} s" if after else ""
+            )
+    if event.kind == Kind.CRASH:
+        return f"its process ends: {str(event.what).splitlines()[0]}"
+    return event_words(event)
+
+
+@contextlib.contextmanager
+def _painter(screen: Screen) -> Iterator[_Painter]:
+    painter = _Painter(screen)
+    if not screen.is_terminal:
+        yield painter
+        return
+    with Alive(console=screen.console, auto_refresh=False, transient=False) as alive:
+        painter.alive = alive
+        yield painter
+
+
+class _Painter:
+    """Shows progress: repaints a terminal; elsewhere prints a line every :data:`_EVERY` seconds."""
+
+    def __init__(self, screen: Screen) -> None:
+        self.alive: Alive | None = None
+        self._screen = screen
+        self._said_at = time.monotonic()
+        self._said: Sequence[str] = ()
+
+    def __call__(self, moment: Moment) -> None:
+        for event in moment.news:
+            if not (event.kind == Kind.START and event.incarnation == 0) and not (
+                event.kind == Kind.CRASH and str(event.what).startswith("fault: ")
+            ):
+                self._screen.show(FaultLine(event))
+        table = Table(moment)
+        if self.alive is not None:
+            self.alive.update(Text("\n").join(table.render(self._screen.width)), refresh=True)
+        elif moment.doing or (
+            time.monotonic() - self._said_at > _EVERY and moment.lines != self._said
+        ):
+            self._said_at, self._said = time.monotonic(), moment.lines
+            self._screen.lines(styled(f"  {moment.seconds:6.2f} s  {t}") for t in moment.lines)
+            if moment.doing:
+                self._screen.lines([styled(f"  {moment.seconds:6.2f} s  {moment.doing}", "dim")])
+
+
+# -- at its end -------------------------------------------------------------------------------------------------------
+
+
+class Ending:
+    """View after the run: the verdicts, and the folder of its files."""
+
+    def __init__(self, report: LiveReport, folder: Path) -> None:
+        self.report, self.folder = report, folder
+
+    def render(self, width: int) -> list[Text]:
+        report = self.report
+        lines = [Text()]
+        if report.failure is not None:
+            lines += self._failure(width)
+        elif report.given_up:
+            lines += [styled(line, "bad") for line in wrapped(report.given_up, width, "  ")]
+        for one in report.judged:
+            lines += judged_lines(one, width)
+        for fault in report.missed:
+            text = f"{fault} never struck, so this run does not show that it is survived"
+            lines += [styled(line, "odd") for line in wrapped(text, width, " " * 18, "  ?       ")]
+        lines.append(Text())
+        word, style = ("passed", "good") if report.is_passed else ("FAILED", "bad")
+        if report.given_up:
+            word, style = "not judged", "odd"
+        if (
+            report.judged
+            and not report.is_passed
+            and all(one.verdict.is_kept for one in report.judged)
+        ):
+            word, style = "kept, but not put to the test", "odd"
+        lines.append(joined("  ", (word, style), f" after {report.seconds:.1f} s"))
+        lines += [styled(f"  output  {text}") for text in report.kept]
+        lines.append(styled(f"  files   {_shown(self.folder)}", "dim"))
+        return lines
+
+    def _failure(self, width: int) -> list[Text]:
+        failure = self.report.failure
+        assert failure is not None
+        unfinished = failure.error == "NotImplementedError"
+        head = (
+            f"not finished: {failure.reason.partition(': ')[2] or failure.reason} ({failure.address})"
+            if unfinished
+            else f"{failure.address} raised"
+        )
+        style = "odd" if unfinished else "bad"
+        lines = [styled(line, style) for line in wrapped(head, width, "    ", "  ")]
+        return [*lines, *(styled(f"    {line}") for line in failure.report.splitlines())]
+
+
+def judged_lines(one: Judged, width: int) -> list[Text]:
+    """``ok  MR-S1  every output is ...``; for a broken promise also what was expected and what came."""
+    word, style = _word(one.verdict)
+    lines = wrapped(one.promise.title, width, " " * 18, f"{'':10}{one.promise.code:<8}")
+    first = joined("  ", (f"{word:<8}", style), lines[0][10:])
+    found = [first, *(styled(line) for line in lines[1:])]
+    if not one.verdict.is_kept:
+        texts = [one.verdict.reason]
+        if one.verdict.expected or one.verdict.got:
+            texts += [f"expected {one.verdict.expected[:200]}", f"got      {one.verdict.got[:200]}"]
+        found += [styled(x, style) for text in texts for x in wrapped(text, width, " " * 18)]
+    return found
+
+
+def _word(verdict: Verdict) -> tuple[str, str]:
+    if verdict.is_kept:
+        return "ok", "good"
+    return ("FAIL", "bad") if verdict.is_broken else ("?", "odd")

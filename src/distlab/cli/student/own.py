@@ -1,0 +1,45 @@
+"""``distlab own``: scores a student's own test by the mutants that it catches."""
+
+from __future__ import annotations
+
+import contextlib
+
+import click
+
+from distlab.cli.program import FAILED, PASSED, usage
+from distlab.grade.solution import find_lab_name, root
+
+
+@click.command()
+@click.option("--lab", default="", help="which lab: 1, lab1 or lab1_mapreduce")
+def own(lab: str) -> int:
+    """Score your own test (labs/<lab>/own_test.py) by the known bugs that it catches."""
+    from distlab.grade.engine.runner import score_own
+    from distlab.grade.engine.student_tests import BONUS
+    from distlab.grade.lints.verdict_lint import verdict_mistakes
+
+    if not lab:
+        usage("which lab? Say LAB=0")
+    name = find_lab_name(lab)
+    file = f"labs/{name}/own_test.py"
+    with contextlib.suppress(OSError):  # scoring reports a missing or unreadable file
+        for finding in verdict_mistakes({file: (root() / file).read_bytes()}):
+            click.echo(f"warning: {finding}")
+    with click.progressbar(length=100, label="trying the known bugs", width=30) as bar:
+        result = score_own(name, lambda done, of: bar.update(done * 100 // of - bar.pos))
+    if result.objection:
+        click.echo(f"Your own test scores nothing yet: {result.objection}")
+        click.echo("A test must let every correct solution pass before it may accuse a wrong one.")
+        return FAILED
+    for part in result.parts:
+        total = len(part.caught) + len(part.missed)
+        click.echo(
+            f"Part {part.code}: your own test catches {len(part.caught)} of {total} known bugs: "
+            f"{part.points}/{BONUS}"
+        )
+        for mutant in part.caught:
+            click.echo(f"  caught  {mutant}")
+        if part.missed:
+            missed = len(part.missed)
+            click.echo(f"  missed  {missed} more: what could go wrong that you have not tried?")
+    return PASSED

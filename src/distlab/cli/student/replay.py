@@ -1,0 +1,144 @@
+"""``distlab replay``: runs a saved counterexample on the current code, at once or event by event."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from distlab.cli.paths import expanded
+from distlab.cli.program import FAILED, PASSED, NotReady, usage
+from distlab.cli.progress import evidence_for, note_shown, of_one_promise, shown_before
+from distlab.cli.student.grade import Progress, grade
+from distlab.cli.student.stepper import step_through
+from distlab.cli.terminal.screen import Screen
+from distlab.cli.views.failure import FailureScreen, is_nobodys
+from distlab.cli.views.replayed import ReplayVerdict, as_report
+from distlab.core.errors import HarnessBug
+from distlab.grade.engine.children import open_children
+from distlab.grade.engine.replay import NEIGHBOURS, Outcome, Replayed
+from distlab.grade.engine.request import Replay
+from distlab.grade.engine.runner import Step
+from distlab.grade.failures.counterexample import Counterexample, known, load
+from distlab.grade.lab import Lab
+from distlab.grade.reports.result import PromiseResult, Report
+from distlab.grade.solution import NoSuchThing, load_lab
+from distlab.trace.files import read
+
+
+@click.command()
+@click.option(
+    "--id",
+    "name",
+    default="",
+    help="which one: its id, the beginning of it, or a file; default: the one shown last",
+)
+@click.option(
+    "--step", default="", help="1: event by event, with each node's state before and after"
+)
+@click.option("--world", type=click.Choice(["sim", "live"]), default="sim", help="where it runs")
+@click.option("--solution", default="", help="whose code; default: the same as when it was found")
+@click.option(
+    "--neighbours",
+    type=click.IntRange(0),
+    default=NEIGHBOURS,
+    help="how many to try if it passes now",
+)
+def replay(name: str, step: str, world: str, solution: str, neighbours: int) -> int:
+    """Run a saved counterexample on today's code."""
+    if world == "live":
+        raise NotReady(
+            "replay in the live world is not built yet; WORLD=sim replays it in the simulator"
+        )
+    if not name and (failure := shown_before().failure) is not None:
+        return _grade_again(failure, solution or failure.solution)
+    saved, screen = find(name), Screen()
+    if not name.endswith(".json"):
+        note_shown(saved.id)
+    lab = load_lab(saved.lab)
+    with Progress(screen) as progress:
+        answer = ask_again(
+            lab, saved, solution or saved.solution, 0 if step else neighbours, progress
+        )
+    if step and step not in ("0", "no", "false"):
+        if not answer.trace:
+            raise NotReady("this program does not get as far as a first event")
+        trace, head = read(Path(answer.trace).read_bytes())
+        step_through(screen, trace, head)
+        screen.show(ReplayVerdict(saved, answer))
+    else:
+        _show(screen, lab, saved, answer)
+    return FAILED if answer.outcome in (Outcome.BROKEN, Outcome.MOVED) else PASSED
+
+
+def _grade_again(failure: Report, solution: str) -> int:
+    """Grade again what has no run to replay: the broken promise, or its part if the failure is no promise's own."""
+    lab, part, promise = of_one_promise(failure)
+    click.echo(f"{why_no_run(promise)} It is graded again:\n")
+    code: int = click.get_current_context().invoke(
+        grade,
+        lab=lab.name,
+        part=part.code,
+        promise="" if is_nobodys(promise) else promise.code,
+        seed=failure.seed,
+        solution=solution,
+        prior=failure.prior,
+    )
+    return code
+
+
+def why_no_run(promise: PromiseResult) -> str:
+    """A sentence that says why this failure has no run."""
+    if promise.broken is not None and promise.broken.found.startswith("exam"):
+        return "The last failure was in an exam, which has no run: it asks functions, and starts no node."
+    return (
+        "The last failure has no run: the program did not get that far, or no single run shows it."
+    )
+
+
+def find(name: str) -> Counterexample:
+    """The counterexample with this id, or the one shown last. Raises ``NoSuchThing``."""
+    ids = known()
+    if not name:
+        if not ids:
+            usage("no counterexample has been saved yet: make grade finds them, if there are any")
+        last = shown_before().counterexample
+        return load(last if last in ids else ids[0])
+    if name.endswith(".json"):
+        return load(expanded(name))
+    matching = [one for one in ids if one.startswith(name.lower())]
+    if len(matching) > 1:
+        usage(f"{name} may be any of {', '.join(matching)}")
+    if not matching:
+        raise NoSuchThing("counterexample", name, ids[:10])
+    return load(matching[0])
+
+
+def ask_again(
+    lab: Lab, saved: Counterexample, solution: str, neighbours: int, progress: Progress
+) -> Replayed:
+    """Run a counterexample in a child process, on the current code of ``solution``."""
+    ask = Replay(saved.lab, saved.part, saved, solution, saved.prior, neighbours)
+
+    def progressed(done: int, of: int) -> None:
+        progress(Step(lab.name, saved.part, done, of))
+
+    with open_children() as children:
+        answer = children.ask(ask, "0", progressed)
+    if answer is None:
+        raise NotReady(
+            "the process that replayed it had to be killed: the program no longer answers"
+        )
+    if not isinstance(answer, Replayed):
+        raise HarnessBug(f"unexpected answer {answer}")
+    return answer
+
+
+def _show(screen: Screen, lab: Lab, saved: Counterexample, answer: Replayed) -> None:
+    if answer.broken is not None:
+        report, lab_result, part, promise = as_report(lab, saved, answer)
+        run = Path(answer.trace) if answer.outcome is Outcome.BROKEN and answer.trace else None
+        evidence = evidence_for(lab_result, part, promise, run)
+        screen.show(FailureScreen(report, lab_result, part, promise, evidence))
+        screen.say("")
+    screen.show(ReplayVerdict(saved, answer))

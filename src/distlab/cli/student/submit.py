@@ -1,0 +1,111 @@
+"""``distlab submit``: makes the file to hand in."""
+
+from __future__ import annotations
+
+import gzip
+import hashlib
+import io
+import tarfile
+from pathlib import Path
+
+import click
+import msgspec
+
+from distlab import __version__
+from distlab.cli.paths import Typed
+from distlab.cli.program import PASSED, NotReady
+from distlab.cli.progress import last_report
+from distlab.cli.state_folder import shown, spared, write
+from distlab.cli.terminal.screen import Screen, plural
+from distlab.grade.classroom.entries import is_passed_over
+from distlab.grade.classroom.submissions import ARCHIVES, read
+from distlab.grade.lints.import_lint import submission_warnings
+from distlab.grade.publish.install import MANIFEST
+from distlab.grade.solution import find_lab_name, root
+
+LARGEST = 5 * 1024 * 1024
+"""Most bytes of one file in a submission."""
+
+_HEAD = b"\x1f\x8b\x08\0\0\0\0\0\x02\xff"
+"""First bytes of a submission: a gzip header of Python, without file name and time."""
+
+
+@click.command()
+@click.option("--lab", default="", help="only this lab")
+@click.option(
+    "--output",
+    "--out",
+    type=Typed(dir_okay=False, path_type=Path),
+    help="default: submission.tar.gz",
+)
+def submit(lab: str, output: Path | None) -> int:
+    """Make the file to hand in: everything of yours in labs/, and what the last grading said."""
+    labs = root() / "labs"
+    folders = (
+        [labs / find_lab_name(lab)] if lab else sorted(f for f in labs.glob("lab*_*") if f.is_dir())
+    )
+    files = [file for folder in folders for file in _files(folder)]
+    if not files:
+        raise NotReady(f"there is nothing to hand in below {shown(labs)}")
+    target = spared(output, _HEAD) if output else root() / "submission.tar.gz"
+    write(target, archive_of(files))
+    report, screen = last_report(), Screen()
+    screen.say(
+        f"{shown(target)}: {plural(len(files), 'file')} of {', '.join(f.name for f in folders)}"
+    )
+    if not target.name.lower().endswith(ARCHIVES):
+        screen.say(f"  call it {target.name}.tar.gz: graders look at the name", "odd")
+    else:
+        taken = read(target)
+        if taken.refused:
+            screen.say(f"  graders will refuse it: {taken.refused}", "bad")
+        for text in taken.left_out:
+            screen.say(f"  graders will leave out {text}", "odd")
+    for text in submission_warnings(folders):
+        screen.say(f"  {text}", "bad")
+    if report is None:
+        screen.say("  it has not been graded here; make grade does it", "odd")
+    else:
+        screen.say(
+            f"  last graded here: {report.earned}/{report.points} points with practice seeds", "dim"
+        )
+    return PASSED
+
+
+def _files(folder: Path) -> list[Path]:
+    """The student's files, without caches, virtual environments, and the litter of editors and operating systems."""
+    everything = sorted(folder.rglob("*"))
+    generated = {f.parent for f in everything if f.name in ("CACHEDIR.TAG", "pyvenv.cfg")} - {
+        folder
+    }
+    found = [
+        file
+        for file in everything
+        if file.is_file()  # links are followed, as in grading
+        and not is_passed_over(file.relative_to(folder).as_posix())
+        and generated.isdisjoint(file.parents)
+        and file.suffix not in (".pyc", ".pyo", ".bak", ".orig", ".rej", ".tmp")
+    ]
+    for file in found:
+        if file.stat().st_size > LARGEST:
+            raise NotReady(
+                f"{shown(file)} is larger than {LARGEST // 1024**2} MB: is it part of your work?"
+            )
+    return [file for file in found if file.name != MANIFEST]
+
+
+def archive_of(files: list[Path]) -> bytes:
+    """A reproducible tar file: equal work gives equal bytes, without times and user names."""
+    base, buffer = root(), io.BytesIO()
+    contents = {file.relative_to(base).as_posix(): file.read_bytes() for file in files}
+    digests = {name: hashlib.sha256(content).hexdigest() for name, content in contents.items()}
+    index = {"release": __version__, "files": digests}
+    with (
+        gzip.GzipFile(fileobj=buffer, mode="wb", mtime=0) as packed,
+        tarfile.open(fileobj=packed, mode="w") as archive,
+    ):
+        for name, content in {**contents, "submission.json": msgspec.json.encode(index)}.items():
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mode = len(content), 0o644
+            archive.addfile(entry, io.BytesIO(content))
+    return buffer.getvalue()

@@ -1,0 +1,110 @@
+"""``distlab trace``: exports the events of a counterexample to other tools."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import NoReturn
+
+import click
+from click.exceptions import Exit
+
+from distlab.cli.paths import Typed
+from distlab.cli.program import FAILED, PASSED, NotReady
+from distlab.cli.progress import of_one_promise, shown_before
+from distlab.cli.state_folder import own_folder, shown, spared, write
+from distlab.cli.student.grade import failure_screen
+from distlab.cli.student.replay import find, why_no_run
+from distlab.cli.terminal.screen import Screen, styled
+from distlab.grade.failures.counterexample import Counterexample, trace_file
+from distlab.grade.reports.result import Report
+from distlab.trace import Trace
+from distlab.trace.files import Head, lines, read
+from distlab.trace.perfetto import to_perfetto
+from distlab.trace.shiviz import PATTERN, to_shiviz
+from distlab.trace.text import diagram
+
+
+@click.command()
+@click.option("--id", "name", default="", help="which counterexample; default: the one shown last")
+@click.option(
+    "--format",
+    "kind",
+    type=click.Choice(["text", "shiviz", "perfetto", "jsonl"]),
+    default="text",
+    help="for whom",
+)
+@click.option(
+    "--input", "file", type=Typed(exists=True, dir_okay=False), help="a trace file instead"
+)
+@click.option(
+    "--output", "--out", type=Typed(dir_okay=False), help="where to; - for standard output"
+)
+def trace(name: str, kind: str, file: str | None, output: str | None) -> int:
+    """Write a counterexample's events for other tools."""
+    events, head, saved = load_trace(name, file)
+    if kind == "text" and output is None:
+        screen = Screen()
+        for line in diagram(
+            events, nodes=head.nodes, evidence=head.evidence, width=screen.width, writes=True
+        ):
+            screen.lines([styled(line.text, line.style)])
+        return PASSED
+    suffix, mark, make = _FORMATS[kind]
+    content = make(events, head)
+    if output == "-":
+        click.echo(content, nl=False)
+        return PASSED
+    stem = saved.id if saved else Path(file or "trace").stem
+    target = Path(output) if output else own_folder() / "traces" / f"{stem}{suffix}"
+    write(spared(target, mark), content)
+    click.echo(shown(target))
+    if kind == "shiviz":
+        click.echo(f"in ShiViz, give this as the log's pattern:  {PATTERN}")
+    if kind == "perfetto":
+        click.echo("open it at https://ui.perfetto.dev (the file stays on your machine)")
+    return PASSED
+
+
+_FORMATS: dict[str, tuple[str, bytes, Callable[[Trace, Head], str | bytes]]] = {
+    "text": (
+        ".txt",
+        b"    ms  ",
+        lambda t, h: (
+            "\n".join(x.text for x in diagram(t, nodes=h.nodes, evidence=h.evidence)) + "\n"
+        ),
+    ),
+    "shiviz": (".shiviz.log", b'": 1}\n', lambda t, h: to_shiviz(t)),
+    "perfetto": (".perfetto.json", b"traceEvents", lambda t, h: to_perfetto(t)),
+    "jsonl": (
+        ".jsonl",
+        b'{"trace":',
+        lambda t, h: b"".join(line + b"\n" for line in lines(t.events, h)),
+    ),
+}
+"""Format -> (file suffix, bytes that each such file contains, function that makes its content)."""
+
+
+def _show_without_run(failure: Report) -> NoReturn:
+    """Show the failure again, and how to repeat it: it has no run to draw."""
+    lab, part, promise = of_one_promise(failure)
+    click.echo(f"{why_no_run(promise)} This is what was seen:\n")
+    Screen().show(failure_screen(failure, lab, part, promise))
+    raise Exit(FAILED)
+
+
+def load_trace(name: str, file: str | None) -> tuple[Trace, Head, Counterexample | None]:
+    if file is not None:
+        events, head = read(Path(file).read_bytes(), file)
+        return events, head, None
+    if not name and (failure := shown_before().failure) is not None:
+        _show_without_run(failure)
+    saved = find(name)
+    try:
+        events, head = read(trace_file(saved.id).read_bytes(), saved.id)
+    except FileNotFoundError:
+        raise NotReady(
+            f"{saved.id} has no recorded run beside it (it did not come far enough, or was made elsewhere); "
+            f"make replay ID={saved.id} runs it"
+        ) from None
+    return events, head, saved

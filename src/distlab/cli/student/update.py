@@ -1,0 +1,98 @@
+"""``distlab update``: installs a new release over an old one, and keeps the files that the student has changed."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+import click
+
+from distlab.cli.paths import Typed
+from distlab.cli.program import PASSED, NotReady, usage
+from distlab.cli.state_folder import require_project, shown, write
+from distlab.cli.terminal.screen import Screen, plural
+from distlab.grade.publish.install import apply, changes, read_manifest
+from distlab.grade.publish.release import MANIFEST
+from distlab.grade.solution import root
+
+_OURS = ("__pycache__", ".distlab", ".venv")
+"""Folders that commands create; they are ignored."""
+
+
+@click.command()
+@click.option(
+    "--input",
+    "source",
+    type=Typed(exists=True, file_okay=False, path_type=Path),
+    help="the folder of the new release",
+)
+def update(source: Path | None) -> int:
+    """Bring in a new release without losing work."""
+    if any((require_project() / "grading").glob("lab*_*/reference")):
+        raise NotReady(
+            "this is the whole project and not a student's release, so there is nothing to update: use git. "
+            "In a release, update replaces everything but what you changed"
+        )
+    if source is None or not (source / MANIFEST).exists():
+        usage(
+            f"which release? make update INPUT=folder, where it is unpacked (it has a {MANIFEST})"
+        )
+    # The files as they are in the new release's folder, with an instructor's changes. A missing file, as of an archive
+    # that was unpacked in part, stays as it is here.
+    tree: dict[str, bytes] = {}
+    missing = 0
+    for path in read_manifest(source / MANIFEST):
+        if (source / path).is_file():
+            tree[path] = (source / path).read_bytes()
+        else:
+            missing += 1
+            if (root() / path).is_file():
+                tree[path] = (root() / path).read_bytes()
+    screen = Screen()
+    done, kept = deliver(tree, root(), screen)
+    if missing:
+        screen.say(
+            f"  missing in {shown(source)}, and left as they are: {plural(missing, 'file')}", "odd"
+        )
+    screen.say(f"{plural(done, 'file')} brought up to date, {kept} kept")
+    return PASSED
+
+
+def deliver(tree: Mapping[str, bytes], folder: Path, screen: Screen) -> tuple[int, int]:
+    """Install the release ``tree`` into ``folder``; keeps and lists the files that somebody has changed.
+
+    Returns the number of files added, replaced or removed, and of those kept.
+    """
+    todo = changes(folder, tree, manifest=MANIFEST)
+    apply(folder, tree, todo, manifest=MANIFEST)
+    kept = [change for change in todo if change.kind == "keep"]
+    if same := [change.path for change in kept if change.is_old_news]:
+        screen.say(f"  kept      {', '.join(same)}: yours, and the release has nothing new there")
+    others = [change.path for change in kept if not change.is_old_news]
+    for path in others:
+        screen.say(f"  kept      {path}: you have changed it", "odd")
+        if path in tree:
+            beside = write(folder / ".distlab" / "update" / path, tree[path])
+            screen.say(f"            the release's own is {shown(beside)}", "dim")
+        else:
+            screen.say("            the release has it no more", "dim")
+    if set(others) & tree.keys():
+        screen.say("  to take the release's own, copy it over yours", "dim")
+    return len(todo) - len(kept), len(kept)
+
+
+def foreign(tree: Mapping[str, bytes], folder: Path) -> Iterator[str]:
+    """Paths in ``folder`` that are not the release's: files, and folders without any of its files."""
+    folders = {str(above) for path in tree for above in Path(path).parents}
+    for place, inner, files in os.walk(folder):
+        here = Path(place).relative_to(folder)
+        for name in sorted(files):
+            path = (here / name).as_posix()
+            if path not in tree and path != MANIFEST:
+                yield path
+        inner[:] = sorted(set(inner) - set(_OURS))
+        for name in inner.copy():
+            if str(here / name) not in folders:
+                inner.remove(name)
+                yield f"{(here / name).as_posix()}/"

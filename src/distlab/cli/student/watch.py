@@ -1,0 +1,251 @@
+"""``distlab watch``: on every save, replays the last counterexample, then grades with few random runs.
+
+Theory of operation. Four times a second the sizes and modification times of the lab's files are compared (the only
+portable way). Grading starts when nothing has changed for :data:`CALM` and all files parse: editors write in steps.
+Each grading uses a new child process, so that none of the student's code stays loaded here. The last verdict stays on
+the screen until the next one. Without a keyboard, verdicts are printed until Ctrl-C.
+"""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import time
+from pathlib import Path
+
+import click
+from msgspec import Struct
+
+from distlab.cli.program import PASSED, NotReady, usage
+from distlab.cli.progress import forget_mended, remember
+from distlab.cli.student.grade import failure_screen, options
+from distlab.cli.student.hint import hint
+from distlab.cli.student.replay import replay
+from distlab.cli.student.show import show
+from distlab.cli.targets import chosen
+from distlab.cli.terminal.keys import Keys
+from distlab.cli.terminal.screen import Screen, plural, seconds
+from distlab.cli.views.lab_page import LabPage
+from distlab.cli.views.states import BROKEN
+from distlab.core import source
+from distlab.core.errors import DistlabError
+from distlab.grade.engine.children import open_children
+from distlab.grade.engine.replay import Outcome, Replayed
+from distlab.grade.engine.request import Replay
+from distlab.grade.engine.runner import Request, grade
+from distlab.grade.failures.counterexample import Counterexample, known, load
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report
+from distlab.grade.solution import root
+
+QUICK_RUNS = 60
+"""Random schedules per part on every save."""
+LOOK_EVERY = 0.25
+CALM = 0.15
+"""Seconds without a change after which a save is taken to be over."""
+KEYS = "h hint   n next failure   d picture   r replay   a all runs   q quit"
+
+Stamp = dict[str, tuple[int, int]]
+
+
+@click.command()
+@options
+def watch(lab: str, part: str, promise: str, seed: int, solution: str, prior: str) -> int:
+    """Grade quickly on every save, last counterexample first."""
+    if not lab and not part:
+        usage("which lab? Say LAB=1")
+    if solution != "own":
+        usage("watch grades your own work; make grade takes SOLUTION=")
+    request = chosen(lab, part, promise, seed, solution, prior, runs=QUICK_RUNS)
+    with Keys() as keys:
+        _Watch(request, Screen(), keys).run()
+    return PASSED
+
+
+class Failure(Struct, frozen=True):
+    """A promise broken in the last grading."""
+
+    report: Report
+    lab: LabResult
+    part: PartResult
+    promise: PromiseResult
+
+
+class _Watch:
+    """The loop, and the state of its screen."""
+
+    def __init__(self, request: Request, screen: Screen, keys: Keys) -> None:
+        self.request = request
+        self.screen = screen
+        self.keys = keys
+        self.folder = root() / "labs" / request.labs[0]
+        self.failures: list[Failure] = []
+        self.at = 0
+        """Index of the failure shown."""
+        if not self.folder.is_dir():
+            raise NotReady(f"there is no folder {self.folder}")
+
+    def run(self) -> None:
+        """Run until ``q`` or Ctrl-C."""
+        seen: Stamp = {}
+        while True:
+            now = stamp(self.folder)
+            if now != seen:
+                time.sleep(CALM)
+                if stamp(self.folder) != now:
+                    continue
+                seen = now
+                self._saved()
+            if self._key(self.keys.wait(LOOK_EVERY)):
+                return
+
+    def _saved(self) -> None:
+        if broken := unparsed(self.folder):
+            self.screen.say(f"  waiting: {broken}", "odd")
+            return
+        began = time.monotonic()
+        self._clear()
+        self._last_counterexample()
+        self._grade(self.request, began)
+
+    def _last_counterexample(self) -> None:
+        """Replay the lab's newest counterexample: the quickest answer."""
+        saved = last_of(self.request.labs[0])
+        if saved is None:
+            return
+        ask = Replay(saved.lab, saved.part, saved, "own", saved.prior, 0)
+        with contextlib.suppress(DistlabError), open_children() as children:
+            answer = children.ask(ask, "0")
+            if isinstance(answer, Replayed):
+                told = {
+                    Outcome.BROKEN: ("still broken", "bad"),
+                    Outcome.FIXED: ("passes now", "good"),
+                    Outcome.VOID: ("no longer applies", "odd"),
+                }
+                word, style = told.get(answer.outcome, (answer.outcome.value, "odd"))
+                self.screen.say(
+                    f"  last counterexample {saved.id} ({saved.promise or 'error'}): {word}", style
+                )
+
+    def _grade(self, request: Request, began: float) -> None:
+        try:
+            report = grade(request)
+        except DistlabError as error:
+            self.screen.say(f"  not graded: {str(error).splitlines()[0]}", "bad")
+            return
+        if (
+            request.runs is None
+        ):  # with few runs much stays unknown: keep that out of the progress page
+            remember(report)
+        forget_mended(report)
+        if report.fault:
+            self.screen.say(f"  not graded: {report.fault.splitlines()[0]}", "bad")
+        self.failures = [
+            Failure(report, lab, part, promise)
+            for lab in report.labs
+            for part in lab.parts
+            for promise in part.promises
+            if promise.state in BROKEN
+        ]
+        self.at = 0
+        for lab in report.labs:
+            self.screen.show(LabPage(lab))
+        self.screen.say("")
+        if self.failures:
+            self._show_failure()
+        runs = (
+            "all runs" if request.runs is None else f"quick: {plural(request.runs, 'run')} a part"
+        )
+        self.screen.say(
+            f"  {runs}, {seconds(time.monotonic() - began)}. Waiting for a save.", "dim"
+        )
+        self._show_keys()
+
+    def _show_failure(self) -> None:
+        one = self.failures[self.at]
+        self.screen.show(failure_screen(one.report, one.lab, one.part, one.promise))
+        if len(self.failures) > 1:
+            self.screen.say(f"  failure {self.at + 1} of {len(self.failures)}", "dim")
+
+    def _show_keys(self) -> None:
+        if self.screen.is_terminal:
+            self.screen.say(f"  {KEYS}", "dim")
+
+    def _clear(self) -> None:
+        if self.screen.is_terminal:
+            self.screen.console.clear()
+        else:
+            self.screen.say("")
+
+    # -- keys -----------------------------------------------------------------------------------------------------
+
+    def _key(self, key: str) -> bool:
+        """Carry out a key's command; True to quit."""
+        one = self.failures[self.at] if self.failures else None
+        name = one.promise.broken.counterexample if one and one.promise.broken else ""
+        match key:
+            case "q":
+                return True
+            case "a":
+                self._clear()
+                self._grade(_whole(self.request), time.monotonic())
+            case "n" if self.failures:
+                self.at = (self.at + 1) % len(self.failures)
+                self._clear()
+                self._show_failure()
+                self._show_keys()
+            case "h":
+                arguments = ["--lab", self.request.labs[0]]
+                self._command(hint, [*arguments, *(["--promise", one.promise.code] if one else [])])
+            case "d" if name:
+                self._command(show, ["--id", name, "--open"])
+            case "r" if name:
+                self._command(replay, ["--id", name])
+        return False
+
+    def _command(self, command: click.Command, arguments: list[str]) -> None:
+        """Run another command; its errors are printed, and the loop goes on."""
+        self.screen.say("")
+        try:
+            command.main(arguments, standalone_mode=False)
+        except (DistlabError, click.ClickException) as error:
+            text = error.format_message() if isinstance(error, click.ClickException) else str(error)
+            self.screen.say(f"  {text}", "odd")
+
+
+def _whole(request: Request) -> Request:
+    import msgspec
+
+    return msgspec.structs.replace(request, runs=None)
+
+
+def stamp(folder: Path) -> Stamp:
+    """Source file -> modification time and size."""
+    found: Stamp = {}
+    for file in folder.rglob("*.py"):
+        with contextlib.suppress(OSError):  # it may vanish meanwhile: editors rename files
+            status = file.stat()
+            found[str(file)] = status.st_mtime_ns, status.st_size
+    return found
+
+
+def unparsed(folder: Path) -> str:
+    """The first file that does not parse, with the error; empty if all do."""
+    for file in sorted(folder.rglob("*.py")):
+        try:
+            ast.parse(file.read_bytes())
+        except (OSError, SyntaxError, ValueError) as error:
+            found = source.explained(error, [file])
+            if isinstance(found, SyntaxError):
+                return f"{file.name}, line {found.lineno}: {found.msg}"
+            return f"{file.name}: {found}"
+    return ""
+
+
+def last_of(lab: str) -> Counterexample | None:
+    """The newest counterexample of the student's own work on this lab."""
+    for name in known():
+        with contextlib.suppress(DistlabError):
+            saved = load(name)
+            if saved.lab == lab and saved.solution == "own":
+                return saved
+    return None

@@ -1,0 +1,234 @@
+"""Child process that runs student code: reads one request, and writes answers (:mod:`distlab.grade.engine.request`).
+
+It is forked from a server that has imported the lab (:mod:`distlab.grade.engine.children`), and no line of the
+student's. The request and the answers have a pipe each; a third gets the stack if the kernel ends the process. Standard
+input and output are replaced before any student code is imported, so it can neither wait for a keyboard nor disturb the
+answers. The parent may kill this process at any time.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import gc
+import io
+import os
+import sys
+import time
+import traceback
+from collections.abc import Callable
+from pathlib import Path
+
+import msgspec
+
+from distlab.grade.engine.deep_search import DeepSearch
+from distlab.grade.engine.grading import GUARD_RUNS, SAMPLE, Grading, quick_scenarios
+from distlab.grade.engine.replay import replay
+from distlab.grade.engine.request import (
+    Answer,
+    Ask,
+    Digests,
+    Graded,
+    GradePart,
+    GradeSeeds,
+    Judged,
+    Lost,
+    MutantsNamed,
+    MutantsVerified,
+    NameMutants,
+    OurFault,
+    OwnScored,
+    Progressed,
+    Refused,
+    Replay,
+    ScoreOwn,
+    SearchDeeply,
+    SeedsGraded,
+    TakeDigests,
+    Tried,
+    TrySlips,
+    VerifyMutants,
+)
+from distlab.grade.engine.student_tests import score
+from distlab.grade.engine.together import choose_integration_tests, with_integration_tests_only
+from distlab.grade.lab import Lab, Part
+from distlab.grade.limits.copies import in_copy
+from distlab.grade.limits.cpu_limit import Silence, keep_last_words
+from distlab.grade.limits.garbage import uncollected
+from distlab.grade.limits.machine_speed import slowness
+from distlab.grade.lints.forbidden_calls import ForbiddenCalls
+from distlab.grade.runs.perform import perform
+from distlab.grade.sealed.solution import load_sealed
+from distlab.grade.selfcheck.grade_slips import tried
+from distlab.grade.selfcheck.verify_mutant import Kill, verify_mutant
+from distlab.grade.selfcheck.verify_names import Naming, names_of
+from distlab.grade.solution import (
+    NoSuchThing,
+    Solution,
+    find_mutant,
+    layers_of,
+    load_lab,
+    load_mutant,
+    load_solution,
+    root,
+)
+
+PROGRESS_EVERY = 20
+"""Runs between two progress messages; after a second there is one in any case."""
+
+
+def prepare(lab: str) -> None:
+    """In the fork server: do once what each child would. ``lab`` may be empty."""
+    with Path(os.devnull).open("wb") as nowhere:
+        os.dup2(nowhere.fileno(), 2)
+    slowness()
+    if lab:
+        with contextlib.suppress(Exception):  # each child meets it again, and can tell
+            load_lab(lab)
+
+
+def begin(request: int, answers_to: int, last_words: int) -> None:
+    """In a child of the fork server: answer the request, in JSON lines."""
+    keep_last_words(os.fdopen(last_words, "wb"))
+    answers = os.fdopen(answers_to, "wb")
+    with os.fdopen(request, "rb") as asked:
+        ask = msgspec.json.decode(asked.read(), type=Ask)
+    sys.stdin = io.StringIO()
+    sys.stdout = sys.stderr = Silence()
+
+    def answer(what: Answer) -> None:
+        answers.write(msgspec.json.encode(what) + b"\n")
+        answers.flush()
+
+    try:
+        answer(_answer(ask, answer))
+    except NoSuchThing as error:
+        answer(Refused(str(error)))
+    except Exception as error:
+        answer(OurFault(f"{type(error).__name__}: {error}", traceback.format_exc()))
+
+
+def _answer(ask: Ask, tell: Callable[[Answer], None]) -> Answer:
+    told = time.monotonic()
+
+    def progress(done: int, of: int) -> None:
+        nonlocal told
+        if done % PROGRESS_EVERY == 0 or done == of or time.monotonic() - told > 1:
+            told = time.monotonic()
+            tell(Progressed(done, of))
+
+    if isinstance(ask, TrySlips):
+        return Tried(tuple(tried(ask.lab, ask.slips, progress, ask.solution)))
+    lab = load_lab(ask.lab)
+    match ask:
+        case VerifyMutants():
+            _prepare_for_copies(lab)
+            kills = []
+            for mutant in [find_mutant(lab, name) for name in ask.mutants]:
+                kills.append(in_copy(_verified, ask, mutant.name))
+                tell(Progressed(len(kills), len(ask.mutants)))
+            return MutantsVerified(tuple(kills))
+        case NameMutants():
+            _prepare_for_copies(lab)
+            names = []
+            for bug in ask.mutants:
+                names.append(in_copy(_named, ask, bug))
+                tell(Progressed(len(names), len(ask.mutants)))
+            return MutantsNamed(tuple(names))
+        case ScoreOwn():
+            # One message for each mutant, which takes 1 to 10 s: a longer silence would count as a hang.
+            return OwnScored(score(lab, lambda done, of: tell(Progressed(done, of))))
+    part = lab.part(ask.part)
+    is_sealed = isinstance(ask, GradePart | TakeDigests) and ask.isolation == "sealed"
+    load = load_sealed if is_sealed else load_solution
+    prior = "oracle" if isinstance(ask, GradeSeeds | SearchDeeply) else ask.prior
+    with contextlib.closing(load(lab, part, ask.solution, prior)) as solution:
+        return _run(lab, part, solution, ask, progress, tell)
+
+
+def _prepare_for_copies(lab: Lab) -> None:
+    """Load the reference, and do once what each copy of this process would do again for its mutant."""
+    with uncollected():
+        load_solution(lab, lab.parts[0], "reference")
+        lab.mutants()
+        layers_of(lab, lab.parts[0], "mutant:", "reference")
+        gc.freeze()  # a collection would write to these objects, and so copy their pages
+
+
+def _verified(ask: VerifyMutants, name: str) -> Kill:
+    lab = load_lab(ask.lab)
+    mutant = find_mutant(lab, name)
+    solution = (
+        load_sealed(lab, lab.part(mutant.part), f"mutant:{name}")
+        if ask.isolation == "sealed"
+        else load_mutant(lab, mutant)
+    )
+    with contextlib.closing(solution):
+        return verify_mutant(lab, mutant, solution, seed=ask.seed, keep=ask.record, quick=ask.quick)
+
+
+def _named(ask: NameMutants, bug: str) -> Naming:
+    return names_of(load_lab(ask.lab), bug, ask.seed)
+
+
+def only_schedules(part: Part, name: str) -> Part:
+    """The part with no tests but the schedules that have this in their names. Raises ``NoSuchThing``."""
+    found = [schedule for schedule in part.directed if name.lower() in schedule.name.lower()]
+    if not found:
+        raise NoSuchThing("schedule", name, [schedule.name for schedule in part.directed])
+    promises = [msgspec.structs.replace(p, exams=(), needs=()) for p in part.promises]
+    alone = {"trouble": frozenset(), "exhaustive": (), "runs": 0}
+    return msgspec.structs.replace(part, directed=found, promises=promises, **alone)
+
+
+def _run(
+    lab: Lab,
+    part: Part,
+    solution: Solution,
+    ask: GradePart | GradeSeeds | SearchDeeply | Replay | TakeDigests,
+    progress: Callable[[int, int], None],
+    tell: Callable[[Answer], None],
+) -> Answer:
+    match ask:
+        case GradePart():
+            forbidden = None
+            if ask.solution == "own" and not solution.is_sealed:
+                forbidden = ForbiddenCalls(solution.folders, [root() / "grading"])
+            if ask.schedule:
+                part = only_schedules(part, ask.schedule)
+            elif ask.integration_tests is not None:
+                part = with_integration_tests_only(part, ask.integration_tests)
+            grading = Grading(
+                lab,
+                part,
+                solution,
+                seed=ask.seed,
+                prior=ask.prior,
+                runs=ask.runs,
+                only=ask.only,
+                keep=ask.keep,
+                guard_runs=GUARD_RUNS if ask.integration_tests is None else 0,
+                progress=progress,
+                on_lost=lambda promises: tell(Lost(promises)),
+            )
+            result = grading.grade(on_verdict=lambda result: tell(Judged(result, grading.sample)))
+            if forbidden is not None:
+                result = msgspec.structs.replace(
+                    result, refused=forbidden.told(root()), substituted=solution.substituted()
+                )
+            if result.substituted:
+                chosen = choose_integration_tests(lab, part, grading.events)
+                result = msgspec.structs.replace(result, integration_tests=chosen)
+            return Graded(result, grading.sample)
+        case GradeSeeds(first=first, count=count):
+            grading = Grading(lab, part, solution, keep=False, progress=progress)
+            grading.run_fixed_tests()
+            results = {seed: grading.result_with_seed(seed) for seed in range(first, first + count)}
+            return SeedsGraded({s: r for s, r in results.items() if r.earned < r.points})
+        case SearchDeeply(seed=seed, seconds=seconds):
+            return DeepSearch(lab, part, solution, seed, progress).run(seconds)
+        case Replay(saved=saved, neighbours=neighbours):
+            return replay(lab, part, solution, saved, neighbours=neighbours, progress=progress)
+        case TakeDigests():
+            grading = Grading(lab, part, solution, seed=ask.seed)
+            scenarios = quick_scenarios(grading, SAMPLE)
+            return Digests([(found, perform(part, solution, s).digest) for found, s in scenarios])

@@ -1,0 +1,206 @@
+"""Deep search: combines up to five extra faults in one run, guided by the coverage of states.
+
+Grading adds one fault to each schedule. This search starts from a schedule or a random scenario and keeps adding
+faults, each at a point of the previous run that comes after the previous fault. A later fault therefore hits the
+recovery from an earlier one.
+
+Coverage is measured in the *contexts* of :mod:`~distlab.grade.runs.one_more_fault`: the event that a node handles, what
+it does in response, and the events that it handles next. The search prefers the contexts that it has tried least often,
+and it returns to runs that reached a new one. The sequence of runs depends only on the program and the seed; the time
+limit decides where the sequence ends.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+from collections import Counter
+from collections.abc import Callable
+from contextlib import closing
+from typing import NamedTuple
+
+from msgspec import Struct
+
+from distlab.faults import Delay, Duplicate
+from distlab.grade.failures.explain import Explainer, Found, as_break
+from distlab.grade.lab import Lab, Part, Run
+from distlab.grade.limits.garbage import uncollected
+from distlab.grade.reports.result import Break
+from distlab.grade.runs.one_more_fault import POINTS, OneMoreFault, Point, with_added_faults
+from distlab.grade.runs.perform import Performance, judge, perform
+from distlab.grade.runs.redelivery import allows_redelivery, redeliveries
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import Solution
+from distlab.sim import stream
+from distlab.trace import NOTICED, Kind
+
+ADDED_FAULTS = (3, 5)
+"""The least and the greatest number of faults that are added to a scenario."""
+
+MAX_CORPUS = 2_000
+"""The number of promising scenarios that are kept. A new one replaces a random one."""
+
+MAX_FINDINGS = 5
+"""The search of a part ends after this many different findings."""
+
+
+class SearchResult(Struct, frozen=True, tag=True):
+    """The result of the deep search of one part."""
+
+    runs: int
+    seconds: float
+    """CPU time, not counting the minimization of findings."""
+    contexts: int
+    findings: tuple[tuple[str, Break], ...]
+    """The code of each broken promise (empty for a crash), with its minimized failure."""
+
+
+class _Candidate(NamedTuple):
+    """A scenario that the search can extend."""
+
+    origin: str
+    scenario: Scenario
+    added: int = 0
+    """The number of faults that the search has added."""
+    since: int = 0
+    """The time of the last added fault. An earlier fault would move the triggers of the later ones."""
+
+
+class DeepSearch:
+    """The deep search of one part of one solution."""
+
+    def __init__(
+        self,
+        lab: Lab,
+        part: Part,
+        solution: Solution,
+        seed: int,
+        progress: Callable[[int, int], None] = lambda done, of: None,
+    ) -> None:
+        self._lab, self._part, self._solution, self._seed = lab, part, solution, seed
+        self._progress = progress
+        self._random = stream(seed, "deep search", lab.name, part.code)
+        self._schedules = [schedule for schedule in part.directed if not schedule.is_exact]
+        self._corpus: list[_Candidate] = []
+        self._tried = Counter[tuple[object, ...]]()
+        """For each context that a run has reached: how often a fault was added there."""
+        self._found: dict[tuple[str, str], Found] = {}
+        self._runs = 0
+
+    def run(self, seconds: float) -> SearchResult:
+        """Search for this much CPU time, then minimize and save the findings."""
+        began = time.process_time()
+        while time.process_time() - began < seconds and len(self._found) < MAX_FINDINGS:
+            self.extend_once()
+        spent = time.process_time() - began
+        explainer = Explainer(
+            self._lab, self._part, self._solution, self._seed, "oracle", self._report_progress
+        )
+        with closing(explainer):
+            findings = [(code, explainer.smaller(one)) for (code, _), one in self._found.items()]
+        return SearchResult(self._runs, spent, len(self._tried), tuple(findings))
+
+    def extend_once(self) -> None:
+        """Choose a scenario, and add faults to it one run at a time."""
+        candidate: _Candidate | None = self._choose()
+        depth = self._random.randint(*ADDED_FAULTS)
+        while candidate is not None and candidate.added <= depth:
+            candidate = self._step(candidate)
+
+    def _choose(self) -> _Candidate:
+        random, draw = self._random, self._part.draw
+        source = random.random()
+        if self._corpus and source < 0.4:
+            return random.choice(self._corpus)
+        if draw is None or (self._part.trouble and self._schedules and source < 0.8):
+            schedule = random.choice(self._schedules or self._part.directed)
+            return _Candidate(f"directed: {schedule.name}", schedule.scenario)
+        return _Candidate("a random scenario", draw(random))
+
+    @uncollected()
+    def _step(self, candidate: _Candidate) -> _Candidate | None:
+        """Run and judge the candidate. Returns it with one more fault, or None if it cannot be extended."""
+        record = NOTICED | self._part.record | POINTS
+        performance = perform(self._part, self._solution, candidate.scenario, record=record)
+        self._runs += 1
+        self._report_progress()
+        run = performance.run
+        if candidate.added and performance.problem is None and _outlasts_healing(performance):
+            return None
+        if not self._judge(candidate, performance) or run is None:
+            return None
+        points = self._points(performance, run)
+        new = [point.context for point in points if point.context not in self._tried]
+        self._tried.update(dict.fromkeys(new, 0))
+        # Two delays of one message would add up, and last until after the plan has healed.
+        taken = {fault.when for fault in run.scenario.plan.faults if isinstance(fault.do, Delay)}
+        later = [p for p in points if p.begins >= candidate.since and p.fault.when not in taken]
+        if not later:
+            return None
+        if new and candidate.added < ADDED_FAULTS[1]:
+            self._keep(candidate)
+        point = self._least_tried(later)
+        scenario = with_added_faults(run, [point])
+        return _Candidate(candidate.origin, scenario, candidate.added + 1, point.begins)
+
+    def _points(self, performance: Performance, run: Run) -> list[Point]:
+        faults = OneMoreFault.of(self._lab, self._part)
+        points = list(faults.points(performance))
+        if allows_redelivery(self._part.trouble):
+            points += redeliveries(run, faults.targets(run))
+        return points
+
+    def _least_tried(self, points: list[Point]) -> Point:
+        """Choose the type of fault first, because message faults far outnumber the others."""
+        random = self._random
+        action = random.choice(sorted({type(point.fault.do).__name__ for point in points}))
+        similar = [point for point in points if type(point.fault.do).__name__ == action]
+        point = min(similar, key=lambda point: self._tried[point.context] + random.random())
+        self._tried[point.context] += 1
+        return point
+
+    def _keep(self, candidate: _Candidate) -> None:
+        if len(self._corpus) < MAX_CORPUS:
+            self._corpus.append(candidate)
+        else:
+            self._corpus[self._random.randrange(MAX_CORPUS)] = candidate
+
+    def _judge(self, candidate: _Candidate, performance: Performance) -> bool:
+        """Record what the run breaks. Returns whether it keeps every promise."""
+        name = f"{candidate.origin}, and {candidate.added} more faults"
+        if (problem := performance.problem) is not None:
+            crash = Found(Break(problem.text, name, problem=problem), candidate.scenario)
+            self._found.setdefault(("", _without_numbers(problem.text)), crash)
+            return False
+        for promise in self._part.promises:
+            if promise.judge is not None and (verdict := judge(promise, performance)).is_broken:
+                found = Found(as_break(verdict, name), candidate.scenario, promise)
+                self._found.setdefault((promise.code, _without_numbers(verdict.reason)), found)
+                return False
+        return True
+
+    def _report_progress(self) -> None:
+        self._progress(self._runs, 0)
+
+
+def _outlasts_healing(performance: Performance) -> bool:
+    """Whether a fault takes effect after the plan has healed, which makes the scenario unfair.
+
+    This happens when an added fault delays the message that triggers one of the schedule's own faults.
+    """
+    run = performance.run
+    assert run is not None
+    for event in run.trace.of(Kind.FAULT):
+        match event.what:
+            case Delay(by) | Duplicate(by):
+                lasts = by
+            case _:
+                lasts = 0
+        if event.time + lasts > run.well_from:
+            return True
+    return False
+
+
+def _without_numbers(text: str) -> str:
+    """The words of a failure message, so that failures which differ only in their data count once."""
+    return " ".join(re.findall(r"\b[a-z]{3,}\b", text)[:6])

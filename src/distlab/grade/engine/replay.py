@@ -1,0 +1,196 @@
+"""Replays a saved counterexample on the current code: broken, fixed, moved, or void.
+
+Theory. A scenario triggers faults by messages and effects, not by times of one program, so it can run on changed code;
+but if a fault's trigger never occurs, it is another scenario. Hence the outcomes. *Broken*: the promise is broken
+again. *Fixed*: all faults took effect, and the promise was kept; then neighbours are run (the same scenario with other
+delays, and all times slightly changed), since many changes only *move* a bug. *Void*: a fault never took effect, so the
+run proves nothing.
+
+Runs student code: call it in a grading child only.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable
+from enum import StrEnum
+from random import Random
+
+import msgspec
+from msgspec import Struct
+
+from distlab.core.values import MS
+from distlab.faults import At, Doing, Fault, Noise, Nth
+from distlab.grade.engine.grading import Grading
+from distlab.grade.failures.counterexample import Counterexample, folder
+from distlab.grade.failures.failure_location import (
+    decisive_line,
+    located,
+    shown_by,
+    standing,
+    troubled_by,
+)
+from distlab.grade.failures.recording import record
+from distlab.grade.lab import Lab, Part
+from distlab.grade.reports.result import Break
+from distlab.grade.runs.perform import Performance, judge
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import Solution
+from distlab.sim import stream
+from distlab.trace import Kind
+
+NEIGHBOURS = 200
+SHIFT = 10 * MS
+"""Most microseconds by which a neighbour's calls and faults are moved."""
+
+
+class Outcome(StrEnum):
+    """Outcome of a replay."""
+
+    BROKEN = "broken"
+    FIXED = "fixed"
+    MOVED = "moved"
+    """The scenario passes, but a neighbour of it does not."""
+    VOID = "void"
+    """A fault never took effect."""
+
+
+class Replayed(Struct, frozen=True, tag=True):
+    """Result of a replay."""
+
+    outcome: Outcome
+    broken: Break | None = None
+    """The break, of the scenario or of a neighbour, if any."""
+    neighbours: int = 0
+    """Number of neighbours run."""
+    missed: tuple[str, ...] = ()
+    """The faults that took no effect, in words."""
+    trace: str = ""
+    """The file with the recorded run (:mod:`distlab.grade.failures.recording`)."""
+
+
+def replay(
+    lab: Lab,
+    part: Part,
+    solution: Solution,
+    saved: Counterexample,
+    *,
+    neighbours: int = NEIGHBOURS,
+    progress: Callable[[int, int], None] = lambda done, of: None,
+) -> Replayed:
+    """Run a counterexample again, and record it."""
+    recording = record(part, solution, saved.scenario)
+    performance = recording.performance
+    broken, evidence = _judged(part, solution, saved, performance)
+    trace = ""
+    if performance.run is not None:
+        whose = "today" if solution.name == saved.solution else solution.name.replace(":", "-")
+        file = folder() / f"{saved.id}.{whose}.trace.jsonl"
+        recording.save(saved.id, evidence, file)
+        trace = str(file)
+    if broken is not None:
+        return Replayed(Outcome.BROKEN, broken, trace=trace)
+    if missed := _missed(saved.scenario, performance):
+        return Replayed(Outcome.VOID, missed=tuple(map(trigger_words, missed)), trace=trace)
+    grading = Grading(
+        lab,
+        part,
+        solution,
+        seed=saved.seed,
+        prior=saved.prior,
+        runs=0,
+        only=saved.promise or None,
+    )
+    for number in range(1, neighbours + 1):
+        scenario = neighbour(saved.scenario, stream(saved.seed, "neighbour", saved.id, number))
+        found = grading.look(f"neighbour {number} of {saved.id}", scenario)
+        if found is not None:
+            return Replayed(Outcome.MOVED, found, number, trace=trace)
+        progress(number, neighbours)
+    return Replayed(Outcome.FIXED, neighbours=neighbours, trace=trace)
+
+
+def _judged(
+    part: Part, solution: Solution, saved: Counterexample, performance: Performance
+) -> tuple[Break | None, tuple[int, ...]]:
+    """(break in the run or None, ids of the events that show it)."""
+    found = f"replay of {saved.id}"
+    size = saved.scenario.size()
+    if performance.problem is not None:
+        problem = located(performance)
+        broken = Break(
+            performance.problem.text, found, problem=problem, counterexample=saved.id, size=size
+        )
+        return broken, troubled_by(performance)
+    for promise in part.promises:
+        if promise.judge is None or saved.promise not in ("", promise.code):
+            continue
+        verdict = judge(promise, performance)
+        if verdict.is_broken:
+            line = decisive_line(performance, verdict, solution)
+            shown = Break(
+                verdict.reason,
+                found,
+                verdict.expected,
+                verdict.got,
+                None,
+                saved.id,
+                size,
+                decisive=line,
+                standing=standing(performance, verdict),
+            )
+            return shown, shown_by(performance, verdict)
+    return None, ()
+
+
+def neighbour(scenario: Scenario, random: Random) -> Scenario:
+    """A neighbour: other delays, and each call and timed fault slightly earlier or later."""
+
+    def moved(time: int) -> int:
+        return max(0, time + random.randint(-SHIFT, SHIFT))
+
+    noise = scenario.noise
+    least, most = noise.delay
+    replace = msgspec.structs.replace
+    calls = tuple(replace(call, at=moved(call.at)) for call in scenario.calls)
+    faults = tuple(
+        Fault(At(moved(fault.when.time)), fault.do) if isinstance(fault.when, At) else fault
+        for fault in scenario.plan.faults
+    )
+    wider: Noise = replace(noise, seed=random.getrandbits(30), delay=(least, max(most, 5 * least)))
+    return replace(scenario, calls=calls, plan=replace(scenario.plan, faults=faults), noise=wider)
+
+
+def _missed(scenario: Scenario, performance: Performance) -> list[Fault]:
+    """The planned faults that took no effect."""
+    assert performance.run is not None
+    struck = Counter(repr(event.what) for event in performance.run.trace.of(Kind.FAULT))
+    triggers = [fault.when for fault in performance.applied]
+    missed = []
+    for fault in scenario.plan.faults:
+        if isinstance(fault.when, Nth):
+            if struck[repr(fault.do)] <= 0:
+                missed.append(fault)
+            struck[repr(fault.do)] -= 1
+        elif fault.when not in triggers:
+            missed.append(fault)
+    return missed
+
+
+def trigger_words(fault: Fault) -> str:
+    """A fault in words: ``Drop, at the 3rd Write from a to b``."""
+    what = type(fault.do).__name__
+    match fault.when:
+        case At(time):
+            return f"{what}, at {time / 1000:g} ms"
+        case Nth(source, to, n, message):
+            return f"{what}, at the {ordinal(n)} {message or 'message'} from {source} to {to}"
+        case Doing(node, verb, thing, n):
+            return f"{what}, when {node} does its {ordinal(n)} {verb} {thing}".rstrip()
+
+
+def ordinal(number: int) -> str:
+    """``1st``, ``2nd``, ``11th``."""
+    if number % 100 in (11, 12, 13):
+        return f"{number}th"
+    return f"{number}{({1: 'st', 2: 'nd', 3: 'rd'}).get(number % 10, 'th')}"

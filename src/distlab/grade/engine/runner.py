@@ -1,0 +1,324 @@
+"""Runs gradings in child processes, one for each part, and merges the results into a report.
+
+Theory of operation. No student code is imported in this process. A child with PYTHONHASHSEED=0 grades a part; a second
+one with another hash seed repeats the first scenarios. If their digests differ, the program depends on the order of a
+set or on ``hash()``. The number of parallel children (``JOBS``) does not change the report.
+
+A child that hangs (:mod:`~distlab.grade.limits.hang_detector`) is killed, and its part is *stuck*; the report shows the
+line. If it had sent its verdict already, and was only explaining failures, that verdict counts.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+import msgspec
+from msgspec import Struct
+
+from distlab import __version__
+from distlab.core.errors import HarnessBug
+from distlab.grade.engine.children import Children, answers, open_children
+from distlab.grade.engine.request import (
+    Digests,
+    Graded,
+    GradePart,
+    OwnScored,
+    ScoreOwn,
+    TakeDigests,
+)
+from distlab.grade.engine.student_tests import OwnResult
+from distlab.grade.engine.together import parts_to_run_together
+from distlab.grade.lab import Lab, Part
+from distlab.grade.lints.import_lint import refused_imports
+from distlab.grade.lints.lint import lint
+from distlab.grade.lints.name_clashes import name_clashes
+from distlab.grade.reports.result import (
+    Break,
+    Frame,
+    LabResult,
+    PartResult,
+    Problem,
+    PromiseResult,
+    Report,
+    State,
+)
+from distlab.grade.solution import NoSuchThing, find_lab_name, lab_names, load_lab, root
+
+_OTHER_HASH_SEED = "4242"
+_KILLED = "the grading process had to be killed: it no longer answered"
+
+
+class Request(Struct, frozen=True, kw_only=True):
+    """Options of a grading."""
+
+    labs: tuple[str, ...] = ()
+    """Names of the labs; empty for all."""
+    part: str = ""
+    promise: str = ""
+    seed: int = 1
+    solution: str = "own"
+    prior: str = "oracle"
+    runs: int | None = None
+    """Number of random runs for each part; None for the normal budget."""
+    schedule: str = ""
+    """Only schedules with this in their name; no exams, no random runs."""
+    isolation: str = "plain"
+    """``plain``: each part in a child process; ``sealed``: with the solution in a sandboxed process of its own."""
+    jobs: int = 0
+    """Number of parallel children; 0 for one per processor."""
+
+
+class Step(Struct, frozen=True):
+    """Progress of a part, in runs."""
+
+    lab: str
+    part: str
+    done: int
+    of: int
+    finished: PartResult | None = None
+    lost: tuple[str, ...] = ()
+    """Codes of the promises that are known to be broken, while the part is not finished."""
+
+
+def grade(request: Request, on_progress: Callable[[Step], None] = lambda step: None) -> Report:
+    """Run a grading. Raises ``NoSuchThing``, and ``HarnessBug`` if memory or disk is full.
+
+    An error of distlab itself in one part does not stop the others; it is in :attr:`Report.fault`.
+    """
+    began = time.monotonic()
+    labs = [load_lab(name) for name in (request.labs or lab_names())]
+    chosen = [(lab, part) for lab in labs for part in _parts(lab, request)]
+    jobs = request.jobs or os.cpu_count() or 1
+    with open_children() as children, ThreadPoolExecutor(jobs) as pool:
+        futures = [
+            pool.submit(_grade_or_excuse, children, lab, part, request, on_progress)
+            for lab, part in chosen
+        ]
+        try:
+            graded = list(zip(chosen, (future.result() for future in futures), strict=True))
+            by_lab = {lab.name: [r for (of, _), r in graded if of is lab] for lab in labs}
+            if _runs_together(request):
+                _run_together(children, pool, labs, by_lab, request)
+        except BaseException:
+            children.kill_all()
+            pool.shutdown(cancel_futures=True)
+            raise
+    return Report(
+        tuple(LabResult(lab.number, lab.name, lab.title, tuple(by_lab[lab.name])) for lab in labs),
+        release=__version__,
+        seed=request.seed,
+        solution=request.solution,
+        prior=request.prior,
+        isolation=request.isolation,
+        seconds=time.monotonic() - began,
+    )
+
+
+def _runs_together(request: Request) -> bool:
+    """Whether this is a full grading of a student's parts, each on our versions of the others."""
+    is_full = not request.promise and not request.schedule and request.runs is None
+    return is_full and request.solution == "own" and request.prior != "own"
+
+
+def _run_together(
+    children: Children,
+    pool: ThreadPoolExecutor,
+    labs: Sequence[Lab],
+    by_lab: dict[str, list[PartResult]],
+    request: Request,
+) -> None:
+    """Run the parts that passed again, on each other, and add the outcome to their results in ``by_lab``."""
+
+    def run(lab: Lab, part: Part) -> PartResult:
+        (tests,) = (r.integration_tests for r in by_lab[lab.name] if r.code == part.code)
+        ask = GradePart(lab.name, part.code, "own", "own", request.seed, integration_tests=tests)
+        stood: list[Frame] = []
+        answer = children.ask(ask, "0", stood=stood)
+        if isinstance(answer, Graded):
+            return answer.result
+        return _all(part, Problem(State.STUCK, _KILLED, frames=tuple(stood)))
+
+    futures = {
+        (lab.name, part.code): pool.submit(run, lab, part)
+        for lab in labs
+        for part in parts_to_run_together(lab, by_lab[lab.name])
+    }
+    for name, results in by_lab.items():
+        for place, result in enumerate(results):
+            if (future := futures.get((name, result.code))) is not None:
+                try:
+                    results[place] = msgspec.structs.replace(result, together=future.result())
+                except HarnessBug as error:
+                    results[place] = msgspec.structs.replace(result, fault=str(error))
+
+
+def score_own(lab_name: str, progressed: Callable[[int, int], None]) -> OwnResult:
+    """Score a student's own test in a child process. A test that ends the child scores nothing."""
+    with open_children() as children:
+        answer = children.ask(ScoreOwn(lab_name), "0", progressed)
+    if not isinstance(answer, OwnScored):
+        return OwnResult((), "own_test.py ended the process that ran it, or did not return")
+    return answer.result
+
+
+def _parts(lab: Lab, request: Request) -> Sequence[Part]:
+    parts = parts_of(lab, request.part)
+    if request.promise:
+        parts = [
+            p for p in parts if any(q.code.lower() == request.promise.lower() for q in p.promises)
+        ]
+        if not parts:
+            raise NoSuchThing(
+                "promise", request.promise, [q.code for p in lab.parts for q in p.promises]
+            )
+    return parts
+
+
+def parts_of(lab: Lab, wanted: str) -> Sequence[Part]:
+    """The parts that ``wanted`` names (:func:`is_of`); all if it is empty. Raises ``NoSuchThing``."""
+    code = wanted.upper().removeprefix(str(lab.number))
+    parts = [part for part in lab.parts if not wanted or is_of(part.code, code)]
+    if not parts:
+        raise NoSuchThing("part", wanted, [f"{lab.number}{part.code}" for part in lab.parts])
+    return parts
+
+
+def is_of(code: str, wanted: str) -> bool:
+    """Whether ``wanted`` names the part ``code``; ``D`` names D1, D2 and so on."""
+    return wanted in (code, code.rstrip("0123456789"))
+
+
+def _grade_or_excuse(
+    children: Children, lab: Lab, part: Part, request: Request, on_progress: Callable[[Step], None]
+) -> PartResult:
+    """Grade a part. An error of distlab itself is returned in :attr:`PartResult.fault`."""
+    try:
+        return _grade_part(children, lab, part, request, on_progress)
+    except (HarnessBug, msgspec.DecodeError) as error:
+        if "No space left on device" in str(
+            error
+        ):  # the machine is not ready: no part can be graded
+            raise
+        promises = tuple(
+            PromiseResult(p.code, p.title, p.points, State.UNKNOWN, unseen=(EXCUSE,))
+            for p in part.promises
+        )
+        result = PartResult(part.code, part.title, tuple(part.modules), promises, fault=str(error))
+        on_progress(Step(lab.name, part.code, 1, 1, result))
+        return result
+
+
+EXCUSE = "anything at all: the grader itself failed, which is no fault of the program's"
+"""Entry in ``unseen`` of promises that were not tested because of an error of distlab."""
+
+
+def _grade_part(
+    children: Children, lab: Lab, part: Part, request: Request, on_progress: Callable[[Step], None]
+) -> PartResult:
+    began = time.monotonic()
+    ask = GradePart(
+        lab.name,
+        part.code,
+        request.solution,
+        request.prior,
+        request.seed,
+        request.runs,
+        request.promise or None,
+        isolation=request.isolation,
+        schedule=request.schedule,
+    )
+
+    step = Step(lab.name, part.code, 0, 1)
+
+    def tell(**news: object) -> None:
+        nonlocal step
+        step = msgspec.structs.replace(step, **news)
+        on_progress(step)
+
+    stood: list[Frame] = []
+    answer = children.ask(
+        ask,
+        "0",
+        lambda done, of: tell(done=done, of=of),
+        stood=stood,
+        on_lost=lambda lost: tell(lost=lost),
+    )
+    match answer:
+        case Graded(result, sample):
+            is_stuck = any(p.state is State.STUCK for p in result.promises)
+            if part.stage is not None and not result.is_not_started and not is_stuck:
+                result = _with_hash_seeds_compared(children, lab, part, request, result, sample)
+        case None if request.isolation == "sealed":  # the student's program runs in another process
+            raise HarnessBug(
+                f"the process that grades part {lab.number}{part.code} died, or fell silent"
+            )
+        case None:
+            result = _all(part, Problem(State.STUCK, _KILLED, frames=tuple(stood)))
+        case _:
+            raise HarnessBug(f"unexpected answer {answer}")
+    warnings = _warnings(lab, part, request, result) if request.solution == "own" else ()
+    result = msgspec.structs.replace(
+        result, seconds=time.monotonic() - began, warnings=(*result.warnings, *warnings)
+    )
+    on_progress(Step(lab.name, part.code, 1, 1, result))
+    return result
+
+
+def _warnings(lab: Lab, part: Part, request: Request, result: PartResult) -> tuple[str, ...]:
+    """Warnings about the part's modules: the lint's, and possible causes of missing points. Imports nothing."""
+    found = [each for module in result.modules for each in lint(root() / module)]
+    found += refused_imports(lab.name, part.modules)
+    if result.earned < result.points and not result.is_not_started:
+        found += name_clashes(lab, part, request.prior)
+    return tuple(map(str, found))
+
+
+def _with_hash_seeds_compared(
+    children: Children,
+    lab: Lab,
+    part: Part,
+    request: Request,
+    result: PartResult,
+    sample: Sequence[tuple[str, int]],
+) -> PartResult:
+    """The result, or ``NOT_DETERMINISTIC`` if the program behaves differently with another PYTHONHASHSEED."""
+    ask = TakeDigests(
+        lab.name,
+        part.code,
+        request.solution,
+        request.prior,
+        request.seed,
+        isolation=request.isolation,
+    )
+    other = children.ask(ask, _OTHER_HASH_SEED)
+    if isinstance(other, Digests) and other.digests[: len(sample)] == sample:
+        return result
+    one = children.ask(ask, "0")  # a fresh child, so that only the hash seed differs
+    if not isinstance(one, Digests) or not isinstance(other, Digests):
+        return result  # these runs fail, which the result shows already
+    for (found, digest), (_, digest_of_other) in zip(one.digests, other.digests, strict=True):
+        if digest != digest_of_other:
+            text = (
+                f'"{found}" depends on PYTHONHASHSEED: the program iterates over a set of strings into an effect, '
+                "or uses hash()"
+            )
+            return _all(part, Problem(State.NOT_DETERMINISTIC, text), result)
+    return result
+
+
+def _all(part: Part, problem: Problem, was: PartResult | None = None) -> PartResult:
+    """A result in which all promises have the state of this problem."""
+    found = Break(problem.text, "", problem=problem)
+    promises = tuple(
+        PromiseResult(p.code, p.title, p.points, problem.state, broken=found, page=part.page_of(p))
+        for p in part.promises
+    )
+    if was is not None:
+        return msgspec.structs.replace(was, promises=promises)
+    return PartResult(part.code, part.title, tuple(part.modules), promises)
+
+
+__all__ = ["Children", "Request", "Step", "answers", "find_lab_name", "grade", "open_children"]

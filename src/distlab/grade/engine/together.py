@@ -1,0 +1,86 @@
+"""Integration tests: runs the student's parts together, after each has passed with our versions of the others.
+
+Points come from grading each part alone, so that one bug does not cost the points of every later part. That hides a
+bug in one part which only the tests of another part expose. Each part that passed is therefore run again on the
+student's own modules. A failure there costs no points, but the lab is not done.
+
+To keep grading fast, this second pass runs only a selection of the schedules. ``PRIOR=own`` runs every test.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from msgspec.structs import replace
+
+from distlab.grade.lab import Lab, Part
+from distlab.grade.reports.result import LabResult, PartResult, Report, State
+from distlab.grade.runs.known_failures import tested_by_schedules
+from distlab.grade.solution import written
+
+BUDGET = 0.12
+"""The cost of the second pass, as a share of the events that the first pass took."""
+
+_NOT_BROKEN = (State.PASSED, State.UNKNOWN)
+"""The reduced set of tests may leave a promise untested, which is not a failure."""
+
+
+def parts_to_run_together(lab: Lab, results: Sequence[PartResult]) -> list[Part]:
+    """The parts that passed on our modules, where the student's versions of those modules have passed too.
+
+    Unwritten modules do not hold a part back, because ours replace them again.
+    """
+    passed = [r for r in results if r.earned == r.points and not r.fault]
+    if not any(result.substituted for result in passed):
+        return []
+    own = written(lab)
+    proven = {module for result in passed for module in lab.part(result.code).modules}
+    chosen = []
+    for result in passed:
+        part, replaced = lab.part(result.code), own.intersection(result.substituted or ())
+        if replaced and replaced <= proven:
+            chosen.append(part)
+    return chosen
+
+
+def choose_integration_tests(lab: Lab, part: Part, events: Mapping[str, int]) -> tuple[int, ...]:
+    """The positions of the schedules that fit into the budget, given the events of each run in the first pass.
+
+    Short schedules come first, and those that are known to expose bugs.
+    """
+    tested = tested_by_schedules(lab)
+    names = [f"directed: {schedule.name}" for schedule in part.directed]
+
+    def cost_per_promise(position: int) -> float:
+        return events[names[position]] / (1 + len(tested.get(names[position], ())))
+
+    left, chosen = BUDGET * sum(events.values()), []
+    for position in sorted(range(len(names)), key=cost_per_promise):
+        if events[names[position]] <= left:
+            left -= events[names[position]]
+            chosen.append(position)
+    return tuple(sorted(chosen))
+
+
+def with_integration_tests_only(part: Part, positions: Sequence[int]) -> Part:
+    """The part with no tests but the schedules at these positions."""
+    return replace(
+        part,
+        promises=[replace(promise, exams=(), needs=()) for promise in part.promises],
+        directed=[part.directed[position] for position in positions],
+        trouble=frozenset(),
+        exhaustive=(),
+        runs=0,
+    )
+
+
+def failing_together(lab: LabResult) -> list[PartResult]:
+    """The results of the second pass in which a promise is broken."""
+    results = [part.together for part in lab.parts if part.together is not None]
+    return [r for r in results if any(p.state not in _NOT_BROKEN for p in r.promises)]
+
+
+def failures_together(report: Report) -> Report:
+    """The failures of the second pass, as the report of a grading with ``PRIOR=own``."""
+    labs = [replace(lab, parts=tuple(failing_together(lab))) for lab in report.labs]
+    return replace(report, labs=tuple(lab for lab in labs if lab.parts), prior="own")

@@ -1,0 +1,1 @@
+"""Turning a failed run into a minimal counterexample with an explanation."""

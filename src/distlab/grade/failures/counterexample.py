@@ -1,0 +1,101 @@
+"""Counterexample files: a scenario that breaks a promise, reproducible on any machine.
+
+``.distlab/runs/<id>.json``, where the id is a hash of the contents. The format depends neither on Hypothesis nor on the
+version of Python.
+"""
+
+from __future__ import annotations
+
+import zlib
+from pathlib import Path
+
+import msgspec
+from msgspec import Struct
+
+from distlab import __version__
+from distlab.core.errors import DistlabError, ScenarioError
+from distlab.grade.reports.result import FORMAT
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import NoSuchThing, root
+
+
+class Counterexample(Struct, frozen=True):
+    """One scenario that breaks one promise."""
+
+    lab: str
+    part: str
+    promise: str
+    """The promise's code; empty for a crash."""
+    title: str
+    scenario: Scenario
+    reason: str
+    found: str
+    """Which scenario found it: ``run 37``, ``directed: ...``."""
+    was: str = ""
+    """The scenario's size before minimising."""
+    solution: str = "own"
+    prior: str = "oracle"
+    seed: int = 1
+    digest: int = 0
+    release: str = __version__
+    format: int = FORMAT
+
+    @property
+    def id(self) -> str:
+        """Six hexadecimal digits."""
+        key = msgspec.json.encode((self.lab, self.part, self.promise, self.scenario, self.solution))
+        return f"{zlib.crc32(key):08x}"[:6]
+
+
+class DamagedCounterexample(DistlabError):
+    """The file is no counterexample, is damaged, or has a format that this release does not know."""
+
+
+def folder() -> Path:
+    return root() / ".distlab" / "runs"
+
+
+def trace_file(name: str) -> Path:
+    """The path of a counterexample's recorded run."""
+    return folder() / f"{name}.trace.jsonl"
+
+
+def save(counterexample: Counterexample) -> Path:
+    """Write the file atomically."""
+    folder().mkdir(parents=True, exist_ok=True)
+    target = folder() / f"{counterexample.id}.json"
+    draft = target.with_suffix(".draft")
+    draft.write_bytes(msgspec.json.format(msgspec.json.encode(counterexample)))
+    draft.replace(target)
+    return target
+
+
+def forget(name: str) -> None:
+    """Delete the counterexample with this id."""
+    (folder() / f"{name}.json").unlink(missing_ok=True)
+
+
+def load(name: str) -> Counterexample:
+    """Read a counterexample by its id or path. Raises ``NoSuchThing`` or :class:`DamagedCounterexample`."""
+    path = Path(name) if name.endswith(".json") else folder() / f"{name}.json"
+    try:
+        text = path.read_bytes()
+    except FileNotFoundError:
+        raise NoSuchThing("counterexample", name, known()) from None
+    advice = "remove it, and `make grade` finds the run anew"
+    try:
+        found = msgspec.json.decode(text, type=Counterexample)
+        found.scenario.plan.check()
+    except (msgspec.DecodeError, UnicodeDecodeError, ScenarioError, RecursionError) as error:
+        raise DamagedCounterexample(f"{path} is not a replay file ({error}); {advice}") from None
+    if found.format != FORMAT:
+        raise DamagedCounterexample(
+            f"{path} has format {found.format}, and this release reads {FORMAT}; {advice}"
+        )
+    return found
+
+
+def known() -> list[str]:
+    """Ids of the saved counterexamples, newest first."""
+    files = sorted(folder().glob("*.json"), key=lambda file: file.stat().st_mtime, reverse=True)
+    return [file.stem for file in files]

@@ -1,0 +1,244 @@
+"""Explains a failure: minimises its scenario, finds the decisive source line, records the run for the diagram.
+
+The verdict is final before this begins. Minimising has a budget of runs and events, never of seconds, and shows the
+smallest scenario found. The original scenario is saved first: if anything fails here, that one is shown, and no point
+is lost.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+
+import msgspec
+from msgspec import Struct
+
+from distlab.check import Verdict
+from distlab.core.errors import HarnessBug
+from distlab.grade.failures.counterexample import Counterexample, forget, save
+from distlab.grade.failures.failure_location import (
+    decisive_line,
+    located,
+    shown_by,
+    standing,
+    stopped_before,
+    troubled_by,
+)
+from distlab.grade.failures.minimise import BUDGET, minimise
+from distlab.grade.failures.recording import record
+from distlab.grade.failures.second_opinion import SecondOpinion
+from distlab.grade.lab import Lab, Part, Promise
+from distlab.grade.limits.cpu_limit import BUSY_LIMIT, RETRY_LIMIT, RUN_LIMIT, Stuck
+from distlab.grade.reports.result import Break, Frame, Problem, State
+from distlab.grade.runs.perform import Performance, judge, perform, with_last_answer
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import Solution
+
+EVENTS = 1_000_000
+"""Budget of events for minimising one scenario; most need far fewer."""
+
+
+class Found(Struct, frozen=True):
+    """A broken promise, or a crashed run."""
+
+    shown: Break
+    scenario: Scenario | None = None
+    """The scenario to minimise; None for an exam, and if it is explained already."""
+    promise: Promise | None = None
+    """The broken promise; None for a crash."""
+    is_smallest: bool = False
+    """The scenario comes from an exhaustive search, and is the shortest one."""
+
+
+class Explainer:
+    """Explains the failures of one part of one solution."""
+
+    def __init__(
+        self,
+        lab: Lab,
+        part: Part,
+        solution: Solution,
+        seed: int,
+        prior: str,
+        still_there: Callable[[], None],
+    ) -> None:
+        self.lab, self.part, self.solution = lab, part, solution
+        self.seed, self.prior = seed, prior
+        self._still_there = still_there
+        """Called after each run, to report progress."""
+        self._reference = SecondOpinion(lab, part)
+
+    def close(self) -> None:
+        self._reference.close()
+
+    def as_found(self, found: Found) -> Break:
+        """Save the scenario without minimising it; returns the break."""
+        if found.scenario is None:
+            return found.shown
+        saved = self.save(found, found.scenario, found.shown.reason)
+        size = found.shown.size or found.scenario.size()
+        return msgspec.structs.replace(found.shown, counterexample=saved.id, size=size, was=size)
+
+    def smaller(self, found: Found) -> Break:
+        """The same, made small. Where that fails, it stays as it was found."""
+        plain = self.as_found(found)
+        if found.scenario is None or not _can_be_smaller(found):
+            return plain
+        try:
+            if found.promise is None:
+                small = self._smaller_problem(found, found.scenario)
+            else:
+                small = self._smaller_break(found, found.promise, found.scenario)
+        except (Exception, SystemExit, Stuck):
+            if self.solution.name != "own":
+                raise  # ours do nothing that could excuse it
+            return plain
+        if small.counterexample != plain.counterexample:
+            forget(plain.counterexample)
+        return small
+
+    def _smaller_problem(self, found: Found, scenario: Scenario) -> Break:
+        problem = found.shown.problem
+        assert problem is not None
+        budget, limit = 200, RUN_LIMIT
+        if problem.state is State.STUCK:
+            # A handler that hangs has a line where it does; a program that keeps itself busy needs time to show it.
+            budget, limit = 16, RETRY_LIMIT if problem.frames else BUSY_LIMIT
+            if self.solution.is_sealed:  # each such run costs a process
+                budget = 4
+
+        wanted = _signature(problem)
+
+        def same(performance: Performance) -> bool:
+            other = performance.problem
+            return other is not None and _signature(other) == wanted
+
+        smallest = self._smallest(scenario, same, budget, limit)
+        recording = record(self.part, self.solution, smallest, limit)
+        problem = with_last_answer(
+            located(recording.performance) or problem,
+            self.solution,
+            lambda other: perform(self.part, other, smallest, limit=limit),
+        )
+        saved = self.save(found, smallest, problem.text)
+        recording.save(saved.id, troubled_by(recording.performance))
+        return msgspec.structs.replace(
+            found.shown,
+            reason=problem.text,
+            problem=problem,
+            counterexample=saved.id,
+            size=smallest.size(),
+            was=scenario.size(),
+        )
+
+    def _smaller_break(self, found: Found, promise: Promise, scenario: Scenario) -> Break:
+        def same(performance: Performance) -> bool:
+            return performance.problem is None and judge(promise, performance).is_broken
+
+        smallest = scenario
+        if not found.is_smallest:
+            smallest = self._smallest(scenario, same, accuses=promise)
+        recording = record(self.part, self.solution, smallest)
+        performance = recording.performance
+        final = judge(promise, performance)
+        if not final.is_broken:
+            raise HarnessBug(
+                f"{promise.code}: the minimised scenario passes when everything is recorded"
+            )
+        saved = self.save(found, smallest, final.reason, performance.digest)
+        recording.save(saved.id, shown_by(performance, final))
+        shown = msgspec.structs.replace(
+            as_break(final, found.shown.found),
+            counterexample=saved.id,
+            size=found.shown.size or smallest.size(),
+            was=scenario.size(),
+            decisive=decisive_line(performance, final, self.solution),
+            standing=standing(performance, final),
+        )
+        failure = performance.job_failure
+        if failure is None:
+            assert performance.run is not None
+            if not shown.decisive and (cause := stopped_before(performance.run)):
+                return msgspec.structs.replace(shown, reason=f"{shown.reason}. Before that {cause}")
+            return shown
+        reason = f"{shown.reason}. Before that a job has raised {failure.text}"
+        return msgspec.structs.replace(shown, reason=reason, decisive=failure.frames, standing=())
+
+    def _smallest(
+        self,
+        scenario: Scenario,
+        same: Callable[[Performance], bool],
+        budget: int = BUDGET,
+        limit: float = RUN_LIMIT,
+        accuses: Promise | None = None,
+    ) -> Scenario:
+        """The smallest scenario in which the run is the ``same``, and the reference keeps the promise."""
+        events = 0
+
+        def is_broken(candidate: Scenario) -> bool:
+            nonlocal events
+            if events > EVENTS:
+                return False
+            performance = perform(self.part, self.solution, candidate, limit=limit)
+            events += performance.events
+            self._still_there()
+            if not same(performance):
+                return False
+            if accuses is None or self.solution.name == "reference":
+                return True
+            is_kept, cost = self._reference.keeps(accuses, candidate)
+            events += cost
+            return is_kept
+
+        def nodes(candidate: Scenario) -> Collection[str]:
+            assert self.part.stage is not None
+            try:
+                with self.solution.limited(limit):
+                    return self.part.stage(self.solution, candidate).cluster.members
+            except (Exception, SystemExit, Stuck):  # there is no such cluster
+                return ()
+
+        return minimise(scenario, is_broken, budget=budget, shapes=self.part.shapes, nodes=nodes)
+
+    def save(
+        self, found: Found, scenario: Scenario, reason: str, digest: int = 0
+    ) -> Counterexample:
+        """Write the counterexample file."""
+        assert found.scenario is not None
+        promise = found.promise
+        counterexample = Counterexample(
+            lab=self.lab.name,
+            part=self.part.code,
+            promise=promise.code if promise is not None else "",
+            title=promise.title if promise is not None else "",
+            scenario=scenario,
+            reason=reason,
+            found=found.shown.found,
+            was=found.scenario.size(),
+            solution=self.solution.name,
+            prior=self.prior,
+            seed=self.seed,
+            digest=digest,
+        )
+        save(counterexample)
+        return counterexample
+
+
+def as_break(verdict: Verdict, found: str) -> Break:
+    """Convert a verdict for the report."""
+    return Break(verdict.reason, found, verdict.expected, verdict.got)
+
+
+def _can_be_smaller(found: Found) -> bool:
+    """Whether minimising makes sense: not for programs that are not deterministic, or broke out of the sandbox."""
+    problem = found.shown.problem
+    if problem is None:
+        return True
+    return problem.state is not State.NOT_DETERMINISTIC and not problem.breaks_isolation
+
+
+def _signature(problem: Problem) -> tuple[State, str, Frame | None]:
+    return (
+        problem.state,
+        problem.kind,
+        problem.frames[-1] if problem.frames else None,
+    )

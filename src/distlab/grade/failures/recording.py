@@ -1,0 +1,136 @@
+"""Records a run for diagrams: all events, the node's state around each handler, the source line of each effect.
+
+Theory of operation. To record states, the part runs with subclasses of its node classes, whose handlers store the
+node's declared state before and after, under the event's id. They only read, so the run stays the same. The states of a
+sealed solution are not recorded: they are in another process.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any
+
+import msgspec
+from msgspec import Struct
+
+from distlab.core.cluster import Cluster, Member
+from distlab.core.node import Node
+from distlab.grade.failures.counterexample import trace_file
+from distlab.grade.lab import Part, Stage
+from distlab.grade.limits.cpu_limit import RUN_LIMIT
+from distlab.grade.reports.result import State
+from distlab.grade.runs.perform import Performance, frame_at, perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import Solution
+from distlab.trace import EVERYTHING, Trace
+from distlab.trace.files import write
+from distlab.trace.labels import plain_state
+
+_States = dict[str, Any]
+"""Event id -> ``[before, after]``: state variables of the node that handled it, as text."""
+
+_BUSY = 5_000
+"""Most events kept of a run with a problem, and most handlers whose states are recorded."""
+
+
+class Recording(Struct):
+    """A recorded run."""
+
+    performance: Performance
+    states: _States = {}
+
+    def save(self, name: str, evidence: Sequence[int], file: Path | None = None) -> None:
+        """Write the run to ``file``; by default beside its counterexample, ``.distlab/runs/<name>.trace.jsonl``."""
+        run = self.performance.run
+        if run is None:
+            return
+        trace, events = run.trace, run.trace.events
+        if self.performance.problem is not None and len(events) > _BUSY:
+            # The run repeats itself: keep its beginning and its last rounds.
+            early, late = _BUSY // 10, len(events) - _BUSY
+            trace = Trace(
+                event
+                for place, event in enumerate(events)
+                if not early <= place < late or event.id in evidence
+            )
+        calls = self.performance.calls
+        asked = [(event.id, of[-1]) for event in trace.events if (of := calls.get(event.id))]
+        write(
+            trace,
+            file or trace_file(name),
+            nodes=list(run.cluster.addresses()),
+            evidence=evidence,
+            states=self.states,
+            lines={str(event): _place(line) for event, line in asked},
+        )
+
+
+def record(
+    part: Part, solution: Solution, scenario: Scenario, limit: float = RUN_LIMIT
+) -> Recording:
+    """Run the scenario, and record it."""
+    states: _States = {}
+    if not solution.is_sealed:
+        watched = _with_states(part, states)
+        found = perform(watched, solution, scenario, record=EVERYTHING, limit=limit)
+        if found.problem is None or found.problem.state is not State.STUCK:
+            return Recording(found, states)
+    plain = perform(part, solution, scenario, record=EVERYTHING, limit=limit)
+    if states and plain.problem is not None:
+        return Recording(found, states)
+    return Recording(plain)  # recording large states has exceeded the time limit: leave them out
+
+
+def _place(line: tuple[str, int, str]) -> list[str]:
+    """``[file:line, source text]``."""
+    frame = frame_at(*line)
+    return [f"{frame.file}:{frame.line}", frame.code]
+
+
+def _with_states(part: Part, states: _States) -> Part:
+    """The part with node classes that record their states."""
+    stage = part.stage
+    assert stage is not None
+
+    def staged(solution: Solution, scenario: Scenario) -> Stage:
+        made = stage(solution, scenario)
+        members: dict[str, Member] = {
+            address: msgspec.structs.replace(
+                member, program=_watched(member.program, states), role=made.cluster.role(address)
+            )
+            for address, member in made.cluster.members.items()
+        }
+        return msgspec.structs.replace(made, cluster=Cluster(members, made.cluster.store))
+
+    return msgspec.structs.replace(part, stage=staged)
+
+
+def _watched(program: type[Node], states: _States) -> type[Node]:
+    """A subclass whose handlers record states."""
+    made: Any = type(program)
+    watched = made(program.__name__, (program,), {"__module__": program.__module__})
+
+    def wrapped(name: str) -> Callable[..., None]:
+        def handler(self: Any, *arguments: Any) -> None:
+            inner = getattr(super(watched, self), name)
+            if len(states) >= _BUSY:
+                return inner(*arguments)  # type: ignore[no-any-return]
+            event, before = self._context.sim.cause, plain_state(self.state())
+            try:
+                inner(*arguments)
+            finally:
+                states[str(event)] = [before, plain_state(self.state())]
+
+        handler.__name__ = name  # reports show it
+        return handler
+
+    names = {name for name, _ in program.handlers.values()} | {
+        "on_start",
+        "on_connect",
+        "on_disconnect",
+    }
+    for name in sorted(names):
+        if hasattr(program, name):
+            setattr(watched, name, wrapped(name))
+    return watched  # type: ignore[no-any-return]

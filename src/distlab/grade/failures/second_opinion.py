@@ -1,0 +1,58 @@
+"""The reference's verdict on a scenario, while another solution is graded.
+
+A scenario that is cut down too far accuses right programs, too, and shows nothing. Two solutions cannot be loaded in
+one process, so the reference runs in a copy of it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from distlab.core.errors import HarnessBug
+from distlab.grade.lab import Lab, Part, Promise
+from distlab.grade.limits.copies import HAS_COPIES, Copy
+from distlab.grade.runs.perform import judge, perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import NoSuchThing, load_solution
+
+
+class SecondOpinion:
+    """Asks the reference of one part. Where there is none, or no copy of a process, it objects to nothing."""
+
+    def __init__(self, lab: Lab, part: Part) -> None:
+        self._lab, self._part = lab, part
+        self._copy: Copy | None = None
+
+    def keeps(self, promise: Promise, scenario: Scenario) -> tuple[bool, int]:
+        """Whether the reference keeps the promise in this scenario, and the number of events that it took."""
+        if not HAS_COPIES:
+            return True, 0
+        if self._copy is None:
+            self._copy = Copy(self._judge)
+        answer: tuple[bool, int] = self._copy.ask((promise.code, scenario))
+        return answer
+
+    def close(self) -> None:
+        if self._copy is not None:
+            self._copy.close()
+            self._copy = None
+
+    def _judge(self) -> Callable[[tuple[str, Scenario]], tuple[bool, int]]:
+        try:
+            reference = load_solution(self._lab, self._part, "reference")
+        except NoSuchThing:
+            return lambda question: (True, 0)
+        promises = {promise.code: promise for promise in self._part.promises}
+
+        def judged(question: tuple[str, Scenario]) -> tuple[bool, int]:
+            code, scenario = question
+            performance = perform(self._part, reference, scenario)
+            try:
+                is_broken = (
+                    performance.problem is not None or judge(promises[code], performance).is_broken
+                )
+            except HarnessBug:  # what cannot be judged shows nothing either
+                is_broken = True
+            return not is_broken, performance.events
+
+        return judged

@@ -1,0 +1,1 @@
+"""Limits on a student's program: CPU time, memory, endless loops and signals."""

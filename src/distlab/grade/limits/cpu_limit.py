@@ -1,0 +1,171 @@
+"""Limit of processor time for student code that does not return. Never of wall time: machines are busy.
+
+An endless loop is interrupted by an exception at its line, which the report shows. Python cannot interrupt a single C
+call: then the kernel ends the process, which writes its stack before (:func:`keep_last_words`). Where there are no
+interval timers, as in a browser, the program's loops are watched (:class:`~distlab.grade.limits.loop_watch.LoopWatch`).
+"""
+
+from __future__ import annotations
+
+import faulthandler
+import io
+import os
+import signal
+import sys
+import time
+from collections.abc import Sequence
+from pathlib import Path
+from types import CodeType, FrameType
+from typing import IO, ClassVar
+
+from distlab.core.log import check_printed
+from distlab.grade.limits.loop_watch import LoopWatch
+from distlab.grade.limits.machine_speed import slowness
+
+RUN_LIMIT = 5.0
+"""Processor seconds for a run or an exam. Runs take milliseconds, the longest exam one second."""
+
+RETRY_LIMIT = 0.5
+"""Processor seconds for a run while a scenario in which a handler hangs is minimised."""
+
+BUSY_LIMIT = 3.0
+"""The same for a program that sends events without end: enough to reach the simulator's limit of events."""
+
+IN_C = 3.0
+"""Processor seconds beyond the limit after which the kernel ends a process: it is inside a C call."""
+
+
+class Stuck(BaseException):
+    """Raised inside code that does not return. No ``Exception``, so that ``except Exception`` does not catch it."""
+
+
+TICK = 0.1
+"""Processor seconds between two samples of the stack; longer on slower machines, like all limits."""
+
+
+AGAIN = 0.5
+"""Processor seconds after which ``Stuck`` is raised again, if student code has caught it."""
+
+
+HAS_TIMERS = hasattr(signal, "setitimer")
+
+TURNS = 4_000_000
+"""Without timers: turns of the program's loops that count as a processor second."""
+
+SLOW_TURNS = 6
+"""Without timers: factor for a limit by the wall clock."""
+
+
+def _used() -> float:
+    """Processor seconds that this process has used for itself; browsers do not tell them apart."""
+    return os.times().user if HAS_TIMERS else time.process_time()
+
+
+class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time(5):``
+    """Context manager: raises ``Stuck`` after ``limit`` processor seconds.
+
+    It remembers functions below ``places`` that have used up half a limit in one call. Later calls of them are cut off
+    after two ticks: so an endless loop costs its full limit once, not in every run.
+    """
+
+    share: ClassVar[float] = 1.0
+    """Factor for all limits; below 1 only for tests with programs that are known to hang."""
+
+    _hanging: ClassVar[set[CodeType]] = set()
+
+    def __init__(self, limit: float = RUN_LIMIT, places: Sequence[str] = ()) -> None:
+        self._limit = limit * self.share * slowness()
+        self._turns = limit * self.share * TURNS
+        self._places = tuple(places)
+        self._ticks = 0
+        self._running: dict[FrameType, int] = {}
+        """Stack frame at the last tick, innermost first -> the tick at which it was first seen."""
+
+    def __enter__(self) -> None:
+        if isinstance(sys.stdout, Silence):
+            sys.stdout.printed = 0
+        self._until = _used() + self._limit  # not a count of ticks: C calls merge several into one
+        self._first_until = self._until
+        if not HAS_TIMERS:
+            self._watch = LoopWatch(self._places, self._look)
+            self._watch.start()
+            return
+        self._before = signal.signal(signal.SIGVTALRM, self._tick)
+        tick = TICK * slowness()
+        signal.setitimer(signal.ITIMER_VIRTUAL, tick, tick)
+        signal.setitimer(signal.ITIMER_PROF, self._limit + IN_C)
+
+    def __exit__(self, *_: object) -> None:
+        if not HAS_TIMERS:
+            self._watch.stop()
+            return
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        signal.setitimer(signal.ITIMER_PROF, 0)
+        signal.signal(signal.SIGVTALRM, self._before)
+        self._running = {}
+
+    def _tick(self, signum: int, frame: FrameType | None) -> None:
+        # In ``__exit__`` the exception would leave the timer running, and hit the code after this block.
+        if frame is not None and frame.f_code is processor_time.__exit__.__code__:
+            return
+        self._ticks += 1
+        lasting = self._lasting(frame)
+        is_over = _used() >= self._until
+        if (left := self._first_until - _used()) > 0:
+            # The kernel's timer counts system time, too, of which talking to a sealed program takes much.
+            signal.setitimer(signal.ITIMER_PROF, left + IN_C)
+        if is_over:
+            long = [call for call, since in lasting if 2 * (self._ticks - since) >= self._ticks]
+            self._hanging.update(long[:1])
+            # Repeatedly, since student code may catch BaseException.
+            self._until += AGAIN
+        if is_over or any(call in self._hanging for call, _ in lasting):
+            self._running = {}
+            raise Stuck
+
+    def _look(self, looping: CodeType) -> None:
+        """The same as ``_tick``, where there are no timers: called by the loop itself.
+
+        A browser tells wall-clock time only, so turns of loops are counted. The clock ends those with slow turns.
+        """
+        share = 0.02 if looping in self._hanging else 1
+        spent = _used() - self._until + self._limit
+        if self._watch.jumps >= share * self._turns or spent >= share * SLOW_TURNS * self._limit:
+            self._hanging.add(looping)
+            raise Stuck
+
+    @classmethod
+    def forget(cls) -> None:
+        """Forget which functions hang: another program is graded."""
+        cls._hanging.clear()
+
+    def _lasting(self, frame: FrameType | None) -> list[tuple[CodeType, int]]:
+        """(function, first tick) of calls below ``places`` that were running at the last tick, too."""
+        before, self._running = self._running, {}
+        while frame is not None:
+            if frame.f_code.co_filename.startswith(self._places):
+                self._running[frame] = before.get(frame, self._ticks)
+            frame = frame.f_back
+        return [
+            (call.f_code, since) for call, since in self._running.items() if since < self._ticks
+        ]
+
+
+def keep_last_words(file: IO[bytes]) -> None:
+    """Write the stack to ``file`` if the kernel ends this process during a C call."""
+    faulthandler.register(signal.SIGPROF, file, all_threads=False, chain=True)
+
+
+class Silence(io.TextIOWrapper):
+    """Discards the program's prints. Raises ``EndlessPrints`` at the line that prints too much."""
+
+    printed = 0
+    """Characters printed in this run or exam."""
+
+    def __init__(self) -> None:
+        super().__init__(Path(os.devnull).open("wb"), encoding="utf-8")  # noqa: SIM115
+
+    def write(self, text: str) -> int:
+        self.printed += len(text)
+        check_printed(self.printed)
+        return len(text)

@@ -1,0 +1,1 @@
+"""Deriving skeletons and student releases from the project."""

@@ -1,0 +1,152 @@
+"""Installs generated files into a folder where people work, and never overwrites their changes.
+
+Used for the skeletons in ``labs/``, and for a release over an earlier one. A manifest in the folder, such as
+``labs/.derived.json``, maps each installed path to its SHA-256 (with line ends normalised). A file whose hash differs
+was edited, and is overwritten by force only.
+"""
+
+from __future__ import annotations
+
+import codecs
+import errno
+import hashlib
+import shutil
+import tempfile
+from collections.abc import Mapping
+from pathlib import Path
+
+import msgspec
+from msgspec import Struct
+
+from distlab.core.errors import DistlabError
+from distlab.grade.limits.signals import uninterrupted
+
+MANIFEST = ".derived.json"
+"""The manifest of ``labs/``."""
+
+
+class Change(Struct, frozen=True):
+    """A pending change of one file."""
+
+    path: str
+    kind: str
+    """``new``, ``update``, ``remove``, or ``keep`` for a file that would change, but was edited."""
+    is_old_news: bool = False
+    """For ``keep``: the generated file is the same as at the last installation, so the editor misses nothing."""
+
+
+class DamagedManifest(DistlabError):
+    """The manifest cannot be read. The text names the file, and what to do."""
+
+
+def changes(
+    folder: Path, tree: Mapping[str, bytes], *, lab: str = "", manifest: str = MANIFEST
+) -> list[Change]:
+    """The changes that make ``folder`` equal to ``tree``, for all labs or one."""
+    known = read_manifest(folder / manifest)
+    found = []
+    for path in sorted(tree.keys() | known.keys()):
+        if lab and not path.startswith(lab + "/"):
+            continue
+        file, new = folder / path, tree.get(path)
+        old = file.read_bytes() if file.is_file() else None
+        if old == new or (old is not None and new is not None and _plain(old) == _plain(new)):
+            continue
+        is_ours = not _is_taken(folder, file) and (
+            old is None or known.get(path) in (_digest(old), _digest(_plain(old)))
+        )
+        kind = (
+            "keep"
+            if not is_ours
+            else "new"
+            if old is None
+            else "remove"
+            if new is None
+            else "update"
+        )
+        is_old_news = new is not None and known.get(path) == _digest(_plain(new))
+        found.append(Change(path, kind, is_old_news))
+    return found
+
+
+def _is_taken(top: Path, file: Path) -> bool:
+    """Whether the path is blocked by a link, a folder, or a file in place of a parent folder."""
+    above = list(file.parents)[: -len(top.parents) - 1]
+    return file.is_symlink() or file.is_dir() or any(folder.is_file() for folder in above)
+
+
+def apply(
+    folder: Path,
+    tree: Mapping[str, bytes],
+    todo: list[Change],
+    *,
+    force: bool = False,
+    manifest: str = MANIFEST,
+) -> None:
+    """Carry out all changes or none; edited files only with ``force``. Raises ``OSError``."""
+    known = read_manifest(folder / manifest)
+    kept = {change.path for change in todo if change.kind == "keep" and not force}
+    paths = [change.path for change in todo if change.path not in kept]
+    for path, content in tree.items():
+        # The manifest also lists files that are equal already; and for kept files the new version, so that whoever
+        # copies it over theirs has an unedited file again.
+        if path in kept or path in paths or _is_equal(folder / path, content):
+            known[path] = _digest(_plain(content))
+    folder.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix=".draft-", dir=folder) as place:
+        drafts = {path: Path(place, str(n)) for n, path in enumerate(paths) if path in tree}
+        for path, draft in drafts.items():
+            file = folder / path
+            draft.write_bytes(tree[path])
+            file.parent.mkdir(parents=True, exist_ok=True)
+            if file.is_dir():
+                raise IsADirectoryError(errno.EISDIR, "a folder", str(file))
+            if file.is_file():
+                shutil.copymode(file, draft)
+        listed = {path: known[path] for path in sorted(known) if path in tree}
+        drafts[manifest] = Path(place, "manifest")
+        drafts[manifest].write_bytes(msgspec.json.format(msgspec.json.encode(listed)) + b"\n")
+        with uninterrupted():
+            for path, draft in drafts.items():
+                draft.replace(folder / path)
+            for path in set(paths) - tree.keys():
+                (folder / path).unlink()
+                _without_empty_folders((folder / path).parent, folder)
+
+
+def _is_equal(file: Path, content: bytes) -> bool:
+    return file.is_file() and _plain(file.read_bytes()) == _plain(content)
+
+
+def _plain(content: bytes) -> bytes:
+    """Normalise what Git and editors change by themselves: line ends, byte-order mark."""
+    if b"\0" in content:
+        return content
+    return content.removeprefix(codecs.BOM_UTF8).replace(b"\r\n", b"\n")
+
+
+def _without_empty_folders(folder: Path, top: Path) -> None:
+    """Remove a folder that is empty, and then its parents while they are."""
+    while folder != top and not any(folder.iterdir()):
+        folder.rmdir()
+        folder = folder.parent
+
+
+def read_manifest(file: Path) -> dict[str, str]:
+    """Read a manifest: path -> SHA-256; empty if there is none. Raises :class:`DamagedManifest`."""
+    try:
+        found = msgspec.json.decode(file.read_bytes(), type=dict[str, str])
+    except FileNotFoundError:
+        return {}
+    except (msgspec.DecodeError, UnicodeDecodeError) as error:
+        raise DamagedManifest(
+            f"{file} is damaged ({error}): take it from where you have the files from, or delete it. Without it every "
+            "file that would change is kept"
+        ) from None
+    if any(path.startswith("/") or ".." in path.split("/") for path in found):
+        raise DamagedManifest(f"{file} names files outside of its folder: it is none of ours")
+    return found
+
+
+def _digest(content: bytes) -> str:
+    return hashlib.sha256(content).hexdigest()

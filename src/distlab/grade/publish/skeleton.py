@@ -1,0 +1,223 @@
+"""Skeletons: derives ``labs/`` from ``grading/labN/given`` and ``reference``, without the solutions.
+
+A solution stands between two comment lines, which are those of nbgrader and Otter::
+
+    # BEGIN SOLUTION 0A: frame the payload with its CRC-32C
+    ...
+    # END SOLUTION
+
+In a function the block becomes ``raise NotImplementedError("0A: frame ...")``, which graders report as *not started*;
+in a class or module, where that would break the import, ``# TODO 0A: ...``. Markers are found with :mod:`tokenize`, so
+one in a string does not count. The result must parse.
+
+In style ``bare`` a skeleton has signatures and contracts alone, for courses that want a design from a blank file: the
+line says ``0A`` and not what to do, and helpers that only the solution calls are left out.
+
+:mod:`distlab.grade.publish.install` writes the skeletons to ``labs/``, and keeps students' changes.
+"""
+
+from __future__ import annotations
+
+import ast
+import io
+import re
+import tokenize
+from collections.abc import Iterator
+from enum import StrEnum
+from pathlib import Path
+
+import msgspec
+from msgspec import Struct
+
+from distlab.core.errors import DistlabError
+from distlab.core.overlay import is_there, modules_in, text_of
+
+LINE_LENGTH = 100
+"""The formatter's line length; keep it equal to ``line-length`` in pyproject.toml."""
+
+_BEGIN = re.compile(r"# BEGIN SOLUTION\b[ :]*(.*)$")
+_END = re.compile(r"# END SOLUTION\b")
+_ALMOST = re.compile(r"#\s*(BEGIN|END)[ _-]*SOLUTION", re.IGNORECASE)
+_Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
+
+
+class Style(StrEnum):
+    """How much a skeleton tells."""
+
+    GUIDED = "guided"
+    BARE = "bare"
+
+
+class MarkerError(DistlabError):
+    """Invalid solution markers. The text names the file and line."""
+
+
+class Block(Struct, frozen=True):
+    """One marked solution."""
+
+    first: int
+    """Number of the line with ``BEGIN``, from 1."""
+    last: int
+    """Number of the line with ``END``."""
+    indent: str
+    text: str
+    """The student's task, from the ``BEGIN`` line."""
+
+
+def derive(source: str, name: str = "file", style: Style = Style.GUIDED) -> str:
+    """The skeleton of a solution module. Raises :class:`MarkerError`."""
+    try:
+        tree = ast.parse(source)
+    except SyntaxError as error:
+        raise MarkerError(f"{name}:{error.lineno}: not Python: {error.msg}") from None
+    lines = source.splitlines(keepends=True)
+    definitions = [node for node in ast.walk(tree) if isinstance(node, _Definition)]
+    for block in reversed(blocks(source, name)):
+        _check_inside(block, lines, name)
+        if style is Style.BARE:
+            block = msgspec.structs.replace(block, text=block.text.partition(":")[0])
+        in_function = _is_in_function(definitions, block)
+        lines[block.first - 1 : block.last] = [_placeholder(block, in_function)]
+    skeleton = "".join(lines)
+    try:
+        ast.parse(skeleton)
+    except SyntaxError as error:
+        raise MarkerError(
+            f"{name}: the skeleton is not Python (its line {error.lineno}: {error.msg}); "
+            "do the markers enclose whole statements?"
+        ) from None
+    return _without_idle_helpers(skeleton) if style is Style.BARE else skeleton
+
+
+def _without_idle_helpers(skeleton: str) -> str:
+    """The skeleton without private functions that are to be written, and that nothing in it calls."""
+    lines = skeleton.splitlines(keepends=True)
+    for node in sorted(ast.walk(ast.parse(skeleton)), key=lambda node: -getattr(node, "lineno", 0)):
+        if (
+            isinstance(node, ast.FunctionDef)
+            and re.match(r"_[a-z]", node.name)
+            and isinstance(node.body[-1], ast.Raise)
+            and len(re.findall(rf"\b{node.name}\b", skeleton)) == 1
+        ):
+            first = min([node.lineno, *(one.lineno for one in node.decorator_list)]) - 1
+            while first and not lines[first - 1].strip():
+                first -= 1
+            del lines[first : node.end_lineno]
+    return "".join(lines)
+
+
+def blocks(source: str, name: str = "file") -> list[Block]:
+    """The marked solutions, in order. Raises :class:`MarkerError` for nested, unclosed and misspelt markers."""
+    found: list[Block] = []
+    begun: tuple[int, str, str] | None = None
+    for token in tokenize.generate_tokens(io.StringIO(source).readline):
+        if token.type != tokenize.COMMENT:
+            continue
+        (line, column), where = token.start, f"{name}:{token.start[0]}"
+        begin, end = _BEGIN.match(token.string), _END.match(token.string)
+        if not begin and not end:
+            if _ALMOST.match(token.string):
+                raise MarkerError(
+                    f"{where}: {token.string!r} is almost a marker; write '# BEGIN SOLUTION <text>'"
+                )
+            continue
+        if token.line[:column].strip():
+            raise MarkerError(f"{where}: a marker must have its line for itself")
+        if begin:
+            if begun is not None:
+                raise MarkerError(
+                    f"{where}: BEGIN SOLUTION inside the one that began at line {begun[0]}"
+                )
+            text = begin[1].strip()
+            if not text:
+                raise MarkerError(f"{where}: say after BEGIN SOLUTION what the student is to do")
+            begun = line, token.line[:column], text
+        else:
+            if begun is None:
+                raise MarkerError(f"{where}: END SOLUTION without a BEGIN")
+            first, indent, text = begun
+            if token.line[:column] != indent:
+                raise MarkerError(
+                    f"{where}: END SOLUTION is not indented like its BEGIN in line {first}"
+                )
+            found.append(Block(first, line, indent, text))
+            begun = None
+    if begun is not None:
+        raise MarkerError(f"{name}:{begun[0]}: BEGIN SOLUTION is never closed")
+    return found
+
+
+def _check_inside(block: Block, lines: list[str], name: str) -> None:
+    inside = [line for line in lines[block.first : block.last - 1] if line.strip()]
+    code = next((line for line in inside if not line.lstrip().startswith("#")), None)
+    if code is None:
+        raise MarkerError(f"{name}:{block.first}: there is no code between the markers")
+    if code[: len(code) - len(code.lstrip())] != block.indent:
+        raise MarkerError(
+            f"{name}:{block.first}: the marker is not indented like the code after it"
+        )
+
+
+def _is_in_function(definitions: list[_Definition], block: Block) -> bool:
+    """Whether the innermost definition around the block is a function; outer definitions come before inner ones."""
+    innermost: ast.AST | None = None
+    for node in definitions:
+        if (
+            node.lineno < block.first
+            and (node.end_lineno or 0) >= block.last - 1
+            and node.col_offset < len(block.indent)
+        ):
+            innermost = node
+    return isinstance(innermost, (ast.FunctionDef, ast.AsyncFunctionDef))
+
+
+def _placeholder(block: Block, in_function: bool) -> str:
+    if not in_function:
+        return f"{block.indent}# TODO {block.text}\n"
+    quoted = '"' + block.text.replace("\\", "\\\\").replace('"', '\\"') + '"'
+    if '"' in block.text and "'" not in block.text:
+        quoted = "'" + block.text.replace("\\", "\\\\") + "'"
+    line = f"{block.indent}raise NotImplementedError({quoted})\n"
+    if len(line) <= LINE_LENGTH + 1:
+        return line
+    return (
+        f"{block.indent}raise NotImplementedError(\n{block.indent}    {quoted}\n{block.indent})\n"
+    )
+
+
+# -- the tree ---------------------------------------------------------------------------------------------------------
+
+
+def skeleton_of(file: Path, style: Style = Style.GUIDED) -> str:
+    """The skeleton of a module of a reference. A packed module has no markers: its skeleton is packed beside it."""
+    if is_there(packed := file.with_suffix(f".{style}")):
+        return text_of(packed)
+    return derive(text_of(file), "/".join(file.parts[-3:]), style)
+
+
+def derived_tree(grading: Path, style: Style = Style.GUIDED) -> dict[str, bytes]:
+    """All files of ``labs/``: relative path -> content. Raises :class:`MarkerError`.
+
+    Also works in a release, whose references are packed.
+    """
+    tree: dict[str, bytes] = {}
+    for lab in sorted(grading.glob("lab*_*")):
+        skeletons = {
+            file.name: skeleton_of(file, style).encode() for file in modules_in(lab / "reference")
+        }
+        given = {
+            file.relative_to(lab / "given").as_posix(): file.read_bytes()
+            for file in _files(lab / "given")
+        }
+        if skeletons.keys() & given.keys():
+            twice = ", ".join(sorted(skeletons.keys() & given.keys()))
+            raise MarkerError(f"{lab / 'given'}: the reference has files of the same name: {twice}")
+        if skeletons:
+            tree |= {f"{lab.name}/{path}": text for path, text in (given | skeletons).items()}
+    return tree
+
+
+def _files(folder: Path) -> Iterator[Path]:
+    for file in sorted(folder.rglob("*")):
+        if file.is_file() and "__pycache__" not in file.parts and not file.name.startswith("."):
+            yield file

@@ -1,0 +1,1 @@
+"""The results of grading, and their export formats."""

@@ -1,0 +1,320 @@
+"""Export formats of a report: JSON, Gradescope, Classroom 50, JUnit XML, CSV.
+
+Pure functions from a :class:`~distlab.grade.reports.result.Report` to text. Sources of the schemas: Gradescope,
+"Autograder Specifications" (results.json); JUnit XML as pytest writes it (family xunit2); RFC 4180 for CSV.
+"""
+
+from __future__ import annotations
+
+import csv
+import io
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any
+from xml.etree import ElementTree
+
+import msgspec
+
+from distlab.grade.engine.together import failing_together
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
+
+_FAILED = (State.FAILED, State.NOT_STARTED)
+
+
+def to_json(report: Report) -> str:
+    """distlab's ``results.json``: the whole report."""
+    return msgspec.json.format(msgspec.json.encode(report)).decode() + "\n"
+
+
+def from_json(text: str | bytes) -> Report:
+    """Read a report that :func:`to_json` wrote. Raises ``msgspec.DecodeError``."""
+    return msgspec.json.decode(text, type=Report)
+
+
+def to_gradescope(
+    report: Report,
+    explain: Callable[[PromiseResult], str] | None = None,
+    *,
+    is_hidden: bool = False,
+) -> str:
+    """Gradescope's ``results.json``. ``explain`` returns the text for a broken promise, with ANSI colours.
+
+    With hidden seeds, students see the results after publication, and without seeds.
+    """
+    seed = "hidden seed" if is_hidden else f"seed {report.seed}"
+    tests = []
+    for lab, part, promise in _rows(report):
+        test: dict[str, Any] = {
+            "score": promise.earned,
+            "max_score": promise.points,
+            "status": "passed" if promise.state is State.PASSED else "failed",
+            "name": f"{promise.code}: {promise.title}",
+            "number": f"{lab.number}.{part.code}",
+            "tags": [lab.name, f"{lab.number}{part.code}", promise.state.value],
+            "visibility": "after_published" if is_hidden else "visible",
+            "extra_data": {"state": promise.state.value, "runs": promise.runs},
+        }
+        if promise.state is not State.PASSED:
+            test |= {
+                "output": explain(promise) if explain else in_words(promise),
+                "output_format": "ansi",
+            }
+        tests.append(test)
+    return _json(
+        {
+            "output": f"distlab {report.release}, {seed}, prior {report.prior}, {report.isolation}",
+            "output_format": "text",
+            "execution_time": round(report.seconds, 1),
+            "tests": tests,
+            "extra_data": {
+                "release": report.release,
+                "seed": None if is_hidden else report.seed,
+                "solution": report.solution,
+                "prior": report.prior,
+                "isolation": report.isolation,
+            },
+        }
+    )
+
+
+def to_junit(report: Report) -> str:
+    """JUnit XML: a suite for each part. A broken promise is a failure, a crash an error, an unknown one is skipped."""
+    top = ElementTree.Element("testsuites", name="distlab")
+    for lab in report.labs:
+        for part in lab.parts:
+            _suite(top, lab, part)
+        for part in failing_together(lab):
+            _suite(top, lab, msgspec.structs.replace(part, code=f"{part.code}.together"))
+    ElementTree.indent(top)
+    return _xml_safe(ElementTree.tostring(top, encoding="unicode", xml_declaration=True)) + "\n"
+
+
+def _suite(top: ElementTree.Element, lab: LabResult, part: PartResult) -> None:
+    suite = ElementTree.SubElement(
+        top, "testsuite", name=f"{lab.name}.{part.code}", time=f"{part.seconds:.3f}"
+    )
+    count = {"tests": len(part.promises), "failures": 0, "errors": 0, "skipped": 0}
+    for promise in part.promises:
+        case = ElementTree.SubElement(
+            suite,
+            "testcase",
+            classname=f"{lab.name}.{part.code}",
+            name=f"{promise.code}: {promise.title}",
+        )
+        case.set("time", "0.000")  # promises share runs, so none has a duration
+        if promise.state is State.PASSED:
+            continue
+        tag = (
+            "failure"
+            if promise.state in _FAILED
+            else "skipped"
+            if promise.state is State.UNKNOWN
+            else "error"
+        )
+        count[{"failure": "failures", "error": "errors", "skipped": "skipped"}[tag]] += 1
+        inner = ElementTree.SubElement(case, tag, message=in_words(promise).splitlines()[0])
+        inner.text = in_words(promise)
+    for name, number in count.items():
+        suite.set(name, str(number))
+
+
+COLUMNS = (
+    "lab",
+    "part",
+    "code",
+    "title",
+    "state",
+    "points",
+    "earned",
+    "runs",
+    "found",
+    "reason",
+    "counterexample",
+)
+
+
+def to_csv(report: Report) -> str:
+    """CSV: a row for each promise."""
+    text = io.StringIO()
+    table = csv.writer(text, lineterminator="\r\n")
+    table.writerow(COLUMNS)
+    for lab, part, promise in _rows(report):
+        broken = promise.broken
+        table.writerow(
+            _harmless(str(cell))
+            for cell in (
+                lab.name,
+                part.code,
+                promise.code,
+                promise.title,
+                promise.state.value,
+                promise.points,
+                promise.earned,
+                promise.runs,
+                broken.found if broken else "",
+                broken.reason if broken else "; ".join(promise.unseen),
+                broken.counterexample if broken else "",
+            )
+        )
+    return text.getvalue()
+
+
+def in_words(promise: PromiseResult) -> str:
+    """Why a promise is not kept, as plain text."""
+    broken = promise.broken
+    if promise.state is State.UNKNOWN:
+        never = "; ".join(promise.unseen) or "no run came far enough"
+        return f"unknown: not broken in {promise.runs} runs, and not put to the test: {never}"
+    if broken is None:
+        return promise.state.value
+    lines = [f"{promise.state.value}: {broken.reason}"]
+    if broken.expected or broken.got:
+        lines += [f"expected: {broken.expected}", f"got: {broken.got}"]
+    if broken.found:
+        lines.append(f"found: {broken.found}" + (f", {broken.size}" if broken.size else ""))
+    frames = broken.decisive or (broken.problem.frames if broken.problem else ())
+    lines += [f"{frame.file}:{frame.line}: {frame.code}" for frame in frames]
+    if broken.counterexample:
+        lines.append(f"replay: make replay ID={broken.counterexample}")
+    return "\n".join(lines)
+
+
+def _rows(report: Report) -> Iterator[tuple[LabResult, PartResult, PromiseResult]]:
+    for lab in report.labs:
+        for part in lab.parts:
+            for promise in part.promises:
+                yield lab, part, promise
+
+
+def _xml_safe(text: str) -> str:
+    """Remove characters that XML 1.0 forbids: a program's exception may contain any."""
+    return re.sub(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]", "?", text)
+
+
+def to_classroom50(report: Report) -> str:
+    """Classroom 50's ``result.json``, without the fields that say whose it is: ``autograder.py`` adds them.
+
+    Schema "classroom50/result/v1": points are whole numbers, and a test may have further fields.
+    """
+    tests = [
+        {
+            "test-name": f"{promise.code}: {promise.title}",
+            "passed": promise.state is State.PASSED,
+            "score": promise.earned,
+            "max-score": promise.points,
+            "state": promise.state.value,
+            "part": f"{lab.number}{part.code}",
+        }
+        for lab, part, promise in _rows(report)
+    ]
+    return _json(
+        {
+            "schema": "classroom50/result/v1",
+            "score": report.earned,
+            "max-score": report.points,
+            "tests": tests,
+        }
+    )
+
+
+def class_table(
+    rows: Sequence[tuple[str, str, Report | None]], notes: Mapping[str, str] | None = None
+) -> str:
+    """CSV: a row for each student, with the total and the points of each part, from (name, state, report).
+
+    The cell of a part that was not graded is empty. ``notes`` maps names to remarks.
+    """
+    parts = parts_of_all([report for _, _, report in rows if report is not None])
+    lines: list[Sequence[object]] = [
+        (
+            "student",
+            "state",
+            "points",
+            "of",
+            *parts,
+            "release",
+            "seed",
+            "isolation",
+            "prior",
+            "note",
+        )
+    ]
+    for name, state, report in rows:
+        note = (notes or {}).get(name, "")
+        if report is None:
+            lines.append((name, state, *[""] * (len(parts) + 6), note))
+            continue
+        earned = {
+            f"{lab.number}{part.code}": part.earned for lab in report.labs for part in lab.parts
+        }
+        cells = (earned.get(part, "") for part in parts)
+        how = (report.release, report.seed or "hidden", report.isolation, report.prior)
+        lines.append((name, state, report.earned, report.points, *cells, *how, note))
+    return table(lines)
+
+
+def parts_of_all(reports: Iterable[Report]) -> dict[str, PartResult]:
+    """Name of each part in any of these reports, such as ``2D1`` -> one of its results."""
+    found = {
+        (lab.number, part.code): part
+        for report in reports
+        for lab in report.labs
+        for part in lab.parts
+    }
+    return {f"{number}{code}": found[number, code] for number, code in sorted(found)}
+
+
+def promises_table(rows: Sequence[tuple[str, Report]]) -> str:
+    """CSV: a row for each promise of each student."""
+    lines: list[Sequence[object]] = [("student", "part", "code", "state", "points", "earned")]
+    lines += [
+        (name, f"{lab.number}{part.code}", p.code, p.state.value, p.points, p.earned)
+        for name, report in rows
+        for lab, part, p in _rows(report)
+    ]
+    return table(lines)
+
+
+def table(lines: Sequence[Sequence[object]]) -> str:
+    """CSV in which no cell is a formula."""
+    text = io.StringIO()
+    csv.writer(text, lineterminator="\r\n").writerows(
+        [_harmless(str(cell)) for cell in line] for line in lines
+    )
+    return text.getvalue()
+
+
+def for_excel(table: str) -> bytes:
+    """A CSV table as Excel opens it with a double click, in every country: UTF-16 with tabs."""
+    text = io.StringIO()
+    rows = csv.reader(io.StringIO(table, newline=""))
+    csv.writer(text, dialect="excel-tab").writerows(rows)
+    return b"\xff\xfe" + text.getvalue().encode("utf-16-le")
+
+
+def _harmless(cell: str) -> str:
+    """Quote a cell that a spreadsheet would run as a formula: students choose some of the text."""
+    return "'" + cell if cell[:1] in ("=", "+", "-", "@", "\t", "\r") else cell
+
+
+def _json(value: Any) -> str:
+    return msgspec.json.format(msgspec.json.encode(value)).decode() + "\n"
+
+
+WRITERS: dict[str, Callable[[Report], str]] = {
+    "json": to_json,
+    "gradescope": to_gradescope,
+    "junit": to_junit,
+    "csv": to_csv,
+    "classroom50": to_classroom50,
+}
+"""Name of a format -> its function."""
+
+MARKS = {
+    "json": b'"solution"',
+    "gradescope": b'"tests"',
+    "junit": b"<testsuites",
+    "csv": b"lab,part,code",
+    "classroom50": b"classroom50/result",
+}
+"""Name of a format -> bytes that each of its files contains."""

@@ -1,0 +1,1 @@
+"""Running one scenario, and deriving further scenarios from it."""

@@ -1,0 +1,86 @@
+"""Exhaustive tests: model-checks a small scope, that is all schedules of a few nodes, calls and crashes.
+
+Theory. A lab lists scopes (:class:`~distlab.grade.lab.Exhaustive`) beside its written schedules. Each tests one
+promise, from which its invariants must follow. A violation is converted to an ordinary scenario, with a plan that
+chooses each step, so that it is judged, saved, replayed and drawn like any other. The result is *kept* (all states were
+visited), *broken*, or *unknown*: the budget of states ran out, a required state did not occur, or the program cannot be
+explored. Unknown earns nothing, and the report says why.
+
+Runs student code: call it in a grading child only.
+"""
+
+from __future__ import annotations
+
+import msgspec
+from msgspec import Struct
+
+from distlab.check.verdict import Finding as Answer
+from distlab.core.errors import ScenarioError
+from distlab.explore import CannotExplore, Finding, Result, Scope, explore
+from distlab.explore.schedule import NOISE, as_schedule
+from distlab.grade.lab import Exhaustive, Part
+from distlab.grade.limits.cpu_limit import RUN_LIMIT
+from distlab.grade.scenario import Call, Scenario
+from distlab.grade.solution import Solution
+
+GUARD = 24 * RUN_LIMIT
+"""Processor seconds after which a search counts as stuck: far more than its budget of states takes."""
+
+
+class Searched(Struct, frozen=True):
+    """Result of one scope."""
+
+    answer: Answer
+    reason: str = ""
+    """Why the promise is broken or unknown, in a sentence."""
+    scenario: Scenario | None = None
+    """The shortest scenario that breaks the promise, if any."""
+    result: Result | None = None
+    """The search's own result; None if it could not begin."""
+
+
+def search(part: Part, solution: Solution, exhaustive: Exhaustive) -> Searched:
+    """Search one scope with a solution. Exceptions of student code outside handlers are not caught."""
+    assert part.stage is not None
+    if solution.is_sealed and not exhaustive.is_apart:
+        return Searched(
+            Answer.UNKNOWN,
+            "sealed, the program is in another process, and its states cannot be copied: grade it plain",
+        )
+    with solution.limited(GUARD):
+        stage = part.stage(solution, exhaustive.scenario)
+        scope = exhaustive.scope(stage.cluster)
+        try:
+            result = explore(scope, budget=exhaustive.budget)
+        except CannotExplore as error:
+            return Searched(Answer.UNKNOWN, f"it cannot be explored: {error}")
+        match result.finding:
+            case Finding.EXHAUSTED if not result.unseen:
+                return Searched(Answer.KEPT, result=result)
+            case Finding.VIOLATED:
+                scenario = as_scenario(scope, result, exhaustive.scenario)
+                return Searched(Answer.BROKEN, result.reason, scenario, result)
+            case Finding.EXHAUSTED:
+                reason = f"never seen in {result.states:,} states: {', '.join(result.unseen)}"
+            case _:
+                reason = result.reason
+    return Searched(Answer.UNKNOWN, reason, result=result)
+
+
+def as_scenario(scope: Scope, result: Result, base: Scenario) -> Scenario | None:
+    """Convert the result's trace to a scenario; None if a plan cannot express it."""
+    try:
+        schedule = as_schedule(scope, result)
+    except ScenarioError:
+        return None
+    calls = tuple(
+        Call(at, client, type(operation).__name__, _fields(operation))
+        for at, client, operation in schedule.calls
+    )
+    return Scenario(calls, schedule.plan, NOISE, base.shape)
+
+
+def _fields(operation: object) -> dict[str, object]:
+    plain = msgspec.to_builtins(operation)
+    plain.pop("type", None)
+    return dict(plain)

@@ -1,0 +1,64 @@
+"""Detects hidden state: memory that nodes share without the network, or that survives a crash without the disk.
+
+All nodes of a sealed program run in one process, so a module's global variable could do either. Some runs are repeated
+with a process for each incarnation of a node, where that is impossible: the same scenario must give the same run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from random import Random
+from typing import Final
+
+from distlab.faults import Crash, Twin
+from distlab.grade.lab import Part
+from distlab.grade.runs.perform import Performance, perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import Solution
+
+COMPARED: Final = (1, 4, 4)
+"""Number of runs repeated: without a crash, schedules with a crash, random ones with a crash."""
+
+_LIMIT: Final = 60.0
+"""Processor seconds for a repeated run, which starts many processes."""
+
+SHARED_MEMORY: Final = "shared memory"
+"""``Problem.kind`` of a program that fails this check."""
+
+DIFFERENT: Final = (
+    "with every life of a node in a process of its own, the same scenario goes another way: nodes share "
+    "memory, or one remembers what a crash should have taken from it"
+)
+
+
+class HiddenStateCheck:
+    """A random sample of a part's runs, of each kind (:data:`COMPARED`)."""
+
+    def __init__(self, draws: Random) -> None:
+        self._draws = draws
+        self._kept: list[list[tuple[str, Scenario, Performance]]] = [[] for _ in COMPARED]
+        self._met = [0 for _ in COMPARED]
+
+    def offer(self, found: str, scenario: Scenario, performance: Performance) -> None:
+        """Add a run to those that the sample is drawn from."""
+        crashed = any(isinstance(fault.do, (Crash, Twin)) for fault in performance.applied)
+        kind = 0 if not crashed else 1 if found.startswith("directed") else 2
+        kept, most = self._kept[kind], COMPARED[kind]
+        self._met[kind] += 1
+        place = self._draws.randrange(self._met[kind])
+        if len(kept) < most:
+            kept.append((found, scenario, performance))
+        elif place < most:
+            kept[place] = found, scenario, performance
+
+    def differing(self, part: Part, solution: Solution) -> Iterator[tuple[str, Scenario]]:
+        """Repeat the sampled runs; yields those that differ."""
+        for found, scenario, before in [run for kept in self._kept for run in kept]:
+            with solution.lives_apart():
+                apart = perform(part, solution, scenario, limit=_LIMIT)
+            if apart.digest != before.digest or _probes(apart) != _probes(before):
+                yield found, scenario
+
+
+def _probes(performance: Performance) -> object:
+    return None if performance.run is None else performance.run.probes

@@ -1,0 +1,322 @@
+"""Performs one scenario in the simulator with one solution; returns the run to judge, or the problem."""
+
+from __future__ import annotations
+
+import linecache
+import traceback
+from pathlib import Path
+from types import CodeType, TracebackType
+from typing import Any
+
+import msgspec
+from msgspec import Struct
+
+from distlab.check import History, Verdict
+from distlab.core import Node, source
+from distlab.core.errors import (
+    EndlessPrints,
+    HarnessBug,
+    ScenarioError,
+    StudentError,
+    headline,
+    plain,
+)
+from distlab.core.values import Address, Operation
+from distlab.faults import Fault
+from distlab.grade.lab import Part, Promise, Run, Stage
+from distlab.grade.limits.cpu_limit import RUN_LIMIT, Stuck
+from distlab.grade.limits.garbage import uncollected
+from distlab.grade.reports.result import Frame, Problem, State
+from distlab.grade.runs.blame import Again, blamed, last_returned, start_of_unset
+from distlab.grade.scenario import Call, Scenario
+from distlab.grade.sealed.errors import Crossed, IsolationBroken
+from distlab.grade.solution import Solution, root
+from distlab.sim import ProgramError, Runaway, Simulation
+from distlab.sim.simulation import Calls
+from distlab.trace import EVERYTHING, NOTICED, Trace
+
+ENOUGH_EVENTS = 60_000
+"""Events after which a run is ended. Runs of the correct solutions have 13,000 at most."""
+
+MANY_EVENTS = ENOUGH_EVENTS // 6
+"""Events from which on a run that exceeds its time limit counts as endless, not as a hanging handler."""
+
+
+class Performance(Struct, frozen=True):
+    """The result of one run."""
+
+    run: Run | None
+    """The run; up to the problem if there is one: then it can be shown, but not judged."""
+    problem: Problem | None
+    digest: int
+    applied: tuple[Fault, ...] = ()
+    """The faults that took effect, with addresses in place of roles."""
+    calls: dict[int, Calls] = {}
+    """Event -> the student's calls that caused it; only if everything is recorded."""
+    job_failure: Problem | None = None
+    """The first exception of the student's code in a job; only if everything is recorded.
+
+    It does not end the run: the node gets ``Failed``.
+    """
+    events: int = 0
+    """Number of events handled: the run's cost, independent of the machine."""
+    clocks_read: frozenset[Address] = frozenset()
+    """Nodes that have asked for the wall clock's time."""
+
+
+@uncollected()
+def perform(
+    part: Part,
+    solution: Solution,
+    scenario: Scenario,
+    *,
+    record: frozenset[str] | None = None,
+    limit: float = RUN_LIMIT,
+) -> Performance:
+    """Run the scenario. Errors of the student's code become ``problem``; those of distlab are raised."""
+    assert part.stage is not None
+    simulation = None
+    try:
+        with solution.limited(limit):
+            stage = part.stage(solution, scenario)
+            simulation = set_up(
+                stage, scenario, NOTICED | part.record if record is None else record
+            )
+            if record is EVERYTHING:
+                simulation.locate = solution.locator()
+            simulation.run(stage.until, settle=stage.settle)
+            run = as_run(simulation, stage, scenario, simulation.probes())
+            done = _performance(run, None if solution.is_sealed else _silent(run), simulation)
+            return msgspec.structs.replace(done, job_failure=_job_failure(simulation, solution))
+    except (HarnessBug, ScenarioError):
+        raise
+    except (Exception, SystemExit, Stuck) as error:
+        problem = problem_of(
+            error, solution, simulation, again=lambda other: perform(part, other, scenario)
+        )
+        if problem is None:
+            raise
+        if simulation is None:
+            return Performance(None, problem, 0)
+        partial = as_run(simulation, stage, scenario, {})
+        return _performance(partial, problem, simulation)
+    finally:
+        if simulation is not None:
+            simulation.trace = Trace()  # the run's own is in no cycle then, and goes with the run
+
+
+def judge(promise: Promise, performance: Performance) -> Verdict:
+    """Judge a run by a promise. An exception in the judge raises ``HarnessBug``."""
+    assert promise.judge is not None
+    assert performance.run is not None
+    try:
+        return promise.judge(performance.run)
+    except Exception as error:
+        raise HarnessBug(
+            f"the judge of {promise.code} raised {type(error).__name__}: {error}"
+        ) from error
+
+
+def _silent(run: Run) -> Problem | None:
+    """The problem of a node whose ``probe()`` returns None: a ``return`` is missing."""
+    for address, view in run.probes.items():
+        if view is None and run.cluster.members[address].program.probe is not Node.probe:
+            text = f"probe() of {address} returned None: what does it have to show?"
+            return Problem(State.CRASHED, text, str(address), kind=f"probe of {address}")
+    return None
+
+
+def _performance(run: Run, problem: Problem | None, simulation: Simulation) -> Performance:
+    return Performance(
+        run,
+        problem,
+        simulation.digest,
+        tuple(simulation.injector.applied),
+        simulation.calls,
+        events=simulation.processed,
+        clocks_read=frozenset(simulation.clocks_read),
+    )
+
+
+def _job_failure(simulation: Simulation, solution: Solution) -> Problem | None:
+    for error in simulation.failures:
+        frames = student_frames(error.__traceback__, solution)
+        innermost = traceback.extract_tb(error.__traceback__)[-1]
+        if frames and (
+            isinstance(error, ImportError) or _is_students(innermost.filename, solution)
+        ):
+            return Problem(State.CRASHED, headline(error), frames=frames, kind=type(error).__name__)
+    return None
+
+
+def set_up(stage: Stage, scenario: Scenario, record: frozenset[str]) -> Simulation:
+    """A simulation of the scenario, ready to run."""
+    simulation = Simulation(
+        stage.cluster,
+        scenario.plan,
+        scenario.noise,
+        record=record,
+        roles=stage.roles,
+        event_limit=ENOUGH_EVENTS,
+    )
+    operations = {operation.__name__: operation for operation in stage.operations}
+    for call in scenario.calls:
+        simulation.call(call.at, call.client, _operation(call, operations))
+    return simulation
+
+
+def _operation(call: Call, operations: dict[str, type[Operation]]) -> Operation:
+    if call.operation not in operations:
+        raise ScenarioError(
+            f"{call.operation!r} is none of this part's operations: {', '.join(operations)}"
+        )
+    try:
+        return msgspec.convert(
+            {"type": call.operation, **call.arguments}, operations[call.operation]
+        )
+    except msgspec.ValidationError as error:
+        raise ScenarioError(f"{call}: {error}") from None
+
+
+def as_run(
+    simulation: Simulation, stage: Stage, scenario: Scenario, probes: dict[Address, Any]
+) -> Run:
+    """The record of a simulation so far, for judges."""
+    return Run(
+        scenario=scenario,
+        trace=simulation.trace,
+        history=History.of(simulation.trace.events),
+        store=dict(simulation.store),
+        probes=probes,
+        tally=dict(simulation.tally),
+        time=simulation.time,
+        cluster=stage.cluster,
+        notes=stage.notes,
+    )
+
+
+# -- problems ---------------------------------------------------------------------------------------------------------
+
+
+def problem_of(
+    error: BaseException,
+    solution: Solution,
+    simulation: Simulation | None = None,
+    *,
+    again: Again | None = None,
+) -> Problem | None:
+    """Convert an exception to a problem for the student; None if the error is distlab's.
+
+    ``again`` repeats the call that raised, with another solution; without it, no error of other code is the student's.
+    """
+    inner = error
+    node, handling, event = "", "", 0
+    if isinstance(error, ProgramError) and error.__cause__ is not None:
+        inner = error.__cause__
+        node, handling, event = str(error.address), error.handling, error.event
+    elif simulation is not None and simulation.acting is not None:
+        node = str(simulation.acting.address)
+    if isinstance(inner, Crossed):
+        frames = inner.frames
+    else:
+        frames = student_frames(inner.__traceback__, solution)
+    inner = source.explained(inner, solution.folders)
+    kind = type(inner).__name__
+    match inner:
+        case NotImplementedError():
+            state, text = State.NOT_STARTED, plain(str(inner)) or "not started"
+        case Stuck() if simulation is not None and simulation.processed > MANY_EVENTS:
+            # An endless run on a slow machine: the time is over before ENOUGH_EVENTS.
+            state, frames, kind = State.STUCK, (), Runaway.__name__
+            text = "the program keeps itself busy: it has handled events without end"
+        case Stuck():
+            state, text, kind = State.STUCK, "a handler did not return", Stuck.__name__
+        case EndlessPrints():  # STUCK, since further runs would take as long
+            state, text = State.STUCK, headline(inner)
+        case Runaway():
+            state, text = State.STUCK, f"the program keeps itself busy: {inner}"
+        case SyntaxError():
+            state, text = State.CRASHED, f"{type(inner).__name__}: {inner.msg}"
+            code = (inner.text or "").strip()
+            frames = (Frame(_relative(Path(inner.filename or "?")), inner.lineno or 1, "", code),)
+        case _ if (
+            frames
+            or isinstance(inner, (StudentError, Crossed))
+            or (inner is not error and _touches_a_lab(inner))
+        ):
+            state, text = State.CRASHED, headline(inner)
+            if isinstance(inner, SystemExit):
+                text = (
+                    f"{text}. exit() ends more than this node: it ends itself by self.stop(reason)"
+                )
+        case _:
+            problem = None if again is None else blamed(inner, solution, again)
+            if problem is None:
+                return None
+            state, text, kind = problem.state, problem.text, "invalid result"
+    if (unset := start_of_unset(inner, solution)) is not None:
+        start, why = unset
+        text = f"{text}. {why}"
+        frames = frames or definition(start, solution)
+    return Problem(
+        state, text, node, handling, event, frames, kind, isinstance(inner, IsolationBroken)
+    )
+
+
+def with_last_answer(problem: Problem, solution: Solution, again: Again) -> Problem:
+    """Add a stack frame to a problem that has none: the student's function that returned last."""
+    if problem.frames or problem.state is not State.CRASHED:
+        return problem
+    found = last_returned(solution, again)
+    if found is None:
+        return problem
+    function, answer = found.function, found.result
+    text = f"{problem.text} The last answer before that: {function.co_name}() returned {answer}"
+    frames = definition(function, solution)
+    return msgspec.structs.replace(problem, text=text, frames=frames)
+
+
+def definition(function: CodeType, solution: Solution) -> tuple[Frame, ...]:
+    """The first line of a student's function, as a stack frame; empty for other functions."""
+    if not _is_students(function.co_filename, solution):
+        return ()
+    first = function.co_firstlineno
+    for line in range(first, first + 10):  # skip decorators
+        if linecache.getline(function.co_filename, line).lstrip().startswith("def "):
+            first = line
+            break
+    return (frame_at(function.co_filename, first, function.co_name),)
+
+
+def student_frames(tb: TracebackType | None, solution: Solution) -> tuple[Frame, ...]:
+    """Frames of a traceback in the solution's folders, outermost first; a deep recursion is cut in the middle."""
+    calls = [(frame.f_code, line) for frame, line in traceback.walk_tb(tb)]
+    theirs = {
+        code for code in {code for code, _ in calls} if _is_students(code.co_filename, solution)
+    }
+    places = [(code, line) for code, line in calls if code in theirs]
+    if len(places) > 2 * ENDS:
+        places = [*places[:ENDS], *places[-ENDS:]]
+    return tuple(frame_at(code.co_filename, line or 0, code.co_name) for code, line in places)
+
+
+ENDS = 20
+"""Frames kept at each end of a deep recursion."""
+
+
+def _is_students(file: str, solution: Solution) -> bool:
+    return any(Path(file).is_relative_to(folder) for folder in solution.folders)
+
+
+def _touches_a_lab(error: BaseException) -> bool:
+    """Whether the traceback passes through a lab's code: a bad message of the student's may have caused it."""
+    files = [Path(summary.filename) for summary in traceback.extract_tb(error.__traceback__)]
+    return any(file.is_relative_to(root() / top) for file in files for top in ("labs", "grading"))
+
+
+def frame_at(file: str, line: int, function: str) -> Frame:
+    return Frame(_relative(Path(file)), line, function, linecache.getline(file, line).strip())
+
+
+def _relative(file: Path) -> str:
+    return str(file.relative_to(root())) if file.is_relative_to(root()) else file.name

@@ -1,0 +1,1 @@
+"""Testing the graders themselves, with correct solutions, mutants and beginners' mistakes."""

@@ -1,0 +1,212 @@
+"""Grades a slip: a correct program with one beginner's mistake, graded like a student's. In a child process.
+
+Theory of operation. The program is a copy of the reference in a temporary project, so that files, lines and functions
+are those of a student. A lab is loaded once; a fork grades each slip, with a small budget. Its duration is the fork's
+processor time, so a busy machine changes nothing. Grading ends at the first verdict, except for slips that cost time at
+each promise.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import resource
+import shutil
+import signal
+import sys
+import tempfile
+import time
+import traceback
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+import msgspec
+from msgspec import Struct
+
+from distlab.core.errors import headline
+from distlab.grade.engine.grading import Grading
+from distlab.grade.lab import Lab, Part
+from distlab.grade.limits.cpu_limit import RUN_LIMIT, Silence, processor_time
+from distlab.grade.limits.machine_speed import slowness
+from distlab.grade.reports.result import Break, State
+from distlab.grade.selfcheck.omissions import Omission
+from distlab.grade.selfcheck.slips import Slip
+from distlab.grade.solution import load_lab, load_solution, root
+
+SECONDS = 10.0
+"""Processor seconds within which the grader must report a slip."""
+
+RUNS = 15
+"""Random runs for each part in the first attempt: nearly all slips show in the first run."""
+
+_SHARE = 0.2
+"""Factor for the time limit of a run. If a run is cut off, the rest of the full limit is added to its duration."""
+
+_COSTLY = frozenset(("never ends", "recurses without end", "prints 100 MB"))
+
+
+class SlipResult(Struct, frozen=True):
+    """The grader's answer to a slip."""
+
+    slip: Slip | Omission
+    part: str = ""
+    """The part whose grading found it."""
+    state: str = ""
+    """State of the promise that it breaks; empty if all are kept."""
+    reason: str = ""
+    where: str = ""
+    seconds: float = 0.0
+    """Processor seconds until it was found; 0 if only the full number of runs finds it, which may take long."""
+    fault: str = ""
+    """Error of distlab itself, if there was one."""
+
+    @property
+    def is_noticed(self) -> bool:
+        return bool(self.state)
+
+    @property
+    def trouble(self) -> str:
+        """What is wrong with the grader's answer; empty if it is right."""
+        if self.fault:
+            return f"our own fault: {self.fault}"
+        if self.seconds > SECONDS:
+            return f"told after {self.seconds:.1f} s"
+        # For a failed job, ``where`` names the job's own lines.
+        place = f"/{self.slip.function.module}.py:"
+        if self.is_noticed and self.slip.is_loud and place not in self.where:
+            return f"another place is named: {self.where or 'none'}, {self.reason}"
+        return ""
+
+
+def tried(
+    lab_name: str,
+    slips: Sequence[Slip | Omission],
+    progress: Callable[[int, int], None],
+    solution: str = "reference",
+) -> Iterator[SlipResult]:
+    """Grade slips one after the other. The process must not have loaded a lab before."""
+    with project_of_references(lab_name, solution):
+        lab = load_lab(lab_name)
+        for done, slip in enumerate(slips, start=1):
+            yield graded(lab, slip)
+            progress(done, len(slips))
+
+
+@contextlib.contextmanager
+def project_of_references(lab: str, solution: str = "reference") -> Iterator[Path]:
+    """Context manager: a temporary project with a correct solution of the lab as the student's work."""
+    judgement, before = (root() / "grading").resolve(), os.environ.get("DISTLAB_ROOT")
+    with tempfile.TemporaryDirectory(prefix="distlab-slips-") as folder:
+        place = Path(folder).resolve()
+        (place / "grading").symlink_to(judgement)
+        for layer in dict.fromkeys(("given", "reference", solution)):
+            shutil.copytree(
+                judgement / lab / layer,
+                place / "labs" / lab,
+                ignore=shutil.ignore_patterns("__pycache__"),
+                dirs_exist_ok=True,
+            )
+        os.environ["DISTLAB_ROOT"] = str(place)
+        sys.dont_write_bytecode = (
+            True  # a .pyc file is stale if the source changes within the same second
+        )
+        try:
+            yield place
+        finally:
+            if before is None:
+                del os.environ["DISTLAB_ROOT"]
+            else:
+                os.environ["DISTLAB_ROOT"] = before
+
+
+def graded(lab: Lab, slip: Slip | Omission) -> SlipResult:
+    """Grade the project with this slip: first with few runs, then with the normal budget."""
+    file = root() / "labs" / lab.name / f"{slip.function.module}.py"
+    source = file.read_text()
+    file.write_text(slip.put_into(source))
+    try:
+        parts = [part for part in lab.parts if slip.function.module in part.modules]
+        for part, runs in [*((part, RUNS) for part in parts), *((part, None) for part in parts)]:
+            told = _in_a_fork(lab, part, slip, runs)
+            if told.is_noticed or told.trouble:
+                return told
+        return SlipResult(slip)
+    finally:
+        file.write_text(source)
+
+
+def _in_a_fork(lab: Lab, part: Part, slip: Slip | Omission, runs: int | None) -> SlipResult:
+    reader, writer = os.pipe()
+    child = os.fork()
+    if not child:
+        try:
+            sys.stdout = sys.stderr = Silence()
+            told = _told(lab, part, slip, runs)
+            os.write(writer, msgspec.json.encode(told))
+        finally:
+            os._exit(0)
+    os.close(writer)
+    try:
+        with os.fdopen(reader, "rb") as answer:
+            said = answer.read()
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(child, signal.SIGKILL)
+        os.waitpid(child, 0)
+    if not said:
+        return SlipResult(slip, part.code, fault="the grading process died")
+    return msgspec.json.decode(said, type=SlipResult)
+
+
+class _Hasty(Grading):
+    """Stops at the first broken promise or crash."""
+
+    def _is_open(self) -> bool:
+        return not self._broken and not self._crashes.bad and super()._is_open()
+
+
+def _told(lab: Lab, part: Part, slip: Slip | Omission, runs: int | None) -> SlipResult:
+    began = _burnt()
+    processor_time.share = _SHARE
+    told = SlipResult(slip, part.code)
+    verdict_at: list[float] = []
+    """When students are told what is broken; the smallest run that shows it comes later."""
+    try:
+        judged = Grading if slip.kind in _COSTLY else _Hasty
+        grading = judged(lab, part, load_solution(lab, part), runs=runs)
+        result = grading.grade(on_verdict=lambda _: verdict_at.append(_burnt()))
+        msgspec.json.encode(result)
+    except Exception as error:
+        place = traceback.extract_tb(error.__traceback__)[-1]
+        where = f"{Path(place.filename).name}:{place.lineno}"
+        return msgspec.structs.replace(told, fault=f"{headline(error)} ({where})")
+    bad = next((p for p in result.promises if p.broken is not None), None)
+    if bad is None or bad.broken is None:
+        unknown = next((p for p in result.promises if p.state is State.UNKNOWN), None)
+        if unknown is None or runs is not None:
+            return SlipResult(slip)
+        never = "; ".join(unknown.unseen)
+        return msgspec.structs.replace(told, state=unknown.state.value, reason=f"never: {never}")
+    seconds = verdict_at[0] - began
+    if bad.state is State.STUCK:
+        seconds += RUN_LIMIT * (1 - _SHARE)
+    return msgspec.structs.replace(
+        told,
+        state=bad.state.value,
+        reason=bad.broken.reason[:300],
+        where=_where(bad.broken),
+        seconds=0.0 if runs is None else seconds,
+    )
+
+
+def _where(found: Break) -> str:
+    frames = found.decisive or (found.problem.frames if found.problem is not None else ())
+    if frames:
+        return f"{frames[-1].file}:{frames[-1].line} {frames[-1].function}"
+    return found.module or "; ".join(found.standing)
+
+
+def _burnt() -> float:
+    """Processor seconds of this process and its children, scaled by :func:`slowness`."""
+    children = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return (time.process_time() + children.ru_utime + children.ru_stime) / slowness()

@@ -1,0 +1,93 @@
+"""Grades the correct solutions, or the variants, with many seeds: each grading must give full points.
+
+Theory of operation. Only the random runs of a grading depend on the seed. So a child process runs a part's exams,
+written schedules and exhaustive searches once, and then the random runs for each seed of a batch. The verdicts are
+those of complete gradings, in two thirds of the time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from math import ceil
+
+from msgspec import Struct
+
+from distlab.grade.engine.children import answers
+from distlab.grade.engine.deep_search import SearchResult
+from distlab.grade.engine.request import GradeSeeds, SearchDeeply, SeedsGraded
+from distlab.grade.engine.runner import parts_of
+from distlab.grade.reports.result import PartResult
+from distlab.grade.selfcheck.verify import correct_solutions, variants_of
+from distlab.grade.solution import load_lab, load_solution
+
+BATCH = 25
+"""Seeds for each child process."""
+
+
+class SeedsOfPart(Struct, frozen=True):
+    """Results of one part of one correct solution, for a batch of seeds."""
+
+    lab: str
+    part: str
+    solution: str
+    seeds: Sequence[int]
+    not_full: dict[int, PartResult]
+    """Seed -> result, if that is less than full points: then the grader or the solution is wrong."""
+
+
+def grade_with_seeds(
+    lab_names: Sequence[str], seeds: range, *, part: str = "", jobs: int = 0
+) -> Iterator[SeedsOfPart]:
+    """Grade both correct solutions of each lab with all seeds; yields results as they are ready."""
+    asks = [
+        GradeSeeds(lab.name, one.code, solution, first, min(BATCH, seeds.stop - first))
+        for first in range(seeds.start, seeds.stop, BATCH)
+        for lab in map(load_lab, lab_names)
+        for one in parts_of(lab, part)
+        for solution in correct_solutions(lab)
+    ]
+    return _graded(asks, jobs)
+
+
+def grade_variants(
+    lab_names: Sequence[str], runs: int, seed: int = 1, *, part: str = "", jobs: int = 0
+) -> Iterator[SeedsOfPart]:
+    """Grade each variant with as many seeds as make ``runs`` random runs; yields results as they are ready.
+
+    Seeds count from ``seed`` in each part. No two variants of a part share one, so each meets other scenarios.
+    """
+    asks = []
+    for lab in map(load_lab, lab_names):
+        load_solution(lab, lab.parts[0], "reference")
+        for one in parts_of(lab, part):
+            count = ceil(runs / one.runs) if one.runs else 1
+            asks += [
+                GradeSeeds(lab.name, one.code, variant, seed + place * count, count)
+                for place, variant in enumerate(variants_of(lab, one))
+            ]
+    return _graded(asks, jobs)
+
+
+def search_deeply(
+    lab_names: Sequence[str], seed: int, seconds: float, *, part: str = ""
+) -> Iterator[tuple[SearchDeeply, SearchResult]]:
+    """Run the deep search on both correct solutions of each part that has a cluster."""
+    asks = [
+        SearchDeeply(lab.name, one.code, solution, seed, seconds)
+        for lab in map(load_lab, lab_names)
+        for one in parts_of(lab, part)
+        if one.stage is not None
+        for solution in correct_solutions(lab)
+    ]
+    for ask, answer in answers(asks):
+        assert isinstance(ask, SearchDeeply)
+        assert isinstance(answer, SearchResult)
+        yield ask, answer
+
+
+def _graded(asks: Sequence[GradeSeeds], jobs: int) -> Iterator[SeedsOfPart]:
+    for ask, answer in answers(asks, jobs):
+        assert isinstance(ask, GradeSeeds)
+        assert isinstance(answer, SeedsGraded)
+        batch = range(ask.first, ask.first + ask.count)
+        yield SeedsOfPart(ask.lab, ask.part, ask.solution, batch, answer.not_full)

@@ -1,0 +1,58 @@
+"""Grades slips in parallel: all slips in all functions that a student writes, or a sample.
+
+Each child process grades a batch of slips of one lab (:mod:`distlab.grade.selfcheck.grade_slips`).
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+
+from distlab.grade.engine.children import answers
+from distlab.grade.engine.request import Tried, TrySlips
+from distlab.grade.engine.runner import parts_of
+from distlab.grade.selfcheck.grade_slips import SlipResult
+from distlab.grade.selfcheck.omissions import Omission, omissions_of
+from distlab.grade.selfcheck.slips import Slip, slips_of
+from distlab.grade.solution import load_lab
+from distlab.sim import stream
+
+TOGETHER = 20
+"""Slips for each child process."""
+
+
+def chosen(lab_names: Sequence[str], part: str = "", count: int = 0, seed: int = 1) -> list[Slip]:
+    """A random sample of ``count`` slips of these labs; all of them if it is 0."""
+    slips: list[Slip] = []
+    for lab in map(load_lab, lab_names):
+        modules = {module for known in parts_of(lab, part) for module in known.modules}
+        slips += [slip for slip in slips_of(lab) if slip.function.module in modules]
+    return stream(seed, "slips").sample(slips, min(count, len(slips))) if count else slips
+
+
+def chosen_omissions(
+    lab_names: Sequence[str], part: str = "", solution: str = "reference"
+) -> list[Omission]:
+    """All omissions in the modules of these parts."""
+    found: list[Omission] = []
+    for lab in map(load_lab, lab_names):
+        modules = {module for known in parts_of(lab, part) for module in known.modules}
+        found += [o for o in omissions_of(lab, solution) if o.function.module in modules]
+    return found
+
+
+def try_slips(
+    slips: Sequence[Slip | Omission], jobs: int = 0, solution: str = "reference"
+) -> Iterator[SlipResult]:
+    """Grade these slips; yields the grader's answers as they are ready."""
+    by_lab: dict[str, list[Slip | Omission]] = defaultdict(list)
+    for slip in slips:
+        by_lab[slip.function.lab].append(slip)
+    asks = [
+        TrySlips(lab, tuple(of_lab[first : first + TOGETHER]), solution)
+        for lab, of_lab in by_lab.items()
+        for first in range(0, len(of_lab), TOGETHER)
+    ]
+    for _, answer in answers(asks, jobs):
+        assert isinstance(answer, Tried)
+        yield from answer.told

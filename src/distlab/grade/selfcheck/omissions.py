@@ -1,0 +1,140 @@
+"""Omissions: statements left out of a correct program, one at a time.
+
+A statement whose omission keeps full points is *idle*: a promise is missing, or the statement has no effect, or only a
+reader sees the difference. A solution lists the last kind in its ``idle.toml``, with the reason::
+
+    [worker."Worker.on_idle"]
+    "self.spare = None" = "frees memory a little earlier"
+    "return #2" = "what follows finds nothing to do"
+
+The number tells equal statements of a function apart. A listed statement stands for those inside it, too.
+"""
+
+from __future__ import annotations
+
+import ast
+import tomllib
+from collections import Counter
+from collections.abc import Iterator
+
+from msgspec import Struct, structs
+
+from distlab.grade.lab import Lab
+from distlab.grade.selfcheck.slips import Written, written
+from distlab.grade.solution import root
+
+_WITHOUT_EFFECT = (
+    ast.FunctionDef,
+    ast.ClassDef,
+    ast.Pass,
+    ast.Assert,
+    ast.Import,
+    ast.ImportFrom,
+    ast.Global,
+    ast.Nonlocal,
+)
+
+
+class Omission(Struct, frozen=True, tag=True):
+    """A statement of a function that is left out."""
+
+    function: Written
+    first: int
+    """First line of the statement; ``last`` is the last one, of an ``elif`` that of its own branch."""
+    last: int
+    text: str
+    """First line of the statement, as Python writes it."""
+    is_loud: bool = False
+    nth: int = 1
+    """Which of its function's statements with this text it is."""
+
+    @property
+    def key(self) -> tuple[str, str, str]:
+        """(module, function, statement), as ``idle.toml`` names it."""
+        statement = self.text if self.nth == 1 else f"{self.text} #{self.nth}"
+        return self.function.module, self.function.name, statement
+
+    @property
+    def kind(self) -> str:
+        return f"without {self.text!r}"
+
+    @property
+    def place(self) -> str:
+        return f"{self.function.lab}/{self.function.module}.py:{self.first}"
+
+    def put_into(self, source: str) -> str:
+        """Leave the statement out of the module's source. All other lines keep their numbers."""
+        lines = source.splitlines(keepends=True)
+        line = lines[self.first - 1]
+        indent = line[: len(line) - len(line.lstrip())]
+        nothing = "elif False: pass" if self.text.startswith("elif ") else "pass"
+        blank = ["\n"] * (self.last - self.first)
+        lines[self.first - 1 : self.last] = [f"{indent}{nothing}\n", *blank]
+        return "".join(lines)
+
+
+def omissions_of(lab: Lab, solution: str = "reference") -> list[Omission]:
+    """All omissions in functions that students write, module by module."""
+    found: list[Omission] = []
+    of_module: dict[str, list[Written]] = {}
+    for function in written(lab, solution):
+        of_module.setdefault(function.module, []).append(function)
+    for module, functions in of_module.items():
+        source = (root() / "grading" / lab.name / solution / f"{module}.py").read_text()
+        nodes = [n for n in ast.walk(ast.parse(source)) if isinstance(n, ast.stmt) and _counts(n)]
+        for function in functions:
+            inside = [n for n in nodes if function.first <= n.lineno <= function.last]
+            seen: Counter[str] = Counter()
+            for node in sorted(inside, key=lambda n: n.lineno):
+                omission = _omitted(function, node, source)
+                seen[omission.text] += 1
+                found.append(structs.replace(omission, nth=seen[omission.text]))
+    return found
+
+
+def idle_with_reason(lab: Lab, solution: str = "reference") -> dict[tuple[str, str, str], str]:
+    """:attr:`Omission.key` -> why the statement stands in the solution though no promise misses it."""
+    file = root() / "grading" / lab.name / solution / "idle.toml"
+    listed = tomllib.loads(file.read_text()) if file.exists() else {}
+    return {
+        (module, function, statement): reason
+        for module, functions in listed.items()
+        for function, statements in functions.items()
+        for statement, reason in statements.items()
+    }
+
+
+def outermost(omissions: list[Omission]) -> Iterator[Omission]:
+    """Those that are not part of another one."""
+    for one in omissions:
+        around = (
+            other
+            for other in omissions
+            if other is not one
+            and other.function == one.function
+            and other.first <= one.first
+            and one.last <= other.last
+        )
+        if not any(around):
+            yield one
+
+
+def _counts(node: ast.stmt) -> bool:
+    """Whether the statement does something in a run: declarations, assertions, docstrings and log lines do not."""
+    match node:
+        case ast.AnnAssign():
+            return node.value is not None
+        case ast.Expr(ast.Constant()) | ast.Expr(
+            ast.Call(ast.Attribute(ast.Attribute(attr="log")))
+        ):
+            return False
+    return not isinstance(node, _WITHOUT_EFFECT)
+
+
+def _omitted(function: Written, node: ast.stmt, source: str) -> Omission:
+    text = ast.unparse(node).splitlines()[0]
+    last = node.end_lineno or node.lineno
+    line = source.splitlines()[node.lineno - 1].lstrip()
+    if isinstance(node, ast.If) and line.startswith("elif "):
+        text, last = f"el{text}", node.body[-1].end_lineno or last
+    return Omission(function, node.lineno, last, text)

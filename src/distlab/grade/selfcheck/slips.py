@@ -1,0 +1,155 @@
+"""Slips: typical mistakes of beginners, inserted into a correct program to test the grader's messages.
+
+Each function that a student writes gets each slip in :data:`SLIPS`, one at a time. The grader must report it within
+seconds, name the place, and not call it an error of distlab. If a slip keeps full points, a promise is missing, or the
+function has no effect.
+
+This module defines the slips, and inserts them so that all other lines keep their numbers;
+:mod:`distlab.grade.selfcheck.grade_slips` grades them.
+"""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Callable, Iterator
+
+from msgspec import Struct
+
+from distlab.grade.lab import Lab
+from distlab.grade.publish.skeleton import blocks
+from distlab.grade.solution import root
+
+
+class Written(Struct, frozen=True):
+    """A function that students write."""
+
+    lab: str
+    module: str
+    name: str
+    """Qualified name: ``Worker.on_start``."""
+    first: int
+    """First line of its body after the docstring; ``last`` is the last one."""
+    last: int
+    indent: str
+    call: str
+    """An expression that calls the function with its own arguments; empty if there is no simple one."""
+    returns: str
+    """Its return annotation."""
+
+    @property
+    def plain_name(self) -> str:
+        """The name without its class: ``on_start``."""
+        return self.name.rpartition(".")[2]
+
+    def __str__(self) -> str:
+        return f"{self.lab}/{self.module}.py {self.name}"
+
+
+SLIPS: dict[str, Callable[[Written], str]] = {
+    "raises": lambda f: 'raise KeyError("slip")',
+    "returns nothing": lambda f: "return None" if f.returns != "None" else "return",
+    "returns a wrong type": lambda f: "return 7" if "str" in f.returns else 'return "slip"',
+    "returns another number": lambda f: "return 7" if f.returns in ("int", "float") else "",
+    "never ends": lambda f: "while True: pass",
+    "recurses without end": lambda f: f"return {f.call}" if f.call else "",
+    "prints 100 MB": lambda f: 'print("slip " * 20_000_000)',
+    "calls exit()": lambda f: "exit()",
+}
+"""Name of a slip -> function that returns the line which replaces the body, or precedes it; empty if not applicable."""
+
+_BEFORE = frozenset(("prints 100 MB",))
+
+
+class Slip(Struct, frozen=True, tag=True):
+    """A slip in a function."""
+
+    kind: str
+    function: Written
+
+    @property
+    def is_loud(self) -> bool:
+        """Whether the program crashes or hangs in this function, and does not merely go on with a wrong result."""
+        return not self.kind.startswith("returns")
+
+    def put_into(self, source: str) -> str:
+        """Insert the slip into the module's source. All other lines keep their numbers."""
+        lines = source.splitlines(keepends=True)
+        line = f"{self.function.indent}{SLIPS[self.kind](self.function)}"
+        first, last = self.function.first - 1, self.function.last
+        if self.kind in _BEFORE:
+            lines[first] = (
+                f"{line}; {lines[first].lstrip()}"
+                if _is_simple(lines[first])
+                else f"{line}\n{lines[first]}"
+            )
+        else:
+            lines[first:last] = [f"{line}\n", *["\n"] * (last - first - 1)]
+        return "".join(lines)
+
+
+def _is_simple(line: str) -> bool:
+    try:
+        ast.parse(line.strip())
+    except SyntaxError:
+        return False
+    return not line.strip().startswith(("#", "@"))
+
+
+def written(lab: Lab, solution: str = "reference") -> list[Written]:
+    """The functions that students write, wholly or in part; of the alternative all functions."""
+    found: list[Written] = []
+    for file in sorted((root() / "grading" / lab.name / solution).glob("*.py")):
+        source = file.read_text()
+        marked = [(block.first, block.last) for block in blocks(source, file.name)]
+        if solution != "reference":
+            marked = [(1, len(source.splitlines()))]
+        for owner, function in _functions(ast.parse(source)):
+            begin, end = function.lineno, function.end_lineno or 0
+            if any(begin < last and first <= end + 1 for first, last in marked):
+                found.append(_described(lab.name, file.stem, owner, function, source))
+    return found
+
+
+def _functions(tree: ast.AST, owner: str = "") -> Iterator[tuple[str, ast.FunctionDef]]:
+    for node in ast.iter_child_nodes(tree):
+        if isinstance(node, ast.FunctionDef):
+            yield owner, node
+        elif isinstance(node, ast.ClassDef):
+            yield from _functions(node, node.name)
+
+
+def _described(
+    lab: str, module: str, owner: str, function: ast.FunctionDef, source: str
+) -> Written:
+    body = function.body[1:] if ast.get_docstring(function) and function.body[1:] else function.body
+    first = body[0]
+    arguments = [a.arg for a in (*function.args.posonlyargs, *function.args.args)]
+    marks = {ast.unparse(mark) for mark in function.decorator_list}
+    call = f"{function.name}({', '.join(arguments)})"
+    if owner and "staticmethod" in marks:
+        call = f"{owner}.{call}"
+    elif owner and "property" in marks:
+        call = f"self.{function.name}"
+    elif owner:
+        call = f"{arguments[0]}.{function.name}({', '.join(arguments[1:])})"
+    line = source.splitlines()[first.lineno - 1]
+    return Written(
+        lab=lab,
+        module=module,
+        name=f"{owner}.{function.name}" if owner else function.name,
+        first=first.lineno,
+        last=function.end_lineno or first.lineno,
+        indent=line[: len(line) - len(line.lstrip())],
+        call=call if not function.args.kwonlyargs else "",
+        returns=ast.unparse(function.returns) if function.returns else "",
+    )
+
+
+def slips_of(lab: Lab) -> list[Slip]:
+    """All slips in the lab, function by function."""
+    return [
+        Slip(kind, function)
+        for function in written(lab)
+        for kind, line in SLIPS.items()
+        if line(function)
+    ]

@@ -1,0 +1,197 @@
+"""Tests the graders: correct solutions must pass, each mutant must be caught; and writes the kill matrix."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+
+from msgspec import Struct
+
+from distlab.grade.engine.children import answers
+from distlab.grade.engine.request import (
+    Graded,
+    GradePart,
+    MutantsNamed,
+    MutantsVerified,
+    NameMutants,
+    VerifyMutants,
+)
+from distlab.grade.engine.runner import parts_of
+from distlab.grade.lab import Lab, Part
+from distlab.grade.reports.result import PartResult, PromiseResult, State, found_by
+from distlab.grade.selfcheck.verify_mutant import Kill
+from distlab.grade.selfcheck.verify_names import Naming, sample
+from distlab.grade.solution import NoSuchThing, find_mutant, load_lab, load_solution, root
+
+TOGETHER = 30
+"""Mutants for each child process."""
+
+
+class SolutionResult(Struct, frozen=True):
+    """Result of a correct solution in one part. If it does not pass, the grader or the solution is wrong."""
+
+    lab: str
+    part: str
+    solution: str
+    result: PartResult
+
+    @property
+    def accusations(self) -> list[PromiseResult]:
+        """Promises that are not kept. A variant need not be put to each test: few runs may not show all situations."""
+        untested = (State.UNKNOWN,) if self.solution.startswith("variant:") else ()
+        return [p for p in self.result.promises if p.state not in (State.PASSED, *untested)]
+
+    @property
+    def is_clean(self) -> bool:
+        return not self.accusations
+
+
+def verify(
+    lab_names: Sequence[str],
+    *,
+    part: str = "",
+    mutant: str = "",
+    runs: int | None,
+    seed: int = 1,
+    record: bool = False,
+    quick: bool = False,
+    isolation: str = "plain",
+    most_variants: int | None = None,
+    jobs: int = 0,
+) -> Iterator[SolutionResult | Kill]:
+    """Grade what is correct in each lab with ``runs`` random runs a part, and all mutants.
+
+    ``part`` limits this to one part, ``mutant`` to one mutant. With ``quick``, a mutant's grading ends when the promise
+    that must catch it is broken, and variants get the exams and the written schedules only. ``most_variants`` limits
+    them to the last ones of each part. Child processes run in parallel, ``jobs`` at a time; yields results as
+    they are ready.
+    """
+    asks: list[VerifyMutants | GradePart] = []
+    for lab in map(load_lab, lab_names):
+        load_solution(lab, lab.parts[0], "reference")
+        parts, names = scope(lab, part)
+        if mutant:
+            if (name := find_mutant(lab, mutant).name) not in names:
+                raise NoSuchThing(f"mutant of part {part} called", mutant, names)
+            parts, names = (), [name]
+        asks += [
+            VerifyMutants(
+                lab.name, tuple(names[first : first + TOGETHER]), seed, record, quick, isolation
+            )
+            for first in range(0, len(names), TOGETHER)
+        ]
+        few = 0 if quick else runs
+        for one in parts:
+            asks += [
+                *(
+                    GradePart(lab.name, one.code, s, seed=seed, runs=runs, isolation=isolation)
+                    for s in correct_solutions(lab)
+                ),
+                *(
+                    GradePart(lab.name, one.code, variant, seed=seed, runs=few, isolation=isolation)
+                    for variant in variants_of(lab, one)[::-1][:most_variants]
+                ),
+            ]
+    for ask, answer in answers(asks, jobs):
+        match ask, answer:
+            case GradePart(), Graded():
+                yield SolutionResult(ask.lab, ask.part, ask.solution, answer.result)
+            case _, MutantsVerified():
+                yield from answer.kills
+
+
+def names_of_mutants(
+    lab_names: Sequence[str], *, part: str = "", count: int, seed: int = 1, jobs: int = 0
+) -> Iterator[Naming]:
+    """Ask for the names of ``count`` mutants, spread over all parts; yields them as they are ready."""
+    found: list[tuple[float, str, str]] = []
+    for lab in map(load_lab, lab_names):
+        load_solution(lab, lab.parts[0], "reference")
+        codes = [known.code for known in parts_of(lab, part)]
+        bugs = sample(lab, codes, seed)
+        found += [(place / len(codes), lab.name, bug) for place, bug in enumerate(bugs)]
+    chosen = sorted(found)[:count]
+    asks = [
+        NameMutants(lab, of_lab[first : first + TOGETHER], seed)
+        for lab in lab_names
+        if (of_lab := tuple(bug for _, owner, bug in chosen if owner == lab))
+        for first in range(0, len(of_lab), TOGETHER)
+    ]
+    for _, answer in answers(asks, jobs):
+        assert isinstance(answer, MutantsNamed)
+        yield from answer.names
+
+
+def scope(lab: Lab, part: str = "") -> tuple[Sequence[Part], list[str]]:
+    """The parts that ``part`` names, and the names of their mutants. Raises ``NoSuchThing``."""
+    parts = parts_of(lab, part)
+    codes = {known.code for known in parts}
+    return parts, [mutant.name for mutant in lab.mutants() if mutant.part in codes]
+
+
+def correct_solutions(lab: Lab) -> list[str]:
+    """Names of the lab's solutions that must get full points."""
+    names = ("reference", "alternative")
+    return [name for name in names if (root() / "grading" / lab.name / name).is_dir()]
+
+
+def variants_of(lab: Lab, part: Part) -> list[str]:
+    """Names of the part's variants, which must get full points, too. Load the reference first."""
+    return [f"variant:{variant.name}" for variant in lab.variants() if variant.part == part.code]
+
+
+def kill_matrix_page(
+    kills_by_lab: Iterable[tuple[Lab, Sequence[Kill]]], *, whole: bool = True, before: str = ""
+) -> str:
+    """The kill matrix as a page: a row for each mutant, a column for each promise, the test that caught it.
+
+    Sections of other labs are copied from the page ``before``.
+    """
+    lines = [
+        "---\nsearch:\n  boost: 0.1\n---",  # it contains nearly all words: rank it below the other pages
+        "# Kill matrix",
+        "",
+        "Every known bug of every lab, put into the reference solution one at a time, and graded like a",
+        "student's submission. A cell says how the promise first saw the bug: *schedule* by one that was written",
+        "for it, *exam* by a vector or law, a number by that random run. Bold is the promise meant to catch it.",
+    ]
+    sections = {int(one[2]): one[1] for one in _SECTION.finditer(before)}
+    for lab, kills in kills_by_lab:
+        sections[lab.number] = _section(lab, kills, whole)
+    return "\n\n".join(["\n".join(lines), *(sections[n] for n in sorted(sections))]) + "\n"
+
+
+_SECTION = re.compile(r"^(## Lab (\d+): .*?)\s*(?=^## Lab |\Z)", re.MULTILINE | re.DOTALL)
+
+
+def _section(lab: Lab, kills: Sequence[Kill], whole: bool) -> str:
+    """The page's section of one lab."""
+    lines = [f"## Lab {lab.number}: {lab.title}", ""]
+    if not whole:
+        lines += ["Each bug was shown only to the promise that is meant to catch it.", ""]
+    for part in lab.parts:
+        of_part = [kill for kill in kills if kill.part == part.code]
+        if not of_part:
+            continue
+        codes = [promise.code for promise in part.promises]
+        lines += [f"### {lab.number}{part.code} {part.title}", ""]
+        lines += [
+            "| bug | kind | " + " | ".join(codes) + " |",
+            "|---|---|" + "---|" * len(codes),
+        ]
+        for kill in of_part:
+            cells = [_cell(kill, code) for code in codes]
+            lines.append(f"| {_bug(kill)} | {kill.kind} | " + " | ".join(cells) + " |")
+        lines.append("")
+    return "\n".join(lines).rstrip()
+
+
+def _bug(kill: Kill) -> str:
+    code = f" ({kill.code})" if kill.code else ""
+    return f"**{kill.mutant}**{code}: {kill.story}<br>*{kill.source}*"
+
+
+def _cell(kill: Kill, code: str) -> str:
+    found = kill.caught_by.get(code, "")
+    short = found_by(found).partition(":")[0].removeprefix("run ")
+    return f"**{short}**" if short and code == kill.expected else short

@@ -1,0 +1,172 @@
+"""Verifies one mutant: do the graders that students run catch it, and with which promise?
+
+A mutant must pass the *smoke test*, its part's first written schedule, which has no faults: otherwise it would not
+test fault injection. It must be caught within the normal budget of runs. And it must have a *witness*, the smallest
+known scenario that shows it, which is kept beside the lab and replayed by the tests.
+"""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import msgspec
+from msgspec import Struct
+
+from distlab.grade.engine.grading import Grading
+from distlab.grade.failures import counterexample
+from distlab.grade.failures.counterexample import Counterexample, DamagedCounterexample
+from distlab.grade.lab import Lab, Mutant, Part
+from distlab.grade.reports.result import PromiseResult, State
+from distlab.grade.runs.known_failures import KnownFailure
+from distlab.grade.runs.perform import judge, perform
+from distlab.grade.solution import Solution, load_solution, root
+
+_CAUGHT = (State.FAILED, State.CRASHED, State.STUCK, State.NOT_DETERMINISTIC)
+
+
+class Kill(Struct, frozen=True):
+    """Result of one mutant: a row of the kill matrix."""
+
+    mutant: str
+    code: str
+    part: str
+    kind: str
+    source: str
+    story: str
+    passes_smoke_test: bool
+    caught_by: dict[str, str]
+    """Promise that catches it -> the test that found it (``directed: ...``, ``run 37``)."""
+    expected: str
+    """The promise that must catch it."""
+    is_witnessed: bool | None = None
+    """Whether its witness still shows it; None if it has none, since an exam catches it."""
+    is_recorded: bool = False
+    """Whether a new witness was written."""
+
+    @property
+    def is_as_expected(self) -> bool:
+        caught = self.passes_smoke_test and self.expected in self.caught_by
+        return caught and self.is_witnessed is not False
+
+
+def verify_mutant(
+    lab: Lab,
+    mutant: Mutant,
+    solution: Solution,
+    *,
+    seed: int = 1,
+    runs: int | None = None,
+    keep: bool = False,
+    quick: bool = False,
+) -> Kill:
+    """Grade one mutant like a student's submission.
+
+    With ``keep``, a mutant without a valid witness gets one. With ``quick``, only the promise that must catch it is
+    judged, first in the scenario that found it before: enough to see that it is caught, not for the kill matrix.
+    """
+    part = lab.part(mutant.part)
+    smoke = passes_smoke_test(part, solution)
+    try:
+        witness = load_witness(lab, mutant)
+    except DamagedCounterexample:
+        if not keep:
+            raise
+        witness = None
+    shown = None if witness is None else is_shown_by(lab, witness, solution)
+    keep = keep and not shown
+    only = mutant.breaks if quick else None
+    grading = Grading(lab, part, solution, seed=seed, runs=runs, keep=keep, only=only)
+    result = grading.grade(first=witness.found if quick and witness is not None else "")
+    caught = {p.code: p for p in result.promises if p.broken is not None and p.state in _CAUGHT}
+    recorded = (
+        keep and mutant.breaks in caught and _record_witness(lab, mutant, caught[mutant.breaks])
+    )
+    if recorded and (witness := load_witness(lab, mutant)) is not None:
+        shown = is_shown_by(lab, witness, solution)
+    return Kill(
+        mutant.name,
+        mutant.code,
+        mutant.part,
+        mutant.kind,
+        mutant.source,
+        mutant.story,
+        smoke,
+        {code: p.broken.found for code, p in caught.items() if p.broken is not None},
+        mutant.breaks,
+        shown,
+        recorded,
+    )
+
+
+def passes_smoke_test(part: Part, solution: Solution) -> bool:
+    """Whether the solution keeps all promises in the part's first written schedule."""
+    if part.stage is None or not part.directed:
+        return True
+    performance = perform(part, solution, part.directed[0].scenario)
+    if performance.problem is not None:
+        return False
+    judged = [p for p in part.promises if p.judge is not None]
+    return not any(judge(promise, performance).is_broken for promise in judged)
+
+
+# -- witnesses ------------------------------------------------------------------------------------------------------
+
+
+def witness_file(lab: Lab, mutant: Mutant) -> Path:
+    return root() / "grading" / lab.name / "witnesses" / f"{mutant.name}.json"
+
+
+def _record_witness(lab: Lab, mutant: Mutant, caught: PromiseResult) -> bool:
+    """Write the witness; False if there is none."""
+    assert caught.broken is not None
+    if not caught.broken.counterexample:  # caught by an exam
+        return False
+    found = msgspec.structs.replace(
+        counterexample.load(caught.broken.counterexample), promise=mutant.breaks
+    )
+    file = witness_file(lab, mutant)
+    file.parent.mkdir(exist_ok=True)
+    file.write_bytes(msgspec.json.format(msgspec.json.encode(found)) + b"\n")
+    return True
+
+
+def load_witness(lab: Lab, mutant: Mutant) -> Counterexample | None:
+    """Read a mutant's witness; None if an exam catches it."""
+    file = witness_file(lab, mutant)
+    return counterexample.load(str(file)) if file.exists() else None
+
+
+def is_shown_by(lab: Lab, witness: Counterexample, solution: Solution) -> bool:
+    """Whether the witness breaks its promise with this solution. A crash or a hang counts as broken."""
+    part = lab.part(witness.part)
+    performance = perform(part, solution, witness.scenario)
+    if performance.problem is not None:
+        return True
+    promise = {p.code: p for p in part.promises}[witness.promise]
+    return judge(promise, performance).is_broken
+
+
+def known_failures(lab: Lab) -> list[KnownFailure]:
+    """How each mutant with a witness fails, sorted by name."""
+    load_solution(lab, lab.parts[0], "reference")
+    told = [(mutant, load_witness(lab, mutant)) for mutant in lab.mutants()]
+    found = [
+        KnownFailure(
+            witness.promise,
+            witness.found if witness.found.startswith("directed") else "",
+            witness.reason,
+            mutant.name,
+            mutant.story,
+            _random_run(witness),
+        )
+        for mutant, witness in told
+        if witness is not None
+    ]
+    return sorted(found, key=lambda failure: failure.bug)
+
+
+def _random_run(witness: Counterexample) -> tuple[str, int] | None:
+    """(part, number) of the run of seed 1 from which the witness was made, if it was."""
+    found = re.fullmatch(r"run (\d+)", witness.found)
+    return (witness.part, int(found[1])) if found and witness.seed == 1 else None

@@ -1,0 +1,1 @@
+"""Hints, warm-up questions and the recorded runs in the handouts."""

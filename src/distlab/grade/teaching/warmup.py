@@ -1,0 +1,144 @@
+"""Warm-ups: questions about recorded runs, such as: what happens next? which promise breaks?
+
+Questions are in ``grading/<lab>/warmup/questions.toml``, the runs beside it in ``<name>.jsonl``. The runs are recorded
+in advance (:func:`record`), so that showing them needs no solution; a test records them again and compares. A
+``[[run]]`` there has no question: a page shows it (:mod:`distlab.grade.teaching.page_runs`).
+"""
+
+from __future__ import annotations
+
+import tomllib
+from pathlib import Path
+
+import msgspec
+from msgspec import Struct
+
+from distlab.core.errors import HarnessBug, ScenarioError
+from distlab.grade.lab import Lab
+from distlab.grade.runs.perform import perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.selfcheck.verify_mutant import load_witness
+from distlab.grade.solution import find_mutant, load_solution, root
+from distlab.trace import EVERYTHING, Trace
+from distlab.trace.files import Head, lines, read
+from distlab.trace.labels import name_of, plain
+
+
+class Recorded(Struct, frozen=True, kw_only=True):
+    """A recorded run."""
+
+    name: str
+    part: str
+    solution: str = "reference"
+    """The solution that was run: ``reference``, or ``mutant:NAME``."""
+    scenario: str
+    """Name of a written schedule of the part; or ``witness``, for the mutant's witness."""
+    since: int = 0
+    """Time in microseconds from which the run is shown."""
+    ends: int | None = None
+    """Time up to which it is shown, in the end; None: all of it."""
+    hide: tuple[str, ...] = ()
+    """Classes of messages and timers that are not shown, such as heartbeats."""
+
+
+class Question(Recorded, frozen=True, kw_only=True):
+    """A question about a run."""
+
+    until: int
+    """Time in microseconds up to which the question shows the run; the answer shows the rest."""
+    ask: str
+    choices: tuple[str, ...]
+    answer: int
+    """Number of the right choice, from 1."""
+    why: str
+
+
+class _File(Struct, frozen=True):
+    question: tuple[Question, ...]
+    run: tuple[Recorded, ...] = ()
+
+
+def folder(lab_name: str) -> Path:
+    return root() / "grading" / lab_name / "warmup"
+
+
+def questions(lab_name: str) -> tuple[Question, ...]:
+    """The lab's questions, in order; none if it has no warm-up. Raises ``HarnessBug`` for an invalid file."""
+    return _read(lab_name).question
+
+
+def recorded(lab_name: str) -> tuple[Recorded, ...]:
+    """All recorded runs of the lab, those of questions first."""
+    return (*_read(lab_name).question, *_read(lab_name).run)
+
+
+def _read(lab_name: str) -> _File:
+    file = folder(lab_name) / "questions.toml"
+    if not file.exists():
+        return _File(())
+    try:
+        found = msgspec.convert(tomllib.loads(file.read_text()), _File)
+    except (tomllib.TOMLDecodeError, msgspec.ValidationError) as error:
+        raise HarnessBug(f"{file.relative_to(root())}: {error}") from None
+    for question in found.question:
+        if not 1 <= question.answer <= len(question.choices):
+            raise HarnessBug(
+                f"{file.relative_to(root())}: {question.name} has no choice {question.answer}"
+            )
+    return found
+
+
+def run_of(lab_name: str, question: Recorded) -> tuple[Trace, Head]:
+    """Read the recorded run."""
+    file = folder(lab_name) / f"{question.name}.jsonl"
+    return read(file.read_bytes(), file.name)
+
+
+def asked(trace: Trace, question: Question) -> Trace:
+    """The part of the trace that the question shows."""
+    return _shown(trace, question, question.until)
+
+
+def answered(trace: Trace, question: Question) -> Trace:
+    """The part of the trace that the answer shows."""
+    return _shown(trace, question, question.ends)
+
+
+def _shown(trace: Trace, question: Recorded, until: int | None) -> Trace:
+    return Trace(
+        event
+        for event in trace.events
+        if event.time >= question.since
+        and (until is None or event.time <= until)
+        and name_of(plain(event.what)) not in question.hide
+    )
+
+
+def record(lab: Lab, question: Recorded) -> bytes:
+    """Run the scenario; returns the contents of the run's file. Without a question it has only what is shown."""
+    part = lab.part(question.part)
+    load_solution(lab, part, "reference")
+    scenario = _scenario(lab, question)
+    performance = perform(
+        part, load_solution(lab, part, question.solution), scenario, record=EVERYTHING
+    )
+    if performance.run is None:
+        raise HarnessBug(f"{question.name}: {performance.problem}")
+    head = Head(nodes=tuple(performance.run.cluster.members))
+    trace = performance.run.trace
+    if not isinstance(question, Question):
+        trace = _shown(trace, question, question.ends)
+    return b"".join(line + b"\n" for line in lines(trace.events, head))
+
+
+def _scenario(lab: Lab, question: Recorded) -> Scenario:
+    if question.scenario == "witness":
+        mutant = find_mutant(lab, question.solution.removeprefix("mutant:"))
+        witness = load_witness(lab, mutant)
+        if witness is None:
+            raise ScenarioError(f"{mutant.name} has no witness")
+        return witness.scenario
+    known = {directed.name: directed.scenario for directed in lab.part(question.part).directed}
+    if question.scenario not in known:
+        raise ScenarioError(f"{question.scenario!r} is none of {', '.join(known)}")
+    return known[question.scenario]

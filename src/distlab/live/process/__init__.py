@@ -1,0 +1,1 @@
+"""The process that runs one node: its event loop, timers and jobs."""

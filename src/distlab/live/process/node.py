@@ -1,0 +1,444 @@
+"""A node's process: start, event loop, end.
+
+Theory of operation. The process inherits one socket, the channel to its supervisor, and reads a
+:class:`~distlab.live.wire.child_protocol.StartNode` from it. It imports its program, forks its job host while it has no
+threads, opens its sockets, reports its endpoint, and waits for ``Begin``.
+
+Each turn of the loop handles events in this order: control messages (a peer must be known before its first message is),
+completed syncs, jobs, due timers, and a batch of messages. Handlers run one at a time, to their end. The messages and
+syncs of one turn are sent and carried out together.
+
+An exception in a handler ends the process: an ``EnvironmentFault`` as a stop, any other one as an error of the program,
+with a report that shows the program's own lines.
+"""
+
+from __future__ import annotations
+
+import gc
+import os
+import socket
+import sys
+import time
+from collections import deque
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, Final, NoReturn
+
+import msgspec
+import zmq
+
+from distlab.core.codec import decoder
+from distlab.core.errors import (
+    BadValue,
+    EnvironmentFault,
+    Halt,
+    ScenarioError,
+    UnhandledValue,
+    headline,
+)
+from distlab.core.job import Job
+from distlab.core.node import Node
+from distlab.core.overlay import overlay
+from distlab.core.values import MS, Address, Message
+from distlab.live.process.context import LiveContext
+from distlab.live.process.jobhost import SharedState, start_host
+from distlab.live.process.jobs import JobError, Jobs, Running
+from distlab.live.records.error_report import report
+from distlab.live.records.portable import class_path, found, from_json, to_json
+from distlab.live.records.run_folder import PrintLog
+from distlab.live.system.machine import hold_memory, offer
+from distlab.live.system.parent_death import watch
+from distlab.live.wire import child_protocol as protocol
+from distlab.live.wire.envelope import (
+    ACCEPT,
+    CLOSE,
+    CONNECT,
+    CREDIT,
+    DATAGRAM,
+    FLIPPED,
+    STREAM,
+    Blob,
+    Envelope,
+)
+from distlab.trace import Kind
+
+_BATCH: Final = 256
+"""Messages handled in one turn of the loop; the last packet's are always completed."""
+_FRESH: Final = 1 * MS
+"""Microseconds after which datagrams are flushed while a batch of messages is being handled."""
+_HOUR_MS: Final = 3_600_000
+"""Milliseconds that one turn waits at most: the system refuses time-outs of many days."""
+_LINGER_MS: Final = 100
+"""Milliseconds that the last messages of a node that stops itself have to leave."""
+
+
+def prepare() -> None:
+    """In the fork server: import what every node would."""
+    offer()
+
+
+def begin(channel: int, errors: int, parent_pipe: int) -> NoReturn:
+    """In a child of the fork server: send all output to the file ``errors``, and run."""
+    os.dup2(errors, 1)
+    os.dup2(errors, 2)
+    main(channel, parent_pipe)
+
+
+def main(fileno: int, parent_pipe: int) -> NoReturn:
+    """Run a node or the proxy. ``fileno`` is the channel to the supervisor; ``parent_pipe`` ends with it."""
+    channel = protocol.Channel(socket.socket(fileno=fileno), protocol.ToChild)
+    spec = _next_word(channel)
+    if isinstance(spec, protocol.StartProxy):
+        from distlab.live.wire.proxy import run_proxy
+
+        watch(parent_pipe)
+        run_proxy(spec, channel)
+    _Loop(spec, channel, parent_pipe).run()
+
+
+def _next_word(channel: protocol.Channel) -> Any:
+    while True:
+        for message in channel.messages():
+            return message
+        channel.receive()
+        if channel.is_over:
+            os._exit(0)
+
+
+def _program(spec: protocol.StartNode) -> type[Node]:
+    sys.path[:] = spec.program.search
+    os.chdir(spec.program.cwd)
+    for package, layers in spec.program.overlays.items():
+        pins = {name: Path(path) for name, path in layers.pins.items()}
+        overlay(package, [Path(folder) for folder in layers.folders], pins)
+    program = found(spec.program.path)
+    if not (isinstance(program, type) and issubclass(program, Node)):
+        raise ScenarioError(f"{spec.program.path} is no Node")
+    return program
+
+
+class _Loop:
+    """The event loop of one incarnation of a node."""
+
+    def __init__(
+        self, spec: protocol.StartNode, channel: protocol.Channel, parent_pipe: int
+    ) -> None:
+        self._spec = spec
+        self._channel = channel
+        self._asks: deque[protocol.Ask] = deque()
+        self._handling: Any = "its import"
+        self._has_started = False
+        shared_state = SharedState()
+        try:
+            program = _program(spec)
+            config = spec.config and decoder(found(spec.config_class)).decode(spec.config)
+            host = None
+            if any(issubclass(cls, Job) for cls in program.handlers):
+                host = start_host(spec, shared_state)
+            watch(parent_pipe)
+            self._context = LiveContext(spec, config, program, channel, shared_state)
+            self._context.handle_control = self._handle_control
+            self._node = program()
+        except Exception as error:
+            self._raised(error)
+        self._poller = zmq.Poller()
+        for source in (
+            self._context.transport.incoming,
+            channel.fileno(),
+            self._context.syncer.fileno(),
+            self._context.mailbox.fileno(),
+        ):
+            self._poller.register(source, zmq.POLLIN)
+        if host is not None:
+            self._context.jobs = Jobs(
+                host, shared_state, self._poller, self._job_ended, self._job_about
+            )
+        self._handlers: dict[type, tuple[Callable[..., None], int]] = {
+            cls: (getattr(self._node, name), count)
+            for cls, (name, count) in program.handlers.items()
+        }
+        self._messages = {
+            str(cls.__struct_config__.tag).encode(): (
+                *self._handlers[cls], decoder(cls).decode, class_path(cls)
+            )
+            for cls in program.handlers
+            if issubclass(cls, Message)
+        }  # fmt: skip
+        self._width = len(program.state_fields) + 2  # and config, _context
+
+    # -- life -----------------------------------------------------------------------------------------------------
+
+    def run(self) -> NoReturn:
+        """Run until the node stops, fails, or loses its supervisor."""
+        channel, context = self._channel, self._context
+        channel.send(protocol.Ready(context.transport.endpoint))
+        while not isinstance(message := _next_word(channel), protocol.Begin):
+            self._handle_control(message)
+        context.begin_run(message.epoch)
+        self._recorder = context.recorder
+        sys.stdout = PrintLog(context.log)
+        hold_memory()
+        gc.collect()
+        gc.freeze()
+        try:
+            self._node.attach(context)
+            event = self._recorder.note(Kind.START, self._spec.role)
+            context.event = event
+            context.about_to("start", "")
+            self._handling = "its start"
+            self._handle(event, self._node.on_start)
+            self._has_started = True
+            while True:
+                self._turn()
+        except Halt:
+            context.transport.close(_LINGER_MS)
+        except (Exception, SystemExit) as error:
+            self._raised(error)
+        os._exit(0)
+
+    def _turn(self) -> None:
+        context = self._context
+        transport = context.transport
+        transport.flush()
+        context.syncer.begin()
+        self._handle_all_control()  # messages read together with an awaited one: poll does not report them
+        ready = dict(self._poller.poll(self._poll_timeout()))
+        if self._channel.fileno() in ready:
+            self._receive_control()
+        if context.syncer.fileno() in ready:
+            context.take_syncs()
+        if context.jobs is not None:
+            context.jobs.listen(ready)
+        self._handle_pending()
+        self._fire()
+        while self._asks:
+            self._ask(self._asks.popleft())
+        if context.mailbox.fileno() in ready:
+            for work in context.mailbox.take():
+                self._handle(0, work)
+        if transport.incoming in ready:
+            self._receive()
+        if transport.is_backed_up:
+            transport.send_backlog()
+        context.sessions.give_credit()
+
+    def _poll_timeout(self) -> int:
+        """Milliseconds until the next timer or retry; -1 for none."""
+        if self._context.pending or self._asks:
+            return 0
+        if self._context.transport.is_backed_up:
+            return 1
+        due = self._context.timers.next_due()
+        return -1 if due is None else min(max(0, -((self._recorder.now() - due) // 1000)), _HOUR_MS)
+
+    # -- events ---------------------------------------------------------------------------------------------------
+
+    def _handle(self, event: int, handler: Callable[..., None], *arguments: Any) -> None:
+        """Run a handler; ``event`` becomes the cause of its effects."""
+        self._context.event = event
+        handler(*arguments)
+        if len(vars(self._node)) > self._width:
+            self._node.state()  # raises, and names the undeclared attribute
+        if cost := self._context.self_faults.cost:
+            time.sleep(cost)
+
+    def _receive(self) -> None:
+        context, recorder = self._context, self._recorder
+        transport, timers = context.transport, context.timers
+        stale = recorder.now() + _FRESH
+        handled = 0
+        for frames in transport.receive():
+            for envelope, blob in frames:
+                sender = transport.members[envelope.source]
+                if envelope.source_incarnation > transport.newest[sender]:
+                    self._catch_up(sender, envelope.source_incarnation)
+                if envelope.kind == DATAGRAM:
+                    self._deliver(sender, envelope, blob)
+                else:
+                    self._take_session_frame(sender, envelope, blob)
+                if context.pending:
+                    self._handle_pending()
+                now = recorder.now()
+                if timers.may_be_due(now):
+                    self._fire()
+                if now >= stale:
+                    transport.flush()
+                    stale = now + _FRESH
+            handled += len(frames)
+            if handled >= _BATCH:
+                return
+
+    def _take_session_frame(self, sender: Address, envelope: Envelope, blob: Blob) -> None:
+        sessions, session = self._context.sessions, envelope.session
+        if envelope.kind == STREAM:
+            ours = sessions.arrived(sender, session, envelope.sequence)
+            if ours is None:
+                self._context.transport.drops["session over"] += 1
+            else:
+                self._deliver(sender, envelope, blob)
+                sessions.handled(ours)
+        elif envelope.kind == CREDIT:
+            sessions.credited(sender, session, envelope.sequence)
+        elif envelope.kind == CONNECT:
+            sessions.asked(sender, envelope.source_incarnation, session)
+        elif envelope.kind == ACCEPT:
+            sessions.accepted(sender, session)
+        elif envelope.kind == CLOSE and session:
+            sessions.closed(sender, session)
+        elif envelope.kind == CLOSE:
+            sessions.lost(sender, envelope.source_incarnation)
+
+    def _deliver(self, sender: Address, envelope: Envelope, blob: Blob) -> None:
+        entry = self._messages.get(envelope.name)
+        if entry is None:
+            name = envelope.name.decode(errors="replace")
+            self._handling = f"a {name} from {sender}"
+            raise UnhandledValue(
+                f"{self._context.program.__name__} has no handler for {name} (from {sender})"
+            )
+        handler, count, decode, path = entry
+        try:
+            message = decode(blob)
+        except (msgspec.DecodeError, UnicodeDecodeError) as error:
+            self._undecodable(sender, envelope, blob, error)
+            return
+        event = self._recorder.note_message(Kind.DELIVER, path, blob, envelope.cause, sender)
+        self._handling = message
+        self._handle(event, handler, *(message, sender)[:count])
+
+    def _undecodable(
+        self, sender: Address, envelope: Envelope, blob: Blob, error: Exception
+    ) -> None:
+        """Drop a message with a flipped bit; any other that does not fit its class is an error of its sender."""
+        name = envelope.name.decode(errors="replace")
+        if not envelope.flags & FLIPPED:
+            self._handling = f"a {name} from {sender}"
+            raise BadValue(f"{sender} sent a {name} whose fields do not fit its class: {error}")
+        self._context.transport.drops["garbled"] += 1
+        self._recorder.note(Kind.DROP, (bytes(blob), "garbled"), envelope.cause, sender)
+
+    def _fire(self) -> None:
+        timers = self._context.timers
+        for _ in range(_BATCH):
+            due = timers.pop_due(self._recorder.now())
+            if due is None:
+                return
+            timer, cause = due
+            event = self._recorder.note(Kind.TIMER, timer, cause)
+            handler, count = self._handlers[type(timer)]
+            self._handling = timer
+            self._handle(event, handler, *(timer,)[:count])
+            self._handle_pending()
+
+    def _handle_pending(self) -> None:
+        pending, node, note = self._context.pending, self._node, self._recorder.note
+        while pending:
+            kind, what = pending.popleft()
+            if kind in (Kind.CONNECT, Kind.DISCONNECT):
+                peer, session = what
+                self._context.sessions.learned(kind, peer, session)
+                handler = node.on_connect if kind == Kind.CONNECT else node.on_disconnect
+                self._handling = f"{handler.__name__}({peer!r})"
+                self._handle(note(kind, None, 0, peer), handler, peer)
+            elif kind == Kind.SYNC_FAILED:
+                paths = what.request.paths
+                self._handling = f"on_sync_failed({', '.join(paths)!r})"
+                event = note(kind, paths, what.request.event)
+                self._handle(event, node.on_sync_failed, ", ".join(paths), what.error)
+            elif kind == Kind.JOB_END:
+                running, outcome = what
+                if self._context.retire(running):
+                    job = self._handling = running.job
+                    event = note(kind, (job, outcome), running.started)
+                    handler, count = self._handlers[type(job)]
+                    self._handle(event, handler, *(job, outcome)[:count])
+
+    def _ask(self, message: protocol.Ask) -> None:
+        operation = from_json(message.operation)
+        self._handling = operation
+        entry = self._handlers.get(type(operation))
+        if entry is None:
+            raise ScenarioError(
+                f"{self._context.program.__name__} does not handle {type(operation).__name__}"
+            )
+        handler, count = entry
+        event = self._recorder.note(Kind.CALL, (message.ticket, operation))
+        self._context.unanswered.add(message.ticket)
+        self._handle(event, handler, *(operation, message.ticket)[:count])
+        self._handle_pending()
+
+    # -- jobs -----------------------------------------------------------------------------------------------------
+
+    def _job_ended(self, running: Running, outcome: Any) -> None:
+        self._context.pending.append((Kind.JOB_END, (running, outcome)))
+
+    def _job_about(self, running: Running, verb: str, what: str) -> None:
+        self._channel.send(protocol.AboutTo(verb, what, running.slot + 1))
+
+    # -- the supervisor -------------------------------------------------------------------------------------------
+
+    def _receive_control(self) -> None:
+        self._channel.receive()
+        self._handle_all_control()
+        if self._channel.is_over:
+            os._exit(0)
+
+    def _handle_all_control(self) -> None:
+        for message in self._channel.messages():
+            self._handle_control(message)
+
+    def _catch_up(self, peer: Address, incarnation: int) -> None:
+        """Wait for the ``PeerUp`` of a sender whose first message arrived before it."""
+        self._handle_all_control()
+        while self._context.transport.newest[peer] < incarnation:
+            self._receive_control()
+
+    def _handle_control(self, message: Any) -> None:
+        context = self._context
+        match message:
+            case protocol.PeerUp(address, incarnation, endpoint):
+                context.transport.peer_up(Address(address), incarnation, endpoint)
+            case protocol.PeerDown(address, incarnation):
+                context.transport.peer_down(Address(address), incarnation)
+                if not self._spec.transport.proxy:  # else the proxy closes them (Network.lost)
+                    context.sessions.lost(Address(address), incarnation)
+            case protocol.Ask():
+                self._asks.append(message)
+            case protocol.Probe(number):
+                self._probe(number)
+            case protocol.Watch(watched):
+                context.watched = watched
+            case protocol.Proceed(token) if token and context.jobs is not None:
+                context.jobs.proceed(token - 1)
+            case protocol.ApplyFault(action, over):
+                context.self_faults.apply_fault(action, over)
+            case protocol.EndFaults():
+                context.self_faults.end_faults()
+
+    def _probe(self, number: int) -> None:
+        context = self._context
+        value = (
+            self._node.probe() if self._has_started else None
+        )  # on_start may be waiting right now
+        if value is not None:
+            self._recorder.note(Kind.PROBE, value)
+        transport = context.transport
+        figures = protocol.Figures(
+            transport.messages_in, transport.messages_out, transport.bytes_in, transport.bytes_out,
+            dict(transport.drops), len(context.jobs or ()), len(context.outbox),
+        )  # fmt: skip
+        self._channel.send(protocol.ProbeReply(number, to_json(value), figures))
+
+    # -- the end --------------------------------------------------------------------------------------------------
+
+    def _raised(self, error: BaseException) -> NoReturn:
+        """Report an exception that the program did not catch, and end the process."""
+        if isinstance(error, EnvironmentFault):
+            self._recorder.note(Kind.STOP, headline(error), self._context.event)
+            self._channel.send(protocol.Ended(headline(error)))
+        elif isinstance(error, JobError):
+            self._channel.send(protocol.Ended(str(error), error.report, error.error))
+        else:
+            text = report(error, str(self._handling)[:300])
+            self._channel.send(protocol.Ended(headline(error), text, type(error).__name__))
+        os._exit(1)

@@ -1,0 +1,1 @@
+"""Recording a live run: its trace, its logs and its directory."""

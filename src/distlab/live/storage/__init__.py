@@ -1,0 +1,1 @@
+"""A node's disk and the shared store, on real files."""

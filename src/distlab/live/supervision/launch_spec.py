@@ -1,0 +1,124 @@
+"""Launch specification of a new process: its identity, where its program is, how to reach its peers."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from distlab.core.cluster import Member
+from distlab.core.codec import encode
+from distlab.core.overlay import pins_of
+from distlab.core.values import Address, Message
+from distlab.live.records.portable import class_path
+from distlab.live.wire import child_protocol as protocol
+from distlab.live.wire.curve import is_local, new_keys
+
+if TYPE_CHECKING:
+    from distlab.live.supervision.run import Live
+    from distlab.live.supervision.slot import Slot
+
+
+class LaunchSpec:
+    """Makes the ``StartNode`` and ``StartProxy`` messages of one run."""
+
+    def __init__(
+        self, live: Live, sockets: Path, key: bytes, mounts: Mapping[str, Path], bind: str
+    ) -> None:
+        self._live = live
+        self._sockets = sockets
+        self._mounts = {at: str(path) for at, path in mounts.items()}
+        self._bind = bind
+        self.key = key
+        """First bytes of all packets of this run."""
+        self.keys = (b"", b"") if not bind or is_local(bind) else new_keys()
+        """CURVE keys, public and secret; empty if all sockets are local."""
+
+    def node(
+        self, slot: Slot, process: int, proxy: str, watched: list[tuple[str, str]]
+    ) -> protocol.StartNode:
+        """The specification of a member's next incarnation."""
+        live, member, address = self._live, slot.member, slot.address
+        folder = self.node_folder(address)
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / "incarnation").write_text(str(slot.incarnation))
+        return protocol.StartNode(
+            address=address,
+            role=live.cluster.role(address),
+            incarnation=slot.incarnation,
+            process=process,
+            program=_program(member),
+            config=None if member.config is None else encode(member.config),
+            config_class="" if member.config is None else class_path(type(member.config)),
+            transport=self._transport(str(process), proxy),
+            folder=str(folder),
+            store=str(live.folder / "store"),
+            mounts=self._mounts,
+            events=str(live.folder / "events"),
+            record=sorted(live.record),
+            seed=live.noise.seed,
+            capacity=member.disk_capacity,
+            watched=watched,
+        )
+
+    def proxy(self, process: int) -> protocol.StartProxy:
+        """The specification of the fault proxy."""
+        live = self._live
+        return protocol.StartProxy(
+            transport=self._transport("proxy", ""),
+            plan=live.planned(),
+            noise=live.noise,
+            classes={str(a): _messages(member) for a, member in live.cluster.members.items()},
+            events=str(live.folder / "events"),
+            record=sorted(live.record),
+            process=process,
+        )
+
+    def node_folder(self, address: Address) -> Path:
+        """The folder of a node's disk and log."""
+        return self._live.folder / "nodes" / address
+
+    def last_incarnation(self, address: Address) -> int:
+        """Number of the last incarnation in this folder, from an earlier run too; -1 if there was none."""
+        path = self.node_folder(address) / "incarnation"
+        return int(path.read_text()) if path.exists() else -1
+
+    def _transport(self, name: str, proxy: str) -> protocol.TransportConfig:
+        bind = f"tcp://{self._bind}:*" if self._bind else f"ipc://{self._sockets}/{name}"
+        members = [str(address) for address in self._live.cluster.addresses()]
+        return protocol.TransportConfig(self.key, members, bind, proxy, *self.keys)
+
+
+def _program(member: Member) -> protocol.Program:
+    """How to import the member's class in another process: with this process's overlays and ``sys.path``."""
+    layers = {
+        name: protocol.Layers(folders, _named(pins_of(name))) for name, folders in _laid().items()
+    }
+    search = [str(Path(path).absolute()) for path in sys.path]
+    return protocol.Program(class_path(member.program), layers, search, str(Path.cwd()))
+
+
+def _laid() -> dict[str, list[str]]:
+    """Package -> folders, of the overlays in this process: packages without a file, whose path is a plain list."""
+    specs = {name: getattr(module, "__spec__", None) for name, module in sys.modules.items()}
+    return {
+        name: list(spec.submodule_search_locations)
+        for name, spec in sorted(specs.items())
+        if spec is not None
+        and spec.origin is None
+        and type(spec.submodule_search_locations) is list
+    }
+
+
+def _named(pins: Mapping[str, Path]) -> dict[str, str]:
+    return {name: str(path) for name, path in pins.items()}
+
+
+def _messages(member: Member) -> dict[str, str]:
+    """Tag -> class, of every message that a member handles."""
+    return {
+        str(cls.__struct_config__.tag): class_path(cls)
+        for cls in member.program.handlers
+        if issubclass(cls, Message)
+    }

@@ -1,0 +1,346 @@
+"""A live run: starts a cluster as processes of this machine, and controls it."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+import tempfile
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import count
+from pathlib import Path
+from types import TracebackType
+from typing import Any, Final
+
+from distlab.core.cluster import Cluster
+from distlab.core.errors import DistlabError, HarnessBug, NoSuchFile, ScenarioError
+from distlab.core.values import SECOND, Address, Operation, Outcome, Ticket
+from distlab.faults import QUIET, Noise, Plan
+from distlab.live.records.portable import class_path, to_json
+from distlab.live.records.recorder import Recorder, merged
+from distlab.live.storage.store import FolderStore
+from distlab.live.supervision.launch_spec import LaunchSpec
+from distlab.live.supervision.probes import Roles
+from distlab.live.supervision.slot import Failure, Slot
+from distlab.live.supervision.status import Row, table
+from distlab.live.supervision.supervisor import Supervisor
+from distlab.live.supervision.support import needs_proxy, unsupported
+from distlab.live.system.rlimits import allow_many_files
+from distlab.live.system.sockets import socket_folder
+from distlab.live.wire import child_protocol as protocol
+from distlab.trace import NOTICED, Trace
+
+_START_LIMIT: Final = 60 * SECOND
+_GLANCE: Final = 0.02
+"""Seconds between two evaluations of the condition in :meth:`Live.wait`, at most."""
+
+
+class ProgramError(DistlabError):
+    """A node's program raised. The text is the error report; ``failure`` names the node."""
+
+    def __init__(self, failure: Failure) -> None:
+        super().__init__(f"{failure.address}: {failure.report}")
+        self.failure = failure
+
+
+class Call:
+    """An operation that was started at a client."""
+
+    def __init__(self, outcomes: Mapping[int, Outcome], ticket: Ticket) -> None:
+        self.ticket = ticket
+        self._outcomes = outcomes
+
+    @property
+    def outcome(self) -> Outcome | None:
+        """The outcome; None until there is one."""
+        return self._outcomes.get(self.ticket)
+
+
+class Live:
+    """One run. Use it in a ``with`` statement: however that is left, no process remains.
+
+    ``folder`` keeps files and events; without one they live in a temporary folder that goes with the run. ``bind`` is
+    where sockets are bound: by default a folder of Unix sockets that only this user can enter; ``"127.0.0.1"`` for TCP
+    on this machine; any other address is guarded by CURVE with keys of the run's own. ``mounts`` shows files under
+    keys of the store (:mod:`distlab.live.storage.store`). ``proxied`` forces the fault proxy in, or out, where None
+    leaves it to the plan. ``status`` is called twice a second with a screen of text. Programs are imported by name in
+    each process, through the overlays and the search path of this one. An error of the program ends every wait with
+    :class:`ProgramError`, unless ``keep_going``.
+    """
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        plan: Plan | None = None,
+        noise: Noise = QUIET,
+        *,
+        folder: Path | None = None,
+        record: frozenset[str] = NOTICED,
+        roles: Roles | None = None,
+        mounts: Mapping[str, Path] | None = None,
+        bind: str = "",
+        proxied: bool | None = None,
+        status: Callable[[str], None] | None = None,
+        keep_going: bool = False,
+    ) -> None:
+        self.cluster = cluster
+        self.plan = plan or Plan()
+        if reasons := unsupported(self.plan):
+            raise ScenarioError("\n".join(reasons))
+        for member in cluster.members.values():
+            class_path(member.program)  # says so if another process could not find it
+        self.noise = noise
+        self.record = record
+        self._roles = roles
+        self._mounts = {at: Path(path).resolve() for at, path in (mounts or {}).items()}
+        self._bind = bind
+        self._proxied = needs_proxy(self.plan, noise) if proxied is None else proxied
+        self._status = status
+        self._keep_going = keep_going
+        self._kept = folder
+        self._tickets = count(1)
+        self._trace: Trace | None = None
+        self._closing = contextlib.ExitStack()
+        self._rows: dict[Address, Row] = {}
+        self.seen: Mapping[Address, Any] = {}
+        """Address -> the node's last probe, taken by ``status`` or by :meth:`probes`."""
+
+    # -- beginning and end ----------------------------------------------------------------------------------------
+
+    def __enter__(self) -> Live:
+        try:
+            self._open()
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        where: TracebackType | None,
+    ) -> None:
+        self.close()
+
+    def planned(self) -> Plan:
+        """The proxy's part of the plan (:meth:`Injector.planned`)."""
+        return self._supervisor.injector.planned()
+
+    def close(self) -> None:
+        """Kill all processes; the trace stays readable."""
+        self._closing.close()
+
+    def _open(self) -> None:
+        allow_many_files()
+        defer = self._closing.callback
+        self.folder = self._kept or Path(tempfile.mkdtemp(prefix="distlab-"))
+        if self._kept is None:
+            defer(shutil.rmtree, self.folder, ignore_errors=True)
+        events = self.folder / "events"
+        events.mkdir(parents=True, exist_ok=True)
+        for file in events.glob("*.jsonl"):  # of an earlier run
+            file.unlink()
+        sockets = self._closing.enter_context(socket_folder())
+        self._store = FolderStore(self.folder / "store", self._mounts)
+        for key, content in self.cluster.store.items():
+            self._store.put_if_absent(key, content)
+        held, parent_pipe = os.pipe()
+        defer(os.close, parent_pipe)
+        defer(os.close, held)
+        self._launch_spec = LaunchSpec(self, sockets, os.urandom(8), self._mounts, self._bind)
+        recorder = Recorder(events / "supervisor.jsonl", 0, "", 0, self.record, time.monotonic_ns())
+        if self._kept is None:
+            defer(self._keep_trace)
+        defer(recorder.close)
+        self._supervisor = Supervisor(
+            self.cluster,
+            self.plan,
+            recorder,
+            self._launch_spec,
+            self.folder / "errors",
+            held,
+            self._roles,
+        )
+        defer(self._supervisor.end)
+        self._start()
+
+    def _start(self) -> None:
+        supervisor = self._supervisor
+        if self._proxied:
+            supervisor.post(supervisor.start_proxy)
+            self._wait_for_start(lambda: bool(supervisor.proxy_endpoint), "the fault proxy")
+        for slot in supervisor.slots.values():
+            slot.incarnation = self._launch_spec.last_incarnation(slot.address)
+            supervisor.post(lambda slot=slot: supervisor.start(slot))  # type: ignore[misc]
+        self._wait_for_start(lambda: supervisor.has_begun, "the nodes")
+        if self._status is not None:
+            supervisor.post(self._report)
+
+    def _wait_for_start(self, there: Callable[[], bool], what: str) -> None:
+        if not self.wait(there, _START_LIMIT):
+            raise HarnessBug(
+                f"{what} did not start within {_START_LIMIT // SECOND} s; see {self.folder}"
+            )
+
+    def _keep_trace(self) -> None:
+        self._trace = merged(self.folder / "events")
+
+    # -- operations, waiting ----------------------------------------------------------------------------------------
+
+    def call(self, address: str, operation: Operation) -> Call:
+        """Start an operation at a client."""
+        slot = self._seat(address)
+        request = protocol.Ask(next(self._tickets), to_json(operation))
+        self._supervisor.post(lambda: self._supervisor.ask(slot, request))
+        return Call(self._supervisor.outcomes, Ticket(request.ticket))
+
+    def wait(self, until: Callable[[], bool], timeout: int = 30 * SECOND) -> bool:
+        """Block until ``until()`` is true, for ``timeout`` microseconds at most; returns whether it is."""
+        deadline = time.monotonic() + timeout / 1e6
+        supervisor = self._supervisor
+        while True:
+            turns = supervisor.turns
+            if supervisor.error is not None:
+                raise HarnessBug(
+                    f"the supervisor failed: {supervisor.error!r}"
+                ) from supervisor.error
+            if supervisor.failures and not self._keep_going:
+                raise ProgramError(supervisor.failures[0])
+            if until():
+                return True
+            left = deadline - time.monotonic()
+            if left <= 0:
+                return False
+            supervisor.wait_for_turn(turns, min(left, _GLANCE))
+
+    def run_for(self, duration: int) -> None:
+        """Let ``duration`` microseconds pass."""
+        self.wait(lambda: False, duration)
+
+    # -- faults by hand ---------------------------------------------------------------------------------------------
+
+    def kill(self, address: str) -> None:
+        """``kill -9``; it stays down until :meth:`start`."""
+        slot = self._seat(address)
+        self._supervisor.post(lambda: self._supervisor.kill(slot, "killed by hand"))
+
+    def start(self, address: str) -> None:
+        """Start a node that is down."""
+        slot = self._seat(address)
+        self._supervisor.post(lambda: self._supervisor.start(slot))
+
+    def start_after(self, address: str, duration: int) -> None:
+        """Start a node that is down, or being killed, in ``duration`` microseconds, unless it is started before."""
+        slot, supervisor = self._seat(address), self._supervisor
+        crashed = slot.incarnation
+        supervisor.post(
+            lambda: supervisor.after(duration, lambda: supervisor.restart(slot, crashed))
+        )
+
+    def pause(self, address: str, duration: int) -> None:
+        """SIGSTOP, and SIGCONT after ``duration`` microseconds."""
+        slot = self._seat(address)
+        self._supervisor.post(lambda: self._supervisor.pause(slot, duration))
+
+    def heal(self) -> None:
+        """End all faults now, as a plan does at its ``heal_at``."""
+        self._supervisor.post(self._supervisor.injector.heal)
+
+    # -- state ------------------------------------------------------------------------------------------------------
+
+    def is_up(self, address: str) -> bool:
+        return self._seat(address).is_up
+
+    def incarnation(self, address: str) -> int:
+        """The number of the newest incarnation, from 0."""
+        return self._seat(address).incarnation
+
+    def pid(self, address: str) -> int | None:
+        """The process id, which is also its process group's; None if the node is down."""
+        child = self._seat(address).child
+        return None if child is None else child.pid
+
+    def probes(self, patience: int = SECOND) -> dict[Address, Any]:
+        """Address -> ``probe()`` of each running node that answers within ``patience`` microseconds."""
+        answers: list[dict[Address, Any]] = []
+        self._supervisor.post(lambda: self._supervisor.probes.ask(answers.append, patience))
+        self.wait(lambda: bool(answers), patience + SECOND)
+        if answers:
+            self.seen = answers[0]
+        return answers[0] if answers else {}
+
+    @property
+    def failures(self) -> Sequence[Failure]:
+        """Errors of the program so far."""
+        return self._supervisor.failures
+
+    @property
+    def tally(self) -> Counter[str]:
+        """Reason -> number of frames dropped, and fault -> number of frames affected, as of the last probe."""
+        counts = Counter(self._supervisor.proxy_figures.drops)
+        for slot in self._supervisor.slots.values():
+            counts.update(slot.figures.drops)
+        return counts
+
+    @property
+    def trace(self) -> Trace:
+        """All events so far, causes first."""
+        return self._trace if self._trace is not None else merged(self.folder / "events")
+
+    @property
+    def store(self) -> Mapping[str, bytes]:
+        """Contents of the shared store."""
+        return _Contents(self._store)
+
+    def log(self, address: str) -> str:
+        """Log and prints of a node."""
+        path = self._launch_spec.node_folder(Address(address)) / "log"
+        return path.read_text() if path.exists() else ""
+
+    def rows(self) -> list[Row]:
+        """State and traffic of each node, as of the last probe (see :attr:`seen`)."""
+        rows = [
+            Row.of(slot, self._rows.get(slot.address)) for slot in self._supervisor.slots.values()
+        ]
+        self._rows = {row.address: row for row in rows}
+        return rows
+
+    def status(self) -> str:
+        """:meth:`rows` as a text table."""
+        return table(self.rows(), self.tally)
+
+    def _report(self) -> None:
+        def looked(probes: dict[Address, Any]) -> None:
+            self.seen = probes
+            if self._status is not None:
+                self._status(self.status())
+            self._supervisor.after(SECOND // 2, self._report)
+
+        self._supervisor.probes.ask(looked, SECOND // 2)
+
+    def _seat(self, address: str) -> Slot:
+        if address not in self.cluster.members:
+            raise ScenarioError(f"there is no node {address!r}")
+        return self._supervisor.slots[Address(address)]
+
+
+class _Contents(Mapping[str, bytes]):
+    """The store as a mapping; reads at each access."""
+
+    def __init__(self, store: FolderStore) -> None:
+        self._store = store
+
+    def __getitem__(self, key: str) -> bytes:
+        try:
+            return self._store.get(key)
+        except NoSuchFile:
+            raise KeyError(key) from None
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._store.keys())
+
+    def __len__(self) -> int:
+        return len(self._store.keys())

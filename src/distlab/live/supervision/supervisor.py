@@ -1,0 +1,400 @@
+"""Supervisor thread: starts the node processes, triggers planned faults on time, cleans up.
+
+Rule: everything here runs in that thread, but for the section "from other threads". The thread is also the parent of
+every child, and lives as long as any of them (see :mod:`distlab.live.system.parent_death`).
+
+Theory of operation. Each member has a slot, which holds its incarnations. To start one: fork a process, wait for its
+endpoint (``Ready``), announce it to all peers (``PeerUp``), and only then let it begin (``Begin``), so that no node
+gets a message from a peer that it does not know. When a child's channel reaches end of file, the incarnation and all
+processes that it started are gone; all peers get ``PeerDown``.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import selectors
+import time
+from collections import deque
+from collections.abc import Callable
+from functools import partial
+from heapq import heappop, heappush
+from pathlib import Path
+from threading import Condition, Thread
+from typing import Any
+
+from distlab.core.cluster import Cluster
+from distlab.core.errors import HarnessBug
+from distlab.core.values import Fail, Info, Outcome
+from distlab.faults import Action, Plan
+from distlab.live.records.portable import from_json, to_plain
+from distlab.live.records.recorder import Recorder
+from distlab.live.supervision.children import Child
+from distlab.live.supervision.injector import Injector
+from distlab.live.supervision.launch_spec import LaunchSpec
+from distlab.live.supervision.probes import PROXY, Probes, Roles
+from distlab.live.supervision.slot import Failure, Slot
+from distlab.live.wire import child_protocol as protocol
+from distlab.trace import Kind
+
+
+class Supervisor:
+    """The thread, its event loop, and the slots of all members."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        plan: Plan,
+        recorder: Recorder,
+        launch_spec: LaunchSpec,
+        errors: Path,
+        parent_pipe: int,
+        roles: Roles | None,
+    ) -> None:
+        self.cluster = cluster
+        self.slots = {
+            address: Slot(address, member, number)
+            for number, (address, member) in enumerate(cluster.members.items())
+        }
+        self.injector = Injector(self, plan)
+        self.turns = 0
+        """Counts the turns of the loop; :meth:`wait_for_turn` blocks until it differs."""
+        self._turned = Condition()
+        self.failures: list[Failure] = []
+        self.outcomes: dict[int, Outcome] = {}
+        self.proxy: Child | None = None
+        self.proxy_endpoint = ""
+        self.proxy_figures = protocol.Figures()
+        self.has_begun = False
+        self.error: BaseException | None = None
+        """The exception that ended the loop, if any."""
+        self._recorder = recorder
+        self.launch_spec = launch_spec
+        self._errors = errors
+        self._parent_pipe = parent_pipe
+        self._processes = 1  # 0 is the supervisor itself
+        self._asked: dict[int, tuple[Slot, int]] = {}
+        """Ticket of an unfinished operation -> the client's slot and incarnation."""
+        self.probes = Probes(self, roles)
+        self._alarms: list[tuple[int, int, Callable[[], object]]] = []
+        self._number = 0
+        self._posted: deque[Callable[[], object]] = deque()
+        self._is_over = False
+        self._selector = selectors.DefaultSelector()
+        self._woken, self._wake = os.pipe()
+        os.set_blocking(self._woken, False)
+        os.set_blocking(self._wake, False)
+        self._selector.register(self._woken, selectors.EVENT_READ)
+        self._thread = Thread(target=self._watch, name="supervisor", daemon=True)
+        self._thread.start()
+
+    # -- from other threads ---------------------------------------------------------------------------------------
+
+    def post(self, action: Callable[[], object]) -> None:
+        """Run ``action`` in the supervisor thread."""
+        self._posted.append(action)
+        with contextlib.suppress(BlockingIOError):
+            os.write(self._wake, b"!")
+
+    def wait_for_turn(self, turns: int, seconds: float) -> None:
+        """Block until ``self.turns`` differs from ``turns``, or for ``seconds`` at most."""
+        with self._turned:
+            self._turned.wait_for(lambda: self.turns != turns, seconds)
+
+    def end(self) -> None:
+        """Kill all processes, and end the thread; returns when both are done."""
+        for child in self._children():
+            child.kill()  # at once, whatever the thread is doing
+        self._is_over = True
+        self.post(lambda: None)
+        self._thread.join()
+        self._selector.close()
+        os.close(self._woken)
+        os.close(self._wake)
+
+    # -- the loop -------------------------------------------------------------------------------------------------
+
+    def _watch(self) -> None:
+        try:
+            while not self._is_over:
+                self._turn(self._poll_timeout())
+        except BaseException as error:
+            self.error = error
+        finally:
+            self._clean_up()
+            self._tell_turn()
+
+    def _tell_turn(self) -> None:
+        with self._turned:
+            self.turns += 1
+            self._turned.notify_all()
+
+    def _poll_timeout(self) -> float | None:
+        if self._posted:
+            return 0
+        return None if not self._alarms else max(0, self._alarms[0][0] - self._recorder.now()) / 1e6
+
+    def _turn(self, patience: float | None) -> None:
+        for key, _ in self._selector.select(patience):
+            if key.fileobj == self._woken:
+                with contextlib.suppress(BlockingIOError):
+                    os.read(self._woken, 4096)
+            else:
+                self._receive(*key.data)
+        # Alarms come first: a fault at time 0 strikes before the first call, as in the simulator.
+        while self._alarms and self._alarms[0][0] <= self._recorder.now():
+            heappop(self._alarms)[2]()
+        while self._posted:
+            self._posted.popleft()()
+        for child in self._children():
+            if child.channel.has_unsent:
+                child.channel.flush()
+                self.after(1000, lambda: None)  # retry in 1 ms: a stopped process does not read
+        self._tell_turn()
+
+    def _clean_up(self) -> None:
+        for child in self._children():
+            child.kill()
+        for child in self._children():
+            with contextlib.suppress(OSError, ValueError):
+                self._selector.unregister(child.channel)
+            child.reap()
+
+    def _children(self) -> list[Child]:
+        nodes = [c for slot in self.slots.values() for c in (slot.child, *slot.old.values())]
+        return [child for child in (*nodes, self.proxy) if child is not None]
+
+    def at(self, time: int, action: Callable[[], object]) -> None:
+        """Run ``action`` at ``time``, in microseconds since the run began."""
+        self._number += 1
+        heappush(self._alarms, (time, self._number, action))
+
+    def after(self, duration: int, action: Callable[[], object]) -> None:
+        """Run ``action`` in ``duration`` microseconds."""
+        self.at(self._recorder.now() + duration, action)
+
+    # -- starting processes ---------------------------------------------------------------------------------------
+
+    def start_proxy(self) -> None:
+        """Start the fault proxy; ``proxy_endpoint`` is set when it is ready."""
+        self.proxy = self._new_child(None)
+        self.proxy.send(self.launch_spec.proxy(self._next_process()))
+
+    def start(self, slot: Slot) -> None:
+        """Start a new incarnation, unless one is alive; if that one is being killed, start after its end."""
+        slot.is_wanted = slot.child is not None and slot.child.is_killed
+        if slot.child is not None or slot.has_failed or self._is_over:
+            return
+        slot.incarnation += 1
+        slot.child = self._new_child(slot)
+        watched = self.injector.watched()
+        process = self._next_process()
+        slot.child.send(self.launch_spec.node(slot, process, self.proxy_endpoint, watched))
+
+    def start_twin(self, slot: Slot, duration: int) -> None:
+        """Start a second incarnation; the first lives on beside it for ``duration`` microseconds."""
+        if slot.child is None or not slot.is_up:
+            return
+        first = slot.incarnation
+        slot.old[first] = slot.child
+        slot.child, slot.is_up = None, False
+        slot.overlap = lambda: self.after(duration, lambda: self.end_twin(slot, first))
+        self.start(slot)
+
+    def end_twin(self, slot: Slot, incarnation: int) -> None:
+        """Kill an older incarnation, if it still lives."""
+        if incarnation in slot.old:
+            self._kill(slot, incarnation, slot.old[incarnation], "fault: its twin stays")
+
+    def _new_child(self, slot: Slot | None) -> Child:
+        child = Child(self._errors, self._parent_pipe)
+        self._selector.register(child.channel, selectors.EVENT_READ, (slot, child))
+        return child
+
+    def _next_process(self) -> int:
+        self._processes += 1
+        return self._processes - 1
+
+    def _ready(self, slot: Slot, endpoint: str) -> None:
+        """A new incarnation listens at ``endpoint``: let it begin, at first together with all others."""
+        slot.endpoint = endpoint
+        if self.has_begun:
+            self._begin([slot])
+        elif all(s.endpoint for s in self.slots.values()):
+            self.has_begun = True
+            self._recorder.epoch = time.monotonic_ns()
+            if self.proxy is not None:
+                self.proxy.send(protocol.Begin(self._recorder.epoch))
+            self._begin(list(self.slots.values()))
+            self._alarms.clear()
+            self.injector.begin()
+
+    def _begin(self, slots: list[Slot]) -> None:
+        """Announce these incarnations to all nodes and all nodes to them; then let them begin."""
+        for slot in slots:
+            slot.is_up = True
+        up = [slot for slot in self.slots.values() if slot.is_up]
+        for slot in up:
+            for other in up if slot in slots else slots:
+                self._send(slot, protocol.PeerUp(other.address, other.incarnation, other.endpoint))
+        for slot in slots:
+            self.send_to_proxy(protocol.PeerUp(slot.address, slot.incarnation, slot.endpoint))
+            for older in slot.old.values():
+                older.send(protocol.PeerUp(slot.address, slot.incarnation, slot.endpoint))
+        for slot in slots:
+            self._send(slot, protocol.Begin(self._recorder.epoch))
+            for action in slot.standing:
+                self._send(slot, protocol.ApplyFault(action))
+            slot.overlap()
+            slot.overlap = lambda: None
+
+    # -- ending processes -----------------------------------------------------------------------------------------
+
+    def kill(self, slot: Slot, why: str) -> bool:
+        """``kill -9`` all running incarnations of a member; False if there are none."""
+        running = dict(slot.old)
+        if slot.child is not None:
+            running[slot.incarnation] = slot.child
+        killed = [self._kill(slot, number, child, why) for number, child in running.items()]
+        return any(killed)
+
+    def _kill(self, slot: Slot, incarnation: int, child: Child, why: str) -> bool:
+        if child.is_killed or child.channel.is_over:
+            return False
+        self._note(Kind.CRASH, why, slot.address, incarnation)
+        child.kill()
+        return True
+
+    def restart(self, slot: Slot, crashed: int) -> None:
+        """Start the member again, unless an incarnation newer than ``crashed`` has been started."""
+        if slot.incarnation == crashed:
+            self.start(slot)
+
+    def pause(self, slot: Slot, duration: int) -> None:
+        """SIGSTOP, and SIGCONT after ``duration`` microseconds."""
+        child = slot.child
+        if child is not None:
+            child.paused_until = max(child.paused_until, self._recorder.now() + duration)
+            child.pause()
+            self.at(child.paused_until, lambda: self._wake_up(child))
+
+    def _wake_up(self, child: Child) -> None:
+        if child.is_paused and child.paused_until <= self._recorder.now():
+            child.resume()
+
+    def _gone(self, slot: Slot | None, child: Child) -> None:
+        """A child's channel has ended: record how, tell its peers, restart its member if planned."""
+        self._selector.unregister(child.channel)
+        code = child.reap()
+        if slot is None:
+            self.proxy = None
+            raise HarnessBug(f"the fault proxy ended with code {code}:\n{self._last_errors()}")
+        if child is slot.child:
+            incarnation = slot.incarnation
+            slot.child, slot.is_up = None, False
+        else:
+            incarnation = next(number for number, old in slot.old.items() if old is child)
+            del slot.old[incarnation]
+        if not child.is_killed:
+            self._ended_by_itself(slot, incarnation, child.ended, code)
+        self.send_to_nodes(protocol.PeerDown(slot.address, incarnation))
+        self.send_to_proxy(protocol.PeerDown(slot.address, incarnation))
+        for ticket in [
+            t
+            for t, (asked, number) in self._asked.items()
+            if (asked, number) == (slot, incarnation)
+        ]:
+            del self._asked[ticket]
+            self.outcomes[ticket] = Info(f"{slot.address} ended before it had finished")
+        after = slot.member.restart_after
+        if slot.is_wanted:
+            self.start(slot)
+        elif slot.child is None and not child.is_killed and after is not None:
+            self.after(after, partial(self.restart, slot, incarnation))
+
+    def _ended_by_itself(
+        self, slot: Slot, incarnation: int, ended: protocol.Ended | None, code: int
+    ) -> None:
+        if ended is None:
+            reason = f"its process ended with {f'signal {-code}' if code < 0 else f'code {code}'}"
+            ended = protocol.Ended(reason, f"{reason}\n{self._last_errors()}")
+        if ended.report:
+            slot.has_failed = True
+            self._note(Kind.CRASH, ended.report, slot.address, incarnation)
+            self.failures.append(
+                Failure(slot.address, incarnation, ended.reason, ended.report, ended.error)
+            )
+
+    def _last_errors(self) -> str:
+        return "\n".join(self._errors.read_text(errors="replace").splitlines()[-20:])
+
+    # -- messages -------------------------------------------------------------------------------------------------
+
+    def _receive(self, slot: Slot | None, child: Child) -> None:
+        child.channel.receive()
+        for message in child.channel.messages():
+            if slot is None:
+                self._handle_proxy_message(message)
+            else:
+                self._handle_node_message(slot, child, message)
+        if child.channel.is_over:
+            self._gone(slot, child)
+
+    def _handle_proxy_message(self, message: Any) -> None:
+        match message:
+            case protocol.Ready(endpoint):
+                self.proxy_endpoint = endpoint
+            case protocol.ProbeReply(number, _, figures):
+                self.proxy_figures = figures
+                self.probes.answered(number, PROXY)
+
+    def _handle_node_message(self, slot: Slot, child: Child, message: Any) -> None:
+        match message:
+            case protocol.Ready(endpoint):
+                self._ready(slot, endpoint)
+            case protocol.AboutTo() if not child.is_killed:  # else it never came to do it
+                self.injector.about(slot, child, message)
+            case protocol.Returned(ticket, outcome):
+                self._asked.pop(ticket, None)
+                self.outcomes[ticket] = from_json(outcome)
+            case protocol.ProbeReply(number, probe, figures) if child is slot.child:
+                slot.figures = figures
+                self.probes.answered(number, slot.address, from_json(probe))
+            case protocol.Ended():
+                child.ended = message
+
+    def ask(self, slot: Slot, message: protocol.Ask) -> None:
+        """Start an operation at a client; it fails at once if the client is down."""
+        if slot.child is None or not slot.is_up:
+            self.outcomes[message.ticket] = Fail(f"{slot.address} was down")
+        else:
+            self._asked[message.ticket] = (slot, slot.incarnation)
+            slot.child.send(message)
+
+    def send_to_nodes(self, message: protocol.ControlMessage) -> None:
+        """Send to every incarnation that has begun."""
+        for slot in self.slots.values():
+            if slot.is_up:
+                self._send(slot, message)
+            for child in slot.old.values():
+                child.send(message)
+
+    def send_to_proxy(self, message: protocol.ControlMessage) -> None:
+        if self.proxy is not None:
+            self.proxy.send(message)
+
+    def _send(self, slot: Slot, message: protocol.ControlMessage) -> None:
+        if slot.child is not None:
+            slot.child.send(message)
+
+    # -- trace ----------------------------------------------------------------------------------------------------
+
+    def note_fault(self, action: Action, node: str) -> None:
+        """Record that a fault was applied."""
+        self._note(Kind.FAULT, action, node, 0)
+
+    def note_heal(self) -> None:
+        self._note(Kind.HEAL, None, "", 0)
+
+    def _note(self, kind: str, what: Any, node: str, incarnation: int) -> None:
+        self._recorder.note_plain(kind, to_plain(what), 0, "", node, incarnation)

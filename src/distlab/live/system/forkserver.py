@@ -1,0 +1,181 @@
+"""Fork server: a process with all imports done, from which the processes of live runs, or of a grading, are forked.
+
+Theory of operation. Starting Python and importing msgspec and this package takes 100 to 250 ms of processor time;
+forking a process that has done so takes a few. The server opens no ZeroMQ socket and has one thread: otherwise it could
+not fork. It ends with the process that started it, and every child ends with the server.
+
+It serves one request at a time: ``FORK`` forks a child and answers its process id; ``REAP`` waits for a child that has
+been killed or is about to end, and answers its exit code.
+"""
+
+from __future__ import annotations
+
+import atexit
+import contextlib
+import gc
+import importlib
+import os
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import traceback
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from queue import SimpleQueue
+from struct import Struct as Layout
+from typing import Final, NoReturn
+
+import distlab
+from distlab.core.errors import HarnessBug
+from distlab.live.system.parent_death import tie_to_parent
+
+_SOURCE = str(Path(distlab.__file__).parents[1])
+
+_FORK: Final = 1
+_REAP: Final = 2
+_REQUEST = Layout("<Bi")
+_ANSWER = Layout("<i")
+_MOST_DESCRIPTORS: Final = 8
+
+
+class ForkServer:
+    """Client of a fork server; thread-safe.
+
+    ``program`` names a module with two functions: the server calls ``prepare(*arguments)`` once, and each child calls
+    ``begin`` with its descriptors. ``environment`` is added to that of this process.
+    """
+
+    def __init__(
+        self,
+        program: str = "distlab.live.process.node",
+        arguments: Sequence[str] = (),
+        environment: Mapping[str, str] | None = None,
+    ) -> None:
+        self.owner = os.getpid()
+        self._lock = threading.Lock()
+        self._is_closed = threading.Event()
+        self._socket, theirs = socket.socketpair()
+        serves = f"serve({self.owner}, {theirs.fileno()}, *sys.argv[1:])"
+        script = (
+            f"import sys; sys.path.insert(0, {_SOURCE!r}); from {__name__} import serve; {serves}"
+        )
+        command = [sys.executable, "-P", "-c", script, program, *arguments]
+        started: SimpleQueue[subprocess.Popen[bytes] | Exception] = SimpleQueue()
+
+        def keep() -> None:
+            """Start the server, and live as long: the kernel ties a child to the thread that started it."""
+            try:
+                with theirs:
+                    started.put(_spawn(command, theirs, {**os.environ, **(environment or {})}))
+            except Exception as error:
+                started.put(error)
+            else:
+                self._is_closed.wait()
+
+        threading.Thread(target=keep, name="forkserver", daemon=True).start()
+        if isinstance(process := started.get(), Exception):
+            self._socket.close()
+            raise process
+        self._process = process
+
+    def fork(self, *descriptors: int) -> int:
+        """Fork a child that inherits these descriptors; returns its process id, which is its group's, too."""
+        return self._ask(_REQUEST.pack(_FORK, 0), list(descriptors))
+
+    def reap(self, child: int) -> int:
+        """Wait for a child that is about to end; returns its exit code, negative for a signal."""
+        return self._ask(_REQUEST.pack(_REAP, child), [])
+
+    def close(self) -> None:
+        """End the server, and wait for it."""
+        self._process.kill()
+        self._process.wait()
+        self._socket.close()
+        self._is_closed.set()
+
+    def _ask(self, request: bytes, descriptors: list[int]) -> int:
+        with self._lock:
+            try:
+                socket.send_fds(self._socket, [request], descriptors)
+                answer = self._socket.recv(_ANSWER.size)
+            except OSError as error:
+                raise HarnessBug(f"the fork server is gone: {error}") from None
+        if len(answer) < _ANSWER.size:
+            raise HarnessBug("the fork server is gone")
+        return int(_ANSWER.unpack(answer)[0])
+
+
+def _spawn(
+    command: Sequence[str], inherited: socket.socket, environment: Mapping[str, str]
+) -> subprocess.Popen[bytes]:
+    return subprocess.Popen(
+        command,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.DEVNULL,
+        pass_fds=(inherited.fileno(),),
+        env=environment,
+        start_new_session=True,  # no terminal: Ctrl-C is for whoever started it
+    )
+
+
+_fork_server: ForkServer | None = None
+_making = threading.Lock()
+
+
+def fork_server() -> ForkServer:
+    """The fork server of this process's live runs; started at the first call."""
+    global _fork_server  # noqa: PLW0603 - one for all runs is the point
+    with _making:
+        if _fork_server is None or _fork_server.owner != os.getpid():
+            _fork_server = ForkServer()
+            atexit.register(_close_if_ours, _fork_server)
+        return _fork_server
+
+
+def _close_if_ours(server: ForkServer) -> None:
+    if server.owner == os.getpid():  # a fork of the owner inherits its handlers for the exit
+        server.close()
+
+
+# -- in the server's process -------------------------------------------------------------------------------------------
+
+
+def serve(
+    parent: int, fileno: int, program: str = "distlab.live.process.node", *arguments: str
+) -> NoReturn:
+    """Serve requests until the client closes its socket."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    tie_to_parent(parent)
+    gc.disable()  # the imported modules are never garbage
+    module = importlib.import_module(program)
+    module.prepare(*arguments)
+    gc.freeze()  # a child's collection would write to them, and so copy their pages
+    gc.enable()
+    asked = socket.socket(fileno=fileno)
+    me = os.getpid()
+    while True:
+        request, descriptors, _, _ = socket.recv_fds(asked, _REQUEST.size, _MOST_DESCRIPTORS)
+        if not request:
+            os._exit(0)
+        verb, child = _REQUEST.unpack(request)
+        if verb == _REAP:
+            asked.sendall(_ANSWER.pack(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])))
+            continue
+        child = os.fork()
+        if child == 0:
+            try:
+                asked.close()
+                os.setpgid(0, 0)
+                tie_to_parent(me)
+                module.begin(*descriptors)
+            except BaseException:
+                traceback.print_exc()
+            finally:
+                os._exit(1)
+        with contextlib.suppress(ProcessLookupError):  # it may have ended already
+            os.setpgid(child, child)  # both sides: whoever comes first
+        for descriptor in descriptors:
+            os.close(descriptor)
+        asked.sendall(_ANSWER.pack(child))

@@ -1,0 +1,1 @@
+"""Messages between processes: encoding, authentication, sessions, transport and the fault proxy."""

@@ -1,0 +1,71 @@
+"""CURVE authentication, for sockets that other machines can reach.
+
+Each run has one key pair, which every process of the run gets over its inherited channel, never on a command line. It
+is server key and client key at once: a ZAP handler at each bound socket accepts clients with that key only.
+
+Two traps of libzmq 4.3.5 and pyzmq 27: ``configure_curve_callback(domain="*")`` covers the *empty* domain only, so no
+ZAP domain may be set; and a server without a ZAP handler accepts every client that knows its public key, so the handler
+must run before the first bind.
+"""
+
+from __future__ import annotations
+
+from ipaddress import ip_address
+from typing import Any
+
+import zmq
+
+from distlab.live.wire.child_protocol import TransportConfig
+
+
+class _Members:
+    """Credentials provider for ``ThreadAuthenticator``: accepts the run's key."""
+
+    def __init__(self, public_key: bytes) -> None:
+        self._key = public_key
+
+    def callback(self, domain: str, key: bytes) -> bool:
+        return key == self._key
+
+
+class Authenticator:
+    """The ZAP handler of one process, where the run is guarded at all."""
+
+    def __init__(self, context: zmq.Context[zmq.Socket[bytes]], config: TransportConfig) -> None:
+        self._authenticator: Any = None
+        if config.public_key:
+            from zmq.auth.thread import ThreadAuthenticator  # late: it imports asyncio, 40 ms
+
+            self._authenticator = ThreadAuthenticator(context)
+            self._authenticator.start()
+            self._authenticator.configure_curve_callback(
+                domain="*", credentials_provider=_Members(config.public_key)
+            )
+
+    def close(self) -> None:
+        if self._authenticator is not None:
+            self._authenticator.stop()
+
+
+def secure(socket: zmq.Socket[bytes], config: TransportConfig, server: bool) -> None:
+    """Set a socket's CURVE keys, if the run has any."""
+    if config.public_key:
+        socket.curve_publickey = config.public_key
+        socket.curve_secretkey = config.secret_key
+        if server:
+            socket.curve_server = True
+        else:
+            socket.curve_serverkey = config.public_key
+
+
+def new_keys() -> tuple[bytes, bytes]:
+    """A key pair: public, secret."""
+    return zmq.curve_keypair()
+
+
+def is_local(host: str) -> bool:
+    """Whether only this machine can reach a socket that is bound to ``host``."""
+    try:
+        return ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"

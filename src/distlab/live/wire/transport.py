@@ -1,0 +1,292 @@
+"""A node's sockets: frames out to each peer, frames in from all of them.
+
+Theory of operation. *Direct*: each node binds one PULL socket, and connects one PUSH socket to each incarnation of
+each peer that it talks to; a new incarnation gets a new socket, so that what was queued for the old one dies with it.
+*Through the fault proxy*: one DEALER, whose routing id names address and incarnation, and the proxy's ROUTER at the
+other end.
+
+Small datagrams to one peer are batched: all that a node sends in one turn of its loop is one packet, sent by
+:meth:`Transport.flush`. (Not through the proxy, which handles each datagram by itself.)
+
+When a queue is full, a datagram is dropped and counted, as an operating system would do. A frame of a session waits in
+a backlog, which the session's window limits. ZeroMQ limits the number of messages in a queue, not their bytes, so the
+bytes of large datagrams are limited here (:data:`IN_FLIGHT_LIMIT`).
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Callable, Iterator, Sequence
+from typing import Final
+
+import zmq
+
+from distlab.core.values import Address
+from distlab.live.wire.child_protocol import TransportConfig
+from distlab.live.wire.curve import Authenticator, secure
+from distlab.live.wire.envelope import (
+    ANY_INCARNATION,
+    APART,
+    DATAGRAM,
+    Blob,
+    Envelope,
+    Frame,
+    Hostile,
+    seal,
+    unseal,
+)
+
+IN_FLIGHT_LIMIT: Final = 64 * 1024 * 1024
+"""Bytes of large datagrams that may be in flight to one peer."""
+
+_SEND_QUEUE: Final = 1000
+_RECEIVE_QUEUE: Final = 128
+"""Messages that ZeroMQ holds for each connection."""
+
+_BUFFER: Final = 1 << 20
+
+_ROOM_TIMEOUT: Final = 0.1
+"""Seconds that a large datagram waits for room before it is dropped; the next ones do not wait."""
+
+_READABLE: Final = int(zmq.POLLIN)
+"""A plain int: arithmetic on the enum is slow, and this runs for each packet."""
+
+Socket = zmq.Socket[bytes]
+
+Dropped = Callable[[Envelope, Blob, str], None]
+"""Called with each datagram that is dropped before it was sent, and the reason."""
+
+_DOWN: Final = (-1, "")
+"""(incarnation, endpoint) of a peer that is down."""
+
+
+class _PeerLink:
+    """The socket to one peer, and the frames that wait for it."""
+
+    def __init__(self, socket: Socket, key: bytes) -> None:
+        self.socket = socket
+        self.batch: list[Frame] = []
+        """Small datagrams of the next packet."""
+        self.batch_size = 0
+        self.backlog: deque[Frame] = deque()
+        """Session frames that wait for room in the socket's queue."""
+        self._key = key
+        self._in_flight: deque[tuple[zmq.MessageTracker, int]] = deque()
+        self._in_flight_size = 0
+        self._is_stuck = False
+        """The last wait of :data:`_ROOM_TIMEOUT` was in vain: do not wait again until something is delivered."""
+
+    def try_to_send(self, frames: Sequence[Frame]) -> bool:
+        """Send a packet of these frames; False if the socket's queue is full."""
+        packet, apart = seal(self._key, frames)
+        try:
+            if apart:
+                self.socket.send(packet, zmq.NOBLOCK | zmq.SNDMORE)
+                self._send_tracked(apart)
+            else:
+                self.socket.send(packet, zmq.NOBLOCK)
+        except zmq.Again:
+            return False
+        return True
+
+    def _send_tracked(self, blob: Blob) -> None:
+        tracker = self.socket.send(blob, zmq.NOBLOCK, copy=False, track=True)
+        if tracker is not None:
+            self._in_flight.append((tracker, len(blob)))
+            self._in_flight_size += len(blob)
+
+    def has_room_for(self, size: int) -> bool:
+        """Whether a datagram of ``size`` bytes stays within :data:`IN_FLIGHT_LIMIT`; small ones always do.
+
+        ZeroMQ's thread reports deliveries with a delay, so this waits for one if there is no room, once.
+        """
+        if size < APART:
+            return True
+        self._drop_delivered()
+        if not self._in_flight_size or self._in_flight_size + size <= IN_FLIGHT_LIMIT:
+            return True
+        if not self._is_stuck:
+            try:
+                self._in_flight[0][0].wait(_ROOM_TIMEOUT)
+            except zmq.NotDone:
+                self._is_stuck = True
+            self._drop_delivered()
+        return not self._in_flight_size or self._in_flight_size + size <= IN_FLIGHT_LIMIT
+
+    def _drop_delivered(self) -> None:
+        while self._in_flight and self._in_flight[0][0].done:
+            self._in_flight_size -= self._in_flight.popleft()[1]
+            self._is_stuck = False
+
+
+class Transport:
+    """All sockets of one incarnation of a node."""
+
+    def __init__(
+        self, config: TransportConfig, address: Address, incarnation: int, dropped: Dropped
+    ) -> None:
+        self.drops: Counter[str] = Counter()
+        """Reason -> number of frames dropped."""
+        self.messages_out = self.bytes_out = self.messages_in = self.bytes_in = 0
+        self.is_backed_up = False
+        """Some peer's backlog is not empty: call :meth:`send_backlog` soon."""
+        self.members = [Address(member) for member in config.members]
+        """Addresses; an envelope names a member by its index here."""
+        self._dropped = dropped
+        self._key = config.key
+        self._config = config
+        self._index = {member: index for index, member in enumerate(self.members)}
+        self._me = self._index[address]
+        self._incarnation = incarnation
+        self._context: zmq.Context[Socket] = zmq.Context()
+        self._authenticator = Authenticator(self._context, config)
+        self._up: dict[Address, tuple[int, str]] = {}
+        """Peer that is up -> (incarnation, endpoint)."""
+        self.newest = dict.fromkeys(self.members, -1)
+        """Peer -> its newest known incarnation, up or down; -1 if none."""
+        self._links: dict[Address, _PeerLink] = {}
+        self._through_proxy = bool(config.proxy)
+        if self._through_proxy:
+            name = f"{address}#{incarnation}".encode()
+            self.incoming = self._socket(zmq.DEALER)
+            self.incoming.setsockopt(zmq.ROUTING_ID, name)
+            self.incoming.connect(config.proxy)
+            self.endpoint = name.decode()
+            self.incoming.send(self._key)  # and wait until the proxy knows us
+            self.incoming.recv()
+            self._links = dict.fromkeys(self.members, _PeerLink(self.incoming, self._key))
+        else:
+            self.incoming = self._socket(zmq.PULL, server=True)
+            self.incoming.bind(config.bind)
+            self.endpoint = self.incoming.getsockopt_string(zmq.LAST_ENDPOINT)
+
+    def _socket(self, kind: int, server: bool = False) -> Socket:
+        socket = self._context.socket(kind)
+        socket.linger = 0
+        socket.sndhwm, socket.rcvhwm = _SEND_QUEUE, _RECEIVE_QUEUE
+        socket.sndbuf = socket.rcvbuf = _BUFFER
+        socket.setsockopt(zmq.RECONNECT_IVL, 10)
+        secure(socket, self._config, server)
+        return socket
+
+    # -- peers ----------------------------------------------------------------------------------------------------
+
+    def peer_up(self, peer: Address, incarnation: int, endpoint: str) -> None:
+        """A new incarnation of ``peer`` listens at ``endpoint``; drop what was queued for the old one."""
+        self._up[peer] = (incarnation, endpoint)
+        self.newest[peer] = incarnation
+        if not self._through_proxy and (old := self._links.pop(peer, None)) is not None:
+            old.socket.close()
+
+    def peer_down(self, peer: Address, incarnation: int) -> None:
+        """That incarnation of ``peer`` has ended."""
+        if self._up.get(peer, _DOWN)[0] == incarnation:
+            del self._up[peer]
+            if not self._through_proxy and (old := self._links.pop(peer, None)) is not None:
+                old.socket.close()
+
+    def incarnation_of(self, peer: Address) -> int | None:
+        """The incarnation of ``peer`` that is up, or None."""
+        return self._up.get(peer, (None,))[0]
+
+    # -- sending --------------------------------------------------------------------------------------------------
+
+    def send(
+        self, kind: int, to: Address, blob: bytes, name: bytes = b"", cause: int = 0,
+        session: int = 0, sequence: int = 0,
+    ) -> None:  # fmt: skip
+        """Send a frame to the incarnation of ``to`` that is up; drop it if there is none."""
+        incarnation, endpoint = self._up.get(to, _DOWN)
+        if self._through_proxy and kind == DATAGRAM:
+            incarnation = ANY_INCARNATION
+        envelope = Envelope(
+            kind, 0, self._me, self._index[to], self._incarnation, incarnation, session, sequence, cause, name
+        )  # fmt: skip
+        frame = envelope, blob
+        if incarnation < 0:
+            self._lose([frame], "down")
+            return
+        link = self._links.get(to)
+        if link is None:
+            link = self._links[to] = _PeerLink(self._socket(zmq.PUSH), self._key)
+            link.socket.connect(endpoint)
+        self.messages_out += 1
+        self.bytes_out += len(blob)
+        if kind == DATAGRAM and len(blob) < APART and not self._through_proxy:
+            link.batch.append(frame)
+            link.batch_size += len(blob)
+            if link.batch_size >= APART:
+                self._flush(link)
+            return
+        self._flush(link)
+        if kind != DATAGRAM:
+            if link.backlog or not link.try_to_send([frame]):
+                link.backlog.append(frame)
+                self.is_backed_up = True
+        elif not (link.has_room_for(len(blob)) and link.try_to_send([frame])):
+            self._lose([frame], "queue full")
+
+    def flush(self) -> None:
+        """Send the batches of small datagrams."""
+        for link in self._links.values():
+            if link.batch:
+                self._flush(link)
+
+    def _flush(self, link: _PeerLink) -> None:
+        if link.batch:
+            batch, link.batch, link.batch_size = link.batch, [], 0
+            if not link.try_to_send(batch):
+                self._lose(batch, "queue full")
+
+    def _lose(self, frames: Sequence[Frame], why: str) -> None:
+        self.drops[why] += len(frames)
+        for frame in frames:
+            if frame[0].kind == DATAGRAM:
+                self._dropped(*frame, why)
+
+    def send_backlog(self) -> None:
+        """Send waiting session frames, as many as the queues take."""
+        self.is_backed_up = False
+        for link in self._links.values():
+            while link.backlog and link.try_to_send([link.backlog[0]]):
+                link.backlog.popleft()
+            self.is_backed_up |= bool(link.backlog)
+
+    # -- receiving ------------------------------------------------------------------------------------------------
+
+    def receive(self) -> Iterator[Sequence[Frame]]:
+        """The frames of each packet for this incarnation. Blocks for the first packet, and for no other."""
+        incoming, mine = self.incoming, (self._incarnation, ANY_INCARNATION)
+        is_readable = True
+        while is_readable:
+            packet = incoming.recv()
+            apart: Blob = b""
+            if incoming.getsockopt(zmq.RCVMORE):
+                apart = incoming.recv(copy=False).buffer
+                while incoming.getsockopt(zmq.RCVMORE):
+                    incoming.recv()
+                    packet = b""
+            try:
+                frames = unseal(self._key, packet, apart)
+                for envelope, blob in frames:
+                    if envelope.source >= len(self.members) or envelope.to != self._me:
+                        raise Hostile("misdirected")
+                    if envelope.to_incarnation not in mine:
+                        raise Hostile("stale")
+                    self.bytes_in += len(blob)
+            except Hostile as error:
+                self.drops[str(error)] += 1
+            else:
+                self.messages_in += len(frames)
+                yield frames
+            is_readable = bool(int(incoming.getsockopt(zmq.EVENTS)) & _READABLE)
+
+    def close(self, linger_ms: int) -> None:
+        """Close all sockets; queued packets have ``linger_ms`` milliseconds to leave."""
+        self.flush()
+        sockets: Sequence[Socket] = [self.incoming, *(link.socket for link in self._links.values())]
+        for socket in sockets:
+            if not socket.closed:
+                socket.close(linger_ms)
+        self._authenticator.close()
+        self._context.term()
