@@ -190,6 +190,10 @@ class PostgresStore:
                 self.say(f"{how} PREPARED {quoted(gid)};")
         self.forget(txn)
 
+    def is_prepared(self, txn: Txn) -> bool:
+        """Whether the server holds the transaction in the prepared state."""
+        return bool(self.prepared_as(txn))
+
     def prepared_as(self, txn: Txn) -> str:
         """Its name on the server; empty if it is not prepared."""
         wanted = f"(SELECT {quoted(str(txn))} AS txn) AS wanted"

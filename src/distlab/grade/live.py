@@ -36,6 +36,7 @@ from distlab.live.records.follow import Follower, as_event
 from distlab.live.records.recorder import Line
 from distlab.live.supervision.run import Call
 from distlab.live.supervision.status import Row
+from distlab.old_names.fields import WithOldFields
 from distlab.trace import NOTICED, Event, Kind
 
 PATIENCE: Final = 60
@@ -108,7 +109,7 @@ class Judged(Struct, frozen=True):
     verdict: Verdict
 
 
-class LiveStage(Struct, kw_only=True):
+class LiveStage(Struct, kw_only=True, metaclass=WithOldFields):
     """A lab's cluster and workload for a live run."""
 
     about: Sequence[str]
@@ -123,6 +124,8 @@ class LiveStage(Struct, kw_only=True):
     """The lab's progress lines; None for those of :class:`Operations`."""
     judge: Callable[[Run], Sequence[Judged]]
     faults: Sequence[Fault] = ()
+    heal_at: int | None = None
+    """The time at which all faults end, in microseconds; None if each ends by itself."""
     noise: Noise = QUIET
     mounts: Mapping[str, Path] = {}
     shape: Mapping[str, Any] = {}
@@ -137,7 +140,7 @@ class LiveStage(Struct, kw_only=True):
 
     @property
     def plan(self) -> Plan:
-        return Plan(tuple(self.faults))
+        return Plan(tuple(self.faults), self.heal_at)
 
     @property
     def head(self) -> list[str]:
@@ -201,7 +204,7 @@ class Moment(Struct, frozen=True):
     """The current step after the end of the run."""
 
 
-class LiveReport(Struct, frozen=True):
+class LiveReport(Struct, frozen=True, metaclass=WithOldFields):
     """Result of a live run."""
 
     judged: Sequence[Judged]

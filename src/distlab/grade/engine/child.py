@@ -17,6 +17,7 @@ import time
 import traceback
 from collections.abc import Callable
 from pathlib import Path
+from typing import BinaryIO
 
 import msgspec
 
@@ -92,6 +93,19 @@ def begin(request: int, answers_to: int, last_words: int) -> None:
     answers = os.fdopen(answers_to, "wb")
     with os.fdopen(request, "rb") as asked:
         ask = msgspec.json.decode(asked.read(), type=Ask)
+    _serve(ask, answers)
+
+
+def main() -> None:
+    """``python -m distlab.grade.engine.child DESCRIPTOR``: answer the request on standard input."""
+    from distlab.grade.sealed.confine import die_with_parent
+
+    die_with_parent()
+    answers = os.fdopen(int(sys.argv[1]), "wb")
+    _serve(msgspec.json.decode(sys.stdin.buffer.read(), type=Ask), answers)
+
+
+def _serve(ask: Ask, answers: BinaryIO) -> None:
     sys.stdin = io.StringIO()
     sys.stdout = sys.stderr = Silence()
 
@@ -232,3 +246,7 @@ def _run(
             grading = Grading(lab, part, solution, seed=ask.seed)
             scenarios = quick_scenarios(grading, SAMPLE)
             return Digests([(found, perform(part, solution, s).digest) for found, s in scenarios])
+
+
+if __name__ == "__main__":
+    main()

@@ -31,6 +31,7 @@ from distlab.grade.runs.blame import Again, blamed, last_returned, start_of_unse
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.sealed.errors import Crossed, IsolationBroken
 from distlab.grade.solution import Solution, root
+from distlab.old_names.fields import WithOldFields
 from distlab.sim import ProgramError, Runaway, Simulation
 from distlab.sim.simulation import Calls
 from distlab.trace import EVERYTHING, NOTICED, Trace
@@ -42,7 +43,7 @@ MANY_EVENTS = ENOUGH_EVENTS // 6
 """Events from which on a run that exceeds its time limit counts as endless, not as a hanging handler."""
 
 
-class Performance(Struct, frozen=True):
+class Performance(Struct, frozen=True, metaclass=WithOldFields):
     """The result of one run."""
 
     run: Run | None

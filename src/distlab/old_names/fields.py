@@ -1,0 +1,25 @@
+"""Keyword arguments that a released struct's constructor accepted, and that have another name now."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from msgspec import StructMeta
+
+_FIELDS: dict[str, dict[str, Callable[[Any], dict[str, Any]]]] = {
+    "LiveReport": {"stuck": lambda text: {"given_up": text}},
+    "LiveStage": {"plan": lambda plan: {"faults": plan.faults, "heal_at": plan.heal_at}},
+    "Performance": {"lines": lambda lines: {"calls": lines}},
+}
+"""For each class and old keyword: a function that converts its value to today's keyword arguments."""
+
+
+class WithOldFields(StructMeta):
+    """Metaclass of the structs in the table. An import hook cannot help here, because a struct has no ``__init__``."""
+
+    def __call__(self, *arguments: Any, **keywords: Any) -> Any:
+        for old, convert in _FIELDS.get(self.__name__, {}).items():
+            if old in keywords:
+                keywords.update(convert(keywords.pop(old)))
+        return super().__call__(*arguments, **keywords)
