@@ -47,7 +47,7 @@ HEAVY = "networkx"
 """The package that only some labs import: it is packed with them."""
 
 NOT_NEEDED = ("witnesses", "warmup")
-"""Folders of a lab that grading does not read."""
+"""Directories and files of a lab that grading does not read."""
 
 HEADING = re.compile(r"^##+ ((?:Part \d?|(?=[A-Z]\d?:))([A-Z]\d?)\b.*)$", re.MULTILINE)
 """A part's heading: ``## Part 1A: one worker``, or ``## G1: assignors``."""
@@ -85,7 +85,11 @@ def _make(site: Path) -> None:
     light = [f for f in _python(packages) if f.relative_to(packages).parts[0] != HEAVY]
     _pack(target / "packages.zip", {packages: light, ROOT / "src": _python(ROOT / "src")})
     for lab in lab_names():
-        own = [f for f in _files(ROOT / "grading" / lab) if f.parent.name not in NOT_NEEDED]
+        own = [
+            f
+            for f in _files(ROOT / "grading" / lab)
+            if {f.parent.name, f.stem}.isdisjoint(NOT_NEEDED)
+        ]
         needs_heavy = any(HEAVY in f.read_text() for f in own if f.suffix == ".py")
         heavy = _python(packages / HEAVY) if needs_heavy else []
         _pack(target / f"{lab}.zip", {ROOT: own, packages: heavy})

@@ -39,21 +39,31 @@ def test_the_page_keeps_what_it_says_of_other_labs(toy: Toy) -> None:
 
 
 def test_only_witnesses_that_are_missing_or_show_nothing_are_written(toy: Toy) -> None:
-    folder = toy.root / "grading/lab9_toy/witnesses"
-    good, other = folder / "keeps-twice.json", folder / "forgets-to-sync.json"
-    good.write_text(json.dumps(json.loads(good.read_text())))  # as nobody else would write it
-    kept = good.read_text()
-    empty = json.loads(other.read_text())
-    empty["scenario"]["plan"]["faults"] = []
-    for damage in (json.dumps(empty), "{", None):
-        other.unlink() if damage is None else other.write_text(damage)
+    file = toy.root / "grading/lab9_toy/witnesses.jsonl"
+    other, good = map(json.loads, file.read_text().splitlines())
+    good["was"] = "as nobody else would write it"
+    other["scenario"]["plan"]["faults"] = []
+    for damage in (json.dumps(other), "{", ""):
+        file.write_text(f"{damage}\n{json.dumps(good)}\n")
         done = toy.run(*QUICK, "--record")
         assert done.returncode == 0, done.stdout + done.stderr
         written = [line for line in done.stdout.splitlines() if "witness written" in line]
         assert len(written) == 1
         assert "forgets-to-sync" in written[0]
-        assert good.read_text() == kept
+        assert json.loads(file.read_text().splitlines()[1]) == good
     assert "witness written" not in toy.run(*QUICK, "--record").stdout
+
+
+def test_witnesses_in_one_file_per_mutant_are_still_read(toy: Toy) -> None:
+    file = toy.root / "grading/lab9_toy/witnesses.jsonl"
+    file.with_suffix("").mkdir()
+    for line in file.read_text().splitlines():
+        name = json.loads(line)["solution"].removeprefix("mutant:")
+        (file.with_suffix("") / f"{name}.json").write_text(line)
+    file.unlink()
+    done = toy.run(*QUICK, "--record")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "witness written" not in done.stdout
 
 
 def test_it_counts_how_known_bugs_are_named(toy: Toy) -> None:
@@ -66,7 +76,7 @@ def test_it_counts_how_known_bugs_are_named(toy: Toy) -> None:
 
 
 def test_one_mutant_is_verified_alone(toy: Toy) -> None:
-    (toy.root / "grading/lab9_toy/witnesses/forgets-to-sync.json").unlink()
+    (toy.root / "grading/lab9_toy/witnesses.jsonl").unlink()
     done = toy.run(*QUICK, "--mutant", "forgets-to-sync", "--record")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "witness written" in done.stdout

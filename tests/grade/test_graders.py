@@ -14,7 +14,8 @@ from distlab.grade.engine.runner import Request, grade
 from distlab.grade.reports.result import State
 from distlab.grade.runs.known_failures import listed
 from distlab.grade.selfcheck.verify import SolutionResult, verify
-from distlab.grade.selfcheck.verify_mutant import Kill, is_shown_by, load_witness
+from distlab.grade.selfcheck.verify_mutant import Kill, is_shown_by
+from distlab.grade.selfcheck.witnesses import load_witness
 from distlab.grade.solution import lab_names, load_lab, load_solution, root
 from tools.cache import folder_for, inputs_of
 

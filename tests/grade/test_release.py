@@ -47,7 +47,7 @@ def run(folder: Path, *command: str, code: int = 0) -> str:
 def test_a_release_has_labs_and_graders_and_no_secrets(tree: dict[str, bytes]) -> None:
     judgement = {part for path in tree if path.startswith("grading/") for part in path.split("/")}
     assert {"lab0_rpc", "lab1_mapreduce"} <= judgement
-    assert not {"lab2_log", "reference", "alternative", "witnesses"} & judgement
+    assert not {"lab2_log", "reference", "alternative", "witnesses", "witnesses.jsonl"} & judgement
     assert {tree[path] for path in tree if "/mutants/" in path} == {STUB}
     assert not [path for path in tree if path.endswith("idle.toml")], "they quote the solutions"
     assert "tests" not in {path.split("/")[0] for path in tree}

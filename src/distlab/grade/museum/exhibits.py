@@ -25,7 +25,7 @@ from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.museum.difference import ADDED, GONE, ORIGINAL, Change, differences
 from distlab.grade.reports.result import found_by
 from distlab.grade.runs.perform import judge
-from distlab.grade.selfcheck.verify_mutant import load_witness
+from distlab.grade.selfcheck.witnesses import load_witness
 from distlab.grade.solution import Solution, load_lab, load_mutant, load_solution
 from distlab.trace.files import Head
 from distlab.trace.page import Run, assets, to_page

@@ -142,7 +142,9 @@ def _to_pack(file: Path) -> Iterator[tuple[str, str]]:
 
 
 def _is_secret(path: str) -> bool:
-    return any(part.removesuffix(".py") in _SECRET for part in path.split("/"))
+    return any(
+        part.removesuffix(".py").removesuffix(".jsonl") in _SECRET for part in path.split("/")
+    )
 
 
 # -- what must be true ------------------------------------------------------------------------------------------------

@@ -8,7 +8,6 @@ known scenario that shows it, which is kept beside the lab and replayed by the t
 from __future__ import annotations
 
 import re
-from pathlib import Path
 
 import msgspec
 from msgspec import Struct
@@ -20,7 +19,8 @@ from distlab.grade.lab import Lab, Mutant, Part
 from distlab.grade.reports.result import PromiseResult, State
 from distlab.grade.runs.known_failures import KnownFailure
 from distlab.grade.runs.perform import judge, perform
-from distlab.grade.solution import Solution, load_solution, root
+from distlab.grade.selfcheck.witnesses import load_witness, save_witness
+from distlab.grade.solution import Solution, load_solution
 
 _CAUGHT = (State.FAILED, State.CRASHED, State.STUCK, State.NOT_DETERMINISTIC)
 
@@ -113,10 +113,6 @@ def passes_smoke_test(part: Part, solution: Solution) -> bool:
 # -- witnesses ------------------------------------------------------------------------------------------------------
 
 
-def witness_file(lab: Lab, mutant: Mutant) -> Path:
-    return root() / "grading" / lab.name / "witnesses" / f"{mutant.name}.json"
-
-
 def _record_witness(lab: Lab, mutant: Mutant, caught: PromiseResult) -> bool:
     """Write the witness; False if there is none."""
     assert caught.broken is not None
@@ -125,16 +121,8 @@ def _record_witness(lab: Lab, mutant: Mutant, caught: PromiseResult) -> bool:
     found = msgspec.structs.replace(
         counterexample.load(caught.broken.counterexample), promise=mutant.breaks
     )
-    file = witness_file(lab, mutant)
-    file.parent.mkdir(exist_ok=True)
-    file.write_bytes(msgspec.json.format(msgspec.json.encode(found)) + b"\n")
+    save_witness(lab, mutant, found)
     return True
-
-
-def load_witness(lab: Lab, mutant: Mutant) -> Counterexample | None:
-    """Read a mutant's witness; None if an exam catches it."""
-    file = witness_file(lab, mutant)
-    return counterexample.load(str(file)) if file.exists() else None
 
 
 def is_shown_by(lab: Lab, witness: Counterexample, solution: Solution) -> bool:

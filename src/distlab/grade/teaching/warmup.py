@@ -17,7 +17,7 @@ from distlab.core.errors import HarnessBug, ScenarioError
 from distlab.grade.lab import Lab
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
-from distlab.grade.selfcheck.verify_mutant import load_witness
+from distlab.grade.selfcheck.witnesses import load_witness
 from distlab.grade.solution import find_mutant, load_solution, root
 from distlab.trace import EVERYTHING, Trace
 from distlab.trace.files import Head, lines, read
