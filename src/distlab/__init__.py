@@ -5,6 +5,6 @@ The package is used by its parts (a lab needs `distlab.core` only); this file ho
 
 from distlab.old_names import install
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 install()
