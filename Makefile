@@ -50,7 +50,7 @@ clean: ## remove .venv, caches and the built site; your labs and saved runs stay
 # BEGIN UNRELEASED: a student repository has none of these (src/distlab/grade/publish/release_pages.py)
 # ------------------------------------------------------------------ for instructors
 
-.PHONY: class release gradescope classroom50 site dev check test verify-graders skeleton bench lock
+.PHONY: class release gradescope classroom50 site dev check test test-all verify-graders skeleton bench lock
 
 class: .venv/stamp ## grade a folder of submissions  [SUBMISSIONS= OUT= LAB= ROSTER= SECRET= EXECUTOR=dask]
 	@$(DISTLAB) $@ $(call quoted,$(value SUBMISSIONS)) $(OPTIONS)
@@ -74,7 +74,10 @@ dev: .venv/stamp-dev
 check: .venv/stamp-dev ## what a change can touch, in a minute and a half  [SINCE=commit]
 	@$(BIN)/python -m tools.check --touched $(if $(value SINCE),--since $(call quoted,$(value SINCE)))
 
-test: .venv/stamp-dev ## all checks of distlab itself: lint, types, layers, tests, docs
+test: .venv/stamp-dev ## the quick checks of distlab itself: lint, types, layers, and what plain pytest runs
+	@$(BIN)/python -m tools.check --quick
+
+test-all: .venv/stamp-dev ## every check: also real processes, the sandbox, real clients, the site and every mutant
 	@$(BIN)/python -m tools.check
 
 verify-graders: .venv/stamp-dev ## every reference passes, every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SEARCH=30 SLIPS=100 IDLE=reference NAMED=150 SEALED=1]

@@ -1,5 +1,6 @@
-"""`make test`: every check of distlab itself, one line each, stopping at the first row that fails.
+"""`make test-all`: every check of distlab itself, one line each, stopping at the first row that fails.
 
+`make test` (``--quick``) runs the quick tier: the static checks, and the ``testpaths`` of pyproject.toml.
 `make check` (``--touched``) runs those that a change can touch, as many as there is time for.
 
 Rule: this file only runs other tools, each with its settings in pyproject.toml. A tool's output is
@@ -66,6 +67,11 @@ def first_rows() -> list[tuple[Step, ...]]:
     ]
 
 
+def quick_rows() -> list[tuple[Step, ...]]:
+    """The quick tier. Without arguments, pytest runs its ``testpaths``."""
+    return [*first_rows(), (TYPES, LAYERS, Step("quick tests", PYTEST, speaks=True))]
+
+
 def rows() -> list[tuple[Step, ...]]:
     """All checks, cheap ones first; those of a row run side by side."""
     # These wait for processes more than they work: in one step they would last longer than all others together.
@@ -122,7 +128,7 @@ def check_touched(since: str) -> bool:
         "No fault was found. Where it says `part`, the next `make check` goes on."
         if is_good
         else "FAIL: see above. What has no line here was not checked.",
-        "Only `make test` checks everything. One file of tests alone, and one promise:",
+        "Only `make test-all` checks everything. One file of tests alone, and one promise:",
         f"  .venv/bin/pytest {files[0] if files else 'tests/sim/test_disk.py'}",
         "  .venv/bin/distlab grade --lab 2 --part g3 --promise CG-S3 --solution reference",
         sep="\n",
@@ -204,10 +210,14 @@ def main(arguments: Sequence[str] = ()) -> int:
         signal.signal(number, signal.default_int_handler)
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--touched", action="store_true", help="only what a change can touch")
+    parser.add_argument("--quick", action="store_true", help="only the quick tier")
     parser.add_argument("--since", default="", help="the commit before the change")
     asked = parser.parse_args(arguments)
     try:
-        is_good = check_touched(asked.since) if asked.touched else all(map(pass_all, rows()))
+        if asked.touched:
+            is_good = check_touched(asked.since)
+        else:
+            is_good = all(map(pass_all, quick_rows() if asked.quick else rows()))
         return 0 if is_good else 1
     except KeyboardInterrupt:
         print("\nstopped: no check is running any more", flush=True)

@@ -1,7 +1,7 @@
 """Judges what a change to a lab can touch: its parts with both solutions, their mutants, nearest first, and variants.
 
 Few random runs, and of each mutant only the promise that is to catch it, until it is done or stopped by Ctrl-C. `make
-check` runs this; `make verify-graders` and `make test` judge everything.
+check` runs this; `make verify-graders` and `make test-all` judge everything.
 """
 
 import argparse

@@ -1,7 +1,7 @@
 """What a change can touch: the modules that import a changed file, also through others, nearest first.
 
 Imports are read by grimp, on which import-linter stands. What is found by name while Python runs is added: solutions,
-commands, the labs that a test loads, the pages that it reads. Enough for `make check`; `make test` does not choose.
+commands, the labs that a test loads, the pages that it reads. Only `make check` selects tests this way.
 """
 
 import re

@@ -1,4 +1,4 @@
-"""``make test`` leaves out what has passed, until anything changes that it can see."""
+"""``make test-all`` leaves out what has passed, until anything changes that it can see."""
 
 import shutil
 import subprocess

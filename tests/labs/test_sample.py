@@ -1,0 +1,34 @@
+"""A sample of every part for the quick tier: the reference on a few schedules, and a few mutants' witnesses."""
+
+import pytest
+
+from distlab.grade.runs.perform import judge, perform
+from distlab.grade.selfcheck.verify_mutant import is_shown_by
+from distlab.grade.selfcheck.witnesses import load_witness
+from distlab.grade.solution import lab_names, load_lab, load_solution
+
+SCHEDULES, MUTANTS = 3, 2
+
+
+@pytest.mark.parametrize("name", lab_names())
+def test_the_reference_keeps_every_promise_in_the_first_schedules(name):
+    lab = load_lab(name)
+    for part in lab.parts:
+        solution = load_solution(lab, part, "reference")
+        for schedule in part.directed[:SCHEDULES]:
+            performance = perform(part, solution, schedule.scenario)
+            assert performance.problem is None, (part.code, schedule.name)
+            broken = [p.code for p in part.promises if p.judge and judge(p, performance).is_broken]
+            assert broken == [], (part.code, schedule.name)
+
+
+@pytest.mark.parametrize("name", lab_names())
+def test_the_first_witnesses_of_each_part_show_their_mutants(name):
+    lab = load_lab(name)
+    load_solution(lab, lab.parts[0], "reference")
+    witnesses = [w for mutant in lab.mutants() if (w := load_witness(lab, mutant)) is not None]
+    assert witnesses
+    for part in lab.parts:
+        for witness in [w for w in witnesses if w.part == part.code][:MUTANTS]:
+            solution = load_solution(lab, part, witness.solution)
+            assert is_shown_by(lab, witness, solution), witness.solution
