@@ -78,6 +78,7 @@ nav:
       - reference/faults.md
       - reference/judges.md
       - reference/explore.md
+      - architecture.md
   - Benchmarks:
       - benchmarks/index.md
       - benchmarks/graders.md
@@ -99,6 +100,8 @@ nav:
       - instructors/class.md
       - instructors/sealed.md
       - instructors/release.md
+      - instructors/authoring.md
+      - instructors/framework.md
 
 theme:
   name: material

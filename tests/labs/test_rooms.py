@@ -1,4 +1,4 @@
-"""Every lab has the same rooms: CONTRIBUTING.md says what is in each."""
+"""Every lab has the same files: docs/instructors/authoring.md describes them."""
 
 from pathlib import Path
 
