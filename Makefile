@@ -15,7 +15,7 @@ GIVEN    = $(strip $(foreach name,$(NAMES),$(if $(value $(basename $(name))),$(n
 OPTIONS  = $(foreach name,$(GIVEN),--$(subst .,,$(suffix $(name))) $(call quoted,$(value $(basename $(name)))))$(if $(KEEP), --keep)$(if $(SEALED), --sealed)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup grade watch replay show trace hint warmup own live doctor submit update docs clean moved
+.PHONY: help setup demo grade watch replay show trace hint warmup own live doctor submit update docs clean moved
 
 help: ## this list
 	@echo "make COMMAND [LAB=2] [PART=c] [PROMISE=...] [SEED=...]"
@@ -24,9 +24,12 @@ help: ## this list
 
 setup: .venv/stamp ## make .venv (every other command does it by itself)
 
-grade watch replay show trace hint warmup own live doctor submit update: .venv/stamp
+demo grade watch replay show trace hint warmup own live doctor submit update: .venv/stamp
 	@$(DISTLAB) $@ $(OPTIONS)
 
+# BEGIN UNRELEASED before lab 2
+demo:   ## catch a bug in Raft, grade the fix, run a live cluster
+# END UNRELEASED
 grade:  ## grade what is in labs/  [LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= SEALED=1]
 watch:  ## grade quickly on every save, last counterexample first  [LAB=]
 replay: ## run a saved counterexample on today's code  [ID= STEP=1]

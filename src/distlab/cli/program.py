@@ -34,6 +34,7 @@ MORE_FILES = "ulimit -n 4096, or ask whoever runs the machine (Docker: --ulimit 
 """Advice if the limit of open files is too low."""
 
 COMMANDS = {
+    "demo": "catch a bug in Raft, grade the fix, run a live cluster",
     "grade": "grade what is in labs/",
     "watch": "grade quickly on every save, last counterexample first",
     "replay": "run a saved counterexample on today's code",

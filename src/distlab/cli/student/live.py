@@ -71,11 +71,7 @@ def live(lab: str, part: str, source: str, solution: str, keep: bool) -> int:
     if solution not in SOLUTIONS:
         raise NoSuchThing("solution", solution, SOLUTIONS)
     name = find_lab_name(lab)
-    if (files := allow_many_files()) < FEWEST_FILES:
-        raise NotReady(
-            f"only {files} files may be open at once here, and a live run needs {FEWEST_FILES}: {MORE_FILES}"
-        )
-    fork_server()  # it imports while this process does
+    prepare_machine()
     known = load_lab(name)
     module = live_module(known, part)
     if module is None or (part and keep):
@@ -90,6 +86,15 @@ def live(lab: str, part: str, source: str, solution: str, keep: bool) -> int:
         if keep:
             return _keep(module, known, solution, folder)
         return _run(module, known, solution, Path(source) if source else None, folder)
+
+
+def prepare_machine() -> None:
+    """Raise the limit of open files and start the fork server. Raises ``NotReady``."""
+    if (files := allow_many_files()) < FEWEST_FILES:
+        raise NotReady(
+            f"only {files} files may be open at once here, and a live run needs {FEWEST_FILES}: {MORE_FILES}"
+        )
+    fork_server()  # it imports while this process does
 
 
 def _run(module: str, known: Lab, solution: str, source: Path | None, folder: Path) -> int:
@@ -107,7 +112,7 @@ def _run(module: str, known: Lab, solution: str, source: Path | None, folder: Pa
     screen.show(Head(f"{known.name} live", solution, [*stage.head, *_stand_ins(missing)]))
     _forget_earlier(folder)
     try:
-        with _painter(screen) as paint:
+        with painter(screen) as paint:
             report = perform(stage, folder, paint)
     except KeyboardInterrupt:
         screen.say(
@@ -151,7 +156,7 @@ def _keep(module: str, known: Lab, solution: str, folder: Path) -> int:
     screen.show(Head(f"{known.name} running", solution, [*playground.about, *_stand_ins(missing)]))
     _forget_earlier(folder)
     try:
-        with _painter(screen) as paint:
+        with painter(screen) as paint:
             serve(playground, folder, paint)
     except KeyboardInterrupt:
         screen.say(f"stopped: every process has ended. Kept until the next run: {_shown(folder)}")
@@ -273,14 +278,15 @@ def fault_words(event: Event) -> str:
 
 
 @contextlib.contextmanager
-def _painter(screen: Screen) -> Iterator[_Painter]:
-    painter = _Painter(screen)
+def painter(screen: Screen) -> Iterator[_Painter]:
+    """Context manager: the callback that shows a run's progress."""
+    paint = _Painter(screen)
     if not screen.is_terminal:
-        yield painter
+        yield paint
         return
     with Alive(console=screen.console, auto_refresh=False, transient=False) as alive:
-        painter.alive = alive
-        yield painter
+        paint.alive = alive
+        yield paint
 
 
 class _Painter:
@@ -314,9 +320,9 @@ class _Painter:
 
 
 class Ending:
-    """View after the run: the verdicts, and the folder of its files."""
+    """View after the run: the verdicts, and the folder of its files if they are kept."""
 
-    def __init__(self, report: LiveReport, folder: Path) -> None:
+    def __init__(self, report: LiveReport, folder: Path | None) -> None:
         self.report, self.folder = report, folder
 
     def render(self, width: int) -> list[Text]:
@@ -343,7 +349,8 @@ class Ending:
             word, style = "kept, but not put to the test", "odd"
         lines.append(joined("  ", (word, style), f" after {report.seconds:.1f} s"))
         lines += [styled(f"  output  {text}") for text in report.kept]
-        lines.append(styled(f"  files   {_shown(self.folder)}", "dim"))
+        if self.folder is not None:
+            lines.append(styled(f"  files   {_shown(self.folder)}", "dim"))
         return lines
 
     def _failure(self, width: int) -> list[Text]:

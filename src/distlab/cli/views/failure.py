@@ -58,11 +58,15 @@ class FailureScreen:
         promise: PromiseResult,
         evidence: Evidence | None = None,
         also: Sequence[str] = (),
+        *,
+        shows_next_steps: bool = True,
     ) -> None:
         self.report, self.lab, self.part, self.promise = report, lab, part, promise
         self.evidence = evidence or Evidence()
         self.also = tuple(also)
         """Codes of other promises that failed for the same reason."""
+        self.shows_next_steps = shows_next_steps
+        """Whether a failure ends with commands such as ``make replay``, which need its saved counterexample."""
 
     def render(self, width: int) -> list[Text]:
         match self.promise.state:
@@ -86,7 +90,8 @@ class FailureScreen:
             *self._story(broken, width),
             *self._found(broken, width),
         ]
-        below += [Text(), *self._next_steps(broken, width)]
+        if self.shows_next_steps:
+            below += [Text(), *self._next_steps(broken, width)]
         picture = self._picture(broken, width, TALLEST - len(above) - len(below))
         return _without_doubled_blanks([*above, *picture, *below])
 

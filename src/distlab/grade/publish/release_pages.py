@@ -26,6 +26,8 @@ _NOT_FOR_STUDENTS = (
     "docs/museum/lab",
     "docs/benchmarks/",
 )
+_DEMO_LAB = 2
+"""The lab that ``make demo`` runs."""
 _LINK = re.compile(r"(?<!!)\[([^\[\]]*(?:\[[^\]]*\][^\[\]]*)*)\]\(([^()\s]+)\)")
 _ENTRY = re.compile(r"(?:\| *|[-*] )\**" + _LINK.pattern)
 """A table row or list item that begins with a link."""
@@ -93,7 +95,9 @@ def _with_labs(readme: str, through: int) -> str:
 
 
 def _is_of_later(line: str, through: int) -> bool:
-    """Whether the line is a table row with a command for a lab that is not released."""
+    """Whether the line is a table row with a command for a lab that is not released, or a demo that needs one."""
+    if re.match(r"(\| `)?make demo\b", line):
+        return through < _DEMO_LAB
     command = re.match(r"\| `make [^`]*\bLAB=(\d+)", line)
     return command is not None and int(command[1]) > through
 

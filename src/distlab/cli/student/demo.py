@@ -1,0 +1,183 @@
+"""``distlab demo``: grades a Raft with a known bug, grades the fix, and runs the fix as a live cluster.
+
+The demo keeps its files in temporary directories, so that it changes neither ``labs/`` nor the student's saved state.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import difflib
+import os
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import click
+from msgspec.structs import replace
+
+from distlab.cli.program import FAILED, PASSED, NotReady
+from distlab.cli.progress import evidence_for, of_one_promise
+from distlab.cli.state_folder import require_project
+from distlab.cli.student.grade import Progress, all_passed
+from distlab.cli.student.live import Ending, Head, painter, prepare_machine
+from distlab.cli.terminal.screen import Screen, rule, styled
+from distlab.cli.views.failure import FailureScreen
+from distlab.cli.views.lab_page import PartPage
+from distlab.core.errors import HarnessBug
+from distlab.core.overlay import is_packed
+from distlab.grade.engine.runner import Request, grade
+from distlab.grade.lab import Lab
+from distlab.grade.live import live_module, perform, staged
+from distlab.grade.museum.difference import ADDED, GONE, SAME, differences
+from distlab.grade.reports.result import Report, State
+from distlab.grade.solution import find_mutant, lab_names, layers_of, load_lab, load_whole, root
+
+LAB = "lab2_log"
+PART = "D1"
+LIVE_PART = "D"
+BUG = "mutant:stale-votes"
+PROMISE = "RF-S1"
+"""The promise that :data:`BUG` breaks."""
+
+_DIFF_STYLES = {SAME: "", GONE: "good", ADDED: "bad"}
+
+
+@click.command()
+def demo() -> int:
+    """Catch a bug in Raft, grade the fix, and run a live cluster. Your work is not changed."""
+    require_project()
+    if LAB not in lab_names():
+        raise NotReady(
+            "the demo uses the Raft of lab 2, which is not in this release. "
+            "To see a live cluster now, run: make live LAB=0 SOLUTION=reference"
+        )
+    prepare_machine()
+    screen, lab = Screen(), load_lab(LAB)
+    for step, problem in (
+        (_catch_bug, "the grader did not catch the bug"),
+        (_grade_fix, "the fixed Raft did not pass"),
+        (_run_live, "the live run did not pass"),
+    ):
+        is_passed = step(screen, lab)
+        screen.say("")
+        if not is_passed:
+            screen.say(f"The demo failed: {problem}. To check this machine: make doctor", "bad")
+            return FAILED
+    screen.say("The grader caught the bug, the fix passed, and the live cluster survived.", "good")
+    screen.say("To get a failure report that you can replay and view as a diagram:")
+    command = f"make grade LAB=2 PART={PART.lower()} PROMISE={PROMISE} SOLUTION={BUG}"
+    screen.lines([styled(f"  {command}", "link")])
+    screen.say("To start the first lab:")
+    screen.lines([styled("  make grade LAB=0", "link")])
+    return PASSED
+
+
+def _catch_bug(screen: Screen, lab: Lab) -> bool:
+    """Show the bug and its failure report. Returns whether the grader caught it."""
+    _introduce(
+        screen,
+        "Step 1 of 3: grade a Raft with a classic bug",
+        "A Raft candidate becomes the leader when a majority votes for it in its current term. "
+        "This candidate also counts delayed votes from earlier terms.",
+    )
+    is_release = any(map(is_packed, layers_of(lab, lab.part(PART), "reference", "oracle").folders))
+    if is_release:
+        screen.say("The source is not shown, because it is part of the solution to lab 2.", "dim")
+    else:
+        _show_difference(screen, lab)
+    screen.say("")
+    screen.say("The grader runs it in a simulator that delays messages and crashes servers.")
+    screen.say("")
+    with _temporary_project():
+        report = _grade(screen, Request(labs=(LAB,), part=PART, promise=PROMISE, solution=BUG))
+        result, part, promise = of_one_promise(report)
+        if is_release and promise.broken is not None:
+            promise = replace(promise, broken=replace(promise.broken, decisive=()))
+        evidence = evidence_for(result, part, promise)
+    screen.show(FailureScreen(report, result, part, promise, evidence, shows_next_steps=False))
+    return promise.state is State.FAILED
+
+
+def _grade_fix(screen: Screen, lab: Lab) -> bool:
+    """Grade the reference solution. Returns whether it passed."""
+    _introduce(
+        screen,
+        "Step 2 of 3: grade the fix",
+        "The fixed candidate ignores votes from other terms. "
+        "The grader now checks every promise about leader election.",
+    )
+    with _temporary_project():
+        report = _grade(screen, Request(labs=(lab.name,), part=PART, solution="reference"))
+    (result,) = report.labs
+    screen.show(*(PartPage(result, part) for part in result.parts))
+    return all_passed(report)
+
+
+def _run_live(screen: Screen, lab: Lab) -> bool:
+    """Run the reference solution as real processes. Returns whether the run passed."""
+    _introduce(
+        screen,
+        "Step 3 of 3: run the fix as a live cluster",
+        "The same code now runs as real processes, with real files and sockets. "
+        "The cluster must lose no acknowledged write when a server is killed.",
+    )
+    module = live_module(lab, LIVE_PART)
+    assert module is not None
+    solution, _ = load_whole(lab, "reference")
+    with tempfile.TemporaryDirectory(prefix="distlab-demo-") as folder:
+        stage = staged(module, solution, None, Path(folder))
+        screen.show(Head("Raft live", "reference", stage.head))
+        with painter(screen) as paint:
+            report = perform(stage, Path(folder), paint)
+    screen.show(Ending(report, None))
+    return report.is_passed
+
+
+def _introduce(screen: Screen, title: str, text: str) -> None:
+    screen.lines(rule(title, "distlab demo", screen.width))
+    screen.say("")
+    screen.say(text)
+    screen.say("")
+
+
+def _show_difference(screen: Screen, lab: Lab) -> None:
+    load_whole(lab, "reference")  # mutants import it
+    for change in differences(lab, find_mutant(lab, BUG)):
+        screen.say(f"  {change.place} ({GONE} correct, {ADDED} with the bug)", "dim")
+        # The mutant is in another module, so it writes ``election.f()`` where the reference writes ``f()``.
+        prefix = change.place.partition(".")[0] + "."
+        lines = [(sign, text.replace(prefix, "")) for sign, text in change.lines]
+        correct = [text for sign, text in lines if sign != ADDED]
+        wrong = [text for sign, text in lines if sign != GONE]
+        for line in difflib.ndiff(correct, wrong):
+            if line[0] in _DIFF_STYLES:
+                screen.lines([styled(f"  {line}", _DIFF_STYLES[line[0]])])
+
+
+def _grade(screen: Screen, request: Request) -> Report:
+    with Progress(screen) as progress:
+        report = grade(request, progress)
+    if report.fault:
+        raise HarnessBug(report.fault)
+    return report
+
+
+@contextlib.contextmanager
+def _temporary_project() -> Iterator[None]:
+    """Work in a directory of links to the project's files, which has its own ``.distlab``.
+
+    A grading saves its counterexamples there. In the real project, ``replay`` and ``watch`` would pick them up.
+    """
+    previous = os.environ.get("DISTLAB_ROOT")
+    with tempfile.TemporaryDirectory(prefix="distlab-demo-") as folder:
+        for entry in root().iterdir():
+            if not entry.name.startswith("."):
+                Path(folder, entry.name).symlink_to(entry)
+        os.environ["DISTLAB_ROOT"] = folder
+        try:
+            yield
+        finally:
+            if previous is None:
+                del os.environ["DISTLAB_ROOT"]
+            else:
+                os.environ["DISTLAB_ROOT"] = previous
