@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+import labs  # noqa: F401  # otherwise load_lab makes an empty package of this name, which later examples import from
 from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_lab, load_solution, root
 
