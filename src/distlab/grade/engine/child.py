@@ -50,7 +50,7 @@ from distlab.grade.engine.request import (
     VerifyMutants,
 )
 from distlab.grade.engine.student_tests import score
-from distlab.grade.engine.together import choose_integration_tests, with_integration_tests_only
+from distlab.grade.engine.together import choose_integration_tests, with_schedules_only
 from distlab.grade.lab import Lab, Part
 from distlab.grade.limits.copies import in_copy
 from distlab.grade.limits.cpu_limit import Silence, keep_last_words
@@ -186,12 +186,10 @@ def _named(ask: NameMutants, bug: str) -> Naming:
 
 def only_schedules(part: Part, name: str) -> Part:
     """The part with no tests but the schedules that have this in their names. Raises ``NoSuchThing``."""
-    found = [schedule for schedule in part.directed if name.lower() in schedule.name.lower()]
+    found = [n for n, schedule in enumerate(part.directed) if name.lower() in schedule.name.lower()]
     if not found:
         raise NoSuchThing("schedule", name, [schedule.name for schedule in part.directed])
-    promises = [msgspec.structs.replace(p, exams=(), needs=()) for p in part.promises]
-    alone = {"trouble": frozenset(), "exhaustive": (), "runs": 0}
-    return msgspec.structs.replace(part, directed=found, promises=promises, **alone)
+    return with_schedules_only(part, found)
 
 
 def _run(
@@ -210,7 +208,7 @@ def _run(
             if ask.schedule:
                 part = only_schedules(part, ask.schedule)
             elif ask.integration_tests is not None:
-                part = with_integration_tests_only(part, ask.integration_tests)
+                part = with_schedules_only(part, ask.integration_tests)
             grading = Grading(
                 lab,
                 part,

@@ -62,7 +62,7 @@ def choose_integration_tests(lab: Lab, part: Part, events: Mapping[str, int]) ->
     return tuple(sorted(chosen))
 
 
-def with_integration_tests_only(part: Part, positions: Sequence[int]) -> Part:
+def with_schedules_only(part: Part, positions: Sequence[int]) -> Part:
     """The part with no tests but the schedules at these positions."""
     return replace(
         part,

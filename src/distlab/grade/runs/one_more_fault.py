@@ -97,14 +97,16 @@ class Point(NamedTuple):
     """The time at which the fault has ended."""
 
 
+def end_of_faults(run: Run) -> int:
+    """The time at which the last fault of the run ends by itself; 0 if there is none."""
+    struck = run.trace.of(Kind.FAULT)
+    return max((e.time + (getattr(e.what, "duration", 0) or 0) for e in struck), default=0)
+
+
 def with_added_faults(run: Run, points: Sequence[Point]) -> Scenario:
     """The run's scenario with these faults. The plan heals only after they have ended."""
     plan = run.scenario.plan
-    heal_at = plan.heal_at
-    if not heal_at:
-        struck = run.trace.of(Kind.FAULT)
-        ends = (e.time + (getattr(e.what, "duration", 0) or 0) for e in struck)
-        heal_at = max(ends, default=0) + WELL
+    heal_at = plan.heal_at or end_of_faults(run) + WELL
     heal_at = max(heal_at, *(point.ends + WELL for point in points))
     return msgspec.structs.replace(
         run.scenario,

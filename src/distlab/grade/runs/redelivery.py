@@ -23,7 +23,7 @@ import msgspec
 from distlab.core.values import MS, Address, SessionMessage
 from distlab.faults import Crash, Duplicate, Fault, Nth
 from distlab.grade.lab import Part, Run
-from distlab.grade.runs.one_more_fault import Point, role_of, with_added_faults
+from distlab.grade.runs.one_more_fault import Point, end_of_faults, role_of, with_added_faults
 from distlab.grade.runs.perform import Performance
 from distlab.grade.scenario import Scenario
 from distlab.grade.trouble import Trouble
@@ -155,8 +155,7 @@ def redeliveries(run: Run, nodes: set[Address], *, across_restarts: bool = True)
 
 def _has_permanent_fault(run: Run) -> bool:
     """Whether a fault outlasts a run that never heals. A duplicate would extend the run until that fault ends."""
-    ends = (e.time + (getattr(e.what, "duration", 0) or 0) for e in run.trace.of(Kind.FAULT))
-    return run.scenario.plan.heal_at is None and any(end > run.time for end in ends)
+    return run.scenario.plan.heal_at is None and end_of_faults(run) > run.time
 
 
 def with_fixed_restarts(performance: Performance) -> Run:
