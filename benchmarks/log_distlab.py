@@ -31,7 +31,7 @@ PACED, EVERY = 2_000, 2 * MS
 def running(folder: Path, *, synced: bool) -> Iterator[Live]:
     """The cluster, up and in sync; ``synced``: every broker syncs before it says that it has something."""
     grading = ROOT / "grading" / "lab2_log"
-    overlay("labs.lab2_log", [grading / "given", grading / "reference"])
+    overlay("labs.lab2_log", [grading / "given", ROOT / "solutions" / "lab2_log" / "reference"])
     from log_nodes import PARTITION, ClientConfig, Consumer, Idempotent, Producer
 
     from grading.lab2_log.producer.fakes import Registry, RegistryConfig

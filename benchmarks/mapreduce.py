@@ -98,7 +98,10 @@ def run_distlab(
     from distlab.live import Live
 
     grading = ROOT / "grading" / "lab1_mapreduce"
-    overlay("labs.lab1_mapreduce", [grading / "given", grading / "reference"])
+    overlay(
+        "labs.lab1_mapreduce",
+        [grading / "given", ROOT / "solutions" / "lab1_mapreduce" / "reference"],
+    )
     from labs.lab1_mapreduce.client import Client
     from labs.lab1_mapreduce.master import Master
     from labs.lab1_mapreduce.protocol import (

@@ -49,7 +49,7 @@ LIMIT = 180
 
 def run_distlab(solution: str, clients: int, seconds: float, folder: Path) -> Figures:
     """A lab's solution, live: the same processes, files and messages as in ``make live``, and no trace of them."""
-    overlay("labs.lab2_log", [GRADING / "given", GRADING / solution])
+    overlay("labs.lab2_log", [GRADING / "given", ROOT / "solutions" / "lab2_log" / solution])
     from quorum_load import Load, Loader
 
     from labs.lab2_log.quorum import ClientConfig, ServerConfig

@@ -133,7 +133,10 @@ def main() -> None:
     parser.add_argument("--frameworks", type=int, nargs="+", default=[100, 1_000])
     parser.add_argument("--rounds", type=int, default=3)
     options = parser.parse_args()
-    overlay("labs.lab3_scheduler", [GRADING / "given", GRADING / "reference"])
+    overlay(
+        "labs.lab3_scheduler",
+        [GRADING / "given", ROOT / "solutions" / "lab3_scheduler" / "reference"],
+    )
     import labs.lab3_scheduler.fair  # noqa: F401
 
     print(measuring.machine())

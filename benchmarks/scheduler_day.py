@@ -37,7 +37,10 @@ WINDOW = 1800
 
 def replay(way: str, count: int, machines: int) -> dict[str, Any]:
     """One day, and what can be said of it."""
-    overlay("labs.lab3_scheduler", [GRADING / "given", GRADING / "reference"])
+    overlay(
+        "labs.lab3_scheduler",
+        [GRADING / "given", ROOT / "solutions" / "lab3_scheduler" / "reference"],
+    )
     from labs.lab3_scheduler import fair
 
     trace = list(jobs(count))

@@ -232,7 +232,10 @@ def main() -> int:
     parser.add_argument("--size", type=int, default=10_000, help="events in a batch")
     parser.add_argument("--peers", default=sys.executable, metavar="PYTHON")
     options = parser.parse_args()
-    overlay("labs.lab5_streaming", [GRADING / "given", GRADING / "reference"])
+    overlay(
+        "labs.lab5_streaming",
+        [GRADING / "given", ROOT / "solutions" / "lab5_streaming" / "reference"],
+    )
     from benchmarks.streaming_jobs import QUERIES
 
     events = options.events or (10_000_000 if options.full else 2_000_000)

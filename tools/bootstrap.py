@@ -102,7 +102,7 @@ def main() -> None:
         drop_unused()
     if sys.dont_write_bytecode:
         # As in many containers. A grading starts two Pythons for each part, and each would compile all this.
-        succeeds([str(PYTHON), "-m", "compileall", "-qq", "src", "grading"])
+        succeeds([str(PYTHON), "-m", "compileall", "-qq", "src", "grading", "solutions"])
     for held, its_lock in LOCKS.items():
         (VENV / held).write_text(stamp_text(ROOT / its_lock))
         if held == name:

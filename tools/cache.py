@@ -15,14 +15,24 @@ from importlib.metadata import distributions
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-FOLDERS = ("benchmarks", "docs", "grading", "labs", "src", "tests", "tools", "workbench")
+FOLDERS = (
+    "benchmarks",
+    "docs",
+    "grading",
+    "labs",
+    "solutions",
+    "src",
+    "tests",
+    "tools",
+    "workbench",
+)
 PAST = ROOT / ".cache" / "passed"
 """A file for each file of tests."""
 DEBIAN = Path("/var/lib/dpkg/status")
 """Changes whenever a program is installed, such as the browser or the database that tests use."""
 _WORD = re.compile(rb"\w+")
 _LAB = re.compile(rb"\blab\d+")
-_OF_LAB = re.compile(r"(?:grading|labs)/(lab\d+)_|tests/labs/test_(lab\d+)_")
+_OF_LAB = re.compile(r"(?:grading|labs|solutions)/(lab\d+)_|tests/labs/test_(lab\d+)_")
 _TESTS = re.compile(r"tests/.*\b(test_\w+)\.py")
 
 
@@ -93,7 +103,7 @@ class Tree:
         That is distlab without its commands, which nothing imports; the lab, and labs that it names; Python and all
         that is installed.
         """
-        folders, commands = ("src/", "labs/", "grading/"), "src/distlab/cli/"
+        folders, commands = ("src/", "labs/", "grading/", "solutions/"), "src/distlab/cli/"
         seen = (p for p in self._hashes if p.startswith(folders) and not p.startswith(commands))
         return self._hash(self._without_other_labs(lab.partition("_")[0], seen))
 
@@ -104,6 +114,8 @@ class Tree:
         lab than it names; Python and all that is installed.
         """
         words = self._words[test.rpartition("/")[0]]
+        if "grading" in words:  # graders load the solutions
+            words = words | {"solutions"}
         unseen = tuple(f"{name}/" for name in FOLDERS if name not in ("src", "tests", *words))
         seen = (
             path

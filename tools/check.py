@@ -21,7 +21,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 BIN = ROOT / ".venv" / "bin"
-TYPED = ("src", "tools", "labs", "grading")
+TYPED = ("src", "tools", "labs", "grading", "solutions")
 TIMEOUT = 600
 PATIENCE = 20
 """Seconds that a tool has for cleaning up after Ctrl-C."""
@@ -115,7 +115,7 @@ def check_touched(since: str) -> bool:
     )
     judge = ("python", "-m", "tools.judge", f"--since={since}")
     judgement = (Step("judgement", judge, sums_up=True),)
-    is_of_labs = any(path.startswith(("grading/", "labs/")) for path in changed)
+    is_of_labs = any(path.startswith(("grading/", "labs/", "solutions/")) for path in changed)
     is_good = all(map(pass_all, first_rows()))
     if is_good and is_of_labs:
         is_good = pass_all(judgement, time.monotonic() + JUDGING)

@@ -24,7 +24,7 @@ from pathlib import Path
 
 from distlab.grade.lab import Lab, Mutant
 from distlab.grade.publish.skeleton import derive
-from distlab.grade.solution import load_lab, load_solution
+from distlab.grade.solution import load_lab, load_solution, solutions_folder
 
 ROOT = Path(__file__).resolve().parent.parent
 ARMED = """
@@ -46,7 +46,7 @@ for _thing in list(globals().values()):
 
 def members(lab: Lab, part: str = "") -> Iterator[tuple[str, dict[str, str], str]]:
     """Name, files (below labs/LAB), and what must come of it: forever."""
-    folder = ROOT / "grading" / lab.name
+    folder = solutions_folder(lab.name)
     right = {file.name: file.read_text() for file in (folder / "reference").glob("*.py")}
     other = right | {file.name: file.read_text() for file in (folder / "alternative").glob("*.py")}
     nothing = {name: derive(text, name) for name, text in right.items()}

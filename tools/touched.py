@@ -15,7 +15,7 @@ import grimp
 from tools.cache import past_of
 
 ROOT = Path(__file__).resolve().parent.parent
-_SOLUTION = re.compile(r"grading/(lab\w+)/(?:alternative|given|reference)/(.*)")
+_SOLUTION = re.compile(r"(?:grading|solutions)/(lab\w+)/(?:alternative|given|reference)/(.*)")
 
 
 def changed_files(since: str = "") -> list[str]:

@@ -59,7 +59,7 @@ class CannotBeMade(Exception):
 
 def made() -> Path:
     """What a site with a workbench has more: the folder ``workbench``, and ``offline.js``. Raises ``CannotBeMade``."""
-    folders = (HERE, ROOT / "src", ROOT / "grading")
+    folders = (HERE, ROOT / "src", ROOT / "grading", ROOT / "solutions")
     inputs = [Path(__file__), LOCK, *(file for folder in folders for file in _files(folder))]
     return kept("workbench", _digest(inputs), _make)
 
@@ -87,7 +87,8 @@ def _make(site: Path) -> None:
     for lab in lab_names():
         own = [
             f
-            for f in _files(ROOT / "grading" / lab)
+            for top in ("grading", "solutions")
+            for f in _files(ROOT / top / lab)
             if {f.parent.name, f.stem}.isdisjoint(NOT_NEEDED)
         ]
         needs_heavy = any(HEAVY in f.read_text() for f in own if f.suffix == ".py")

@@ -142,7 +142,7 @@ def test_the_readme_shows_what_make_grade_says(student: Student) -> None:
 
 
 def test_an_evening_with_a_mistake(student: Student) -> None:
-    framing = (PROJECT / "grading/lab0_rpc/reference/framing.py").read_text()
+    framing = (PROJECT / "solutions/lab0_rpc/reference/framing.py").read_text()
     file = student.folder / "labs/lab0_rpc/framing.py"
     skeleton = file.read_text()
     file.write_text(framing.replace("register ^ 0xFFFFFFFF", "register"))

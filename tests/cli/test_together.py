@@ -23,7 +23,7 @@ def project(tmp_path):
 
 def write(project: Path, *modules: str, extra: str = "") -> None:
     for module in modules:
-        source = (root() / "grading" / LAB / "reference" / f"{module}.py").read_text()
+        source = (root() / "solutions" / LAB / "reference" / f"{module}.py").read_text()
         (project / "labs" / LAB / f"{module}.py").write_text(f"{source}\n# my work\n{extra}")
 
 

@@ -16,7 +16,7 @@ from playwright.sync_api import Browser, Page
 
 from tests.docs.conftest import ROOT
 
-REFERENCE = ROOT / "grading" / "lab0_rpc" / "reference"
+REFERENCE = ROOT / "solutions" / "lab0_rpc" / "reference"
 PATIENCE = 300_000  # milliseconds: the machine may have much else to do
 FREE = "!document.getElementById('grade').disabled"
 

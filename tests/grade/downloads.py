@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 from distlab.core.overlay import modules_in, text_of
-from distlab.grade.solution import load_lab
+from distlab.grade.solution import load_lab, solutions_folder
 
 Files = Mapping[str, bytes]
 """Path -> content."""
@@ -234,7 +234,7 @@ def main() -> None:
     parser.add_argument("--zip", action="store_true")
     given = parser.parse_args()
     given.folder.mkdir(parents=True, exist_ok=True)
-    reference = Path("grading") / load_lab("0").name / "reference"
+    reference = solutions_folder(load_lab("0").name) / "reference"
     files = {f"lab0_rpc/{file.name}": text_of(file).encode() for file in modules_in(reference)}
     people = [Person(number, files) for number in range(given.count)]
     print(write(given.folder, given.form, people, is_zip=given.zip))

@@ -44,7 +44,7 @@ def test_a_wrong_program_keeps_what_it_has_shown_whether_it_crashes_or_not() -> 
     crashes = graded("A", "echo", NEXT_ID, f"{LEAST_ID})")
     assert earned(wrong) == earned(crashes) == {"RPC-S1": 4, "OP-S3": 5, "RPC-S2": 0, "RPC-L1": 0}
     (how,) = crashes.troubles
-    assert how.startswith("ValueError in on_ask (grading/lab0_rpc/reference/echo.py:")
+    assert how.startswith("ValueError in on_ask (solutions/lab0_rpc/reference/echo.py:")
     assert crashes.troubles[how] == ("directed: three hundred questions at once",)
 
 

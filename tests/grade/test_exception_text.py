@@ -23,7 +23,7 @@ def graded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     part, grading = lab.part("A"), root() / "grading"
     (tmp_path / "grading").symlink_to(grading)
     (folder := tmp_path / "labs" / lab.name).mkdir(parents=True)
-    for file in (grading / lab.name / "reference").glob("*.py"):
+    for file in (root() / "solutions" / lab.name / "reference").glob("*.py"):
         copy(file, folder)
     source = (folder / "echo.py").read_text()
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))

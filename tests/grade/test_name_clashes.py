@@ -23,7 +23,7 @@ def project(folder: Path, monkeypatch: pytest.MonkeyPatch, lab: str, **classes: 
     here = root()
     shutil.copytree(here / "labs", folder / "labs")
     (folder / "grading").symlink_to(here / "grading")
-    for file in (here / "grading" / lab / "reference").glob("*.py"):
+    for file in (here / "solutions" / lab / "reference").glob("*.py"):
         more = classes.get(file.stem, "")
         (folder / "labs" / lab / file.name).write_text(file.read_text() + more)
     monkeypatch.setenv("DISTLAB_ROOT", str(folder))

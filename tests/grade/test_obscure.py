@@ -49,7 +49,7 @@ def steps(code):
 @pytest.mark.parametrize("lab", lab_names())
 def test_each_solution_keeps_its_lines_and_all_names_that_others_use(lab):
     for layer in ("reference", "alternative"):
-        for file in (root() / "grading" / lab / layer).glob("*.py"):
+        for file in (root() / "solutions" / lab / layer).glob("*.py"):
             before, after = (
                 compile(text, "", "exec") for text in (file.read_text(), obscured(file.read_text()))
             )

@@ -18,7 +18,7 @@ def test_python_remains_without_any_statement_and_other_lines_keep_their_numbers
 ) -> None:
     dumped = cache(lambda source: ast.dump(ast.parse(source)))
     for omission in omissions_of(load_lab(lab), solution)[::7]:
-        file = root() / "grading" / lab / solution / f"{omission.function.module}.py"
+        file = root() / "solutions" / lab / solution / f"{omission.function.module}.py"
         source = file.read_text()
         changed = omission.put_into(source)
         assert ast.dump(ast.parse(changed)) != dumped(source)
@@ -40,7 +40,7 @@ def test_a_statement_that_nobody_misses_is_found() -> None:
     lab = load_lab("lab0")
     (function,) = [f for f in written(lab) if f.name == "Asker.on_response"]
     needed = next(o for o in omissions_of(lab) if o.function == function)
-    source = (root() / "grading/lab0_rpc/reference/echo.py").read_text().splitlines()
+    source = (root() / "solutions/lab0_rpc/reference/echo.py").read_text().splitlines()
     log_line = next(n for n, line in enumerate(source, 1) if "a damaged response" in line)
     idle = Omission(function, log_line, log_line, "self.log.warning(...)")
     assert [told.is_noticed for told in try_slips([needed, idle])] == [True, False]

@@ -80,7 +80,7 @@ def test_passages_about_the_project_stay_out_of_a_release() -> None:
 
 
 def test_a_line_of_a_solution_would_be_found(tree: dict[str, bytes]) -> None:
-    reference = (PROJECT / "grading/lab0_rpc/reference/framing.py").read_bytes()
+    reference = (PROJECT / "solutions/lab0_rpc/reference/framing.py").read_bytes()
     (path,) = {leak.found_in for leak in leaks(PROJECT, {"docs/oops.md": reference, **tree})}
     assert path == "docs/oops.md"
     assert isinstance(next(leaks(PROJECT, {"docs/oops.md": reference})), Leak)
@@ -110,9 +110,9 @@ def test_a_part_stands_on_the_packed_reference_of_the_others(
 ) -> None:
     folder = lay_out(tree, tmp_path / "release")
     name = "labs/lab0_rpc/framing.py"
-    (folder / name).write_text((PROJECT / "grading/lab0_rpc/reference/framing.py").read_text())
+    (folder / name).write_text((PROJECT / "solutions/lab0_rpc/reference/framing.py").read_text())
     (folder / "labs/lab0_rpc/echo.py").write_text(
-        (PROJECT / "grading/lab0_rpc/reference/echo.py").read_text()
+        (PROJECT / "solutions/lab0_rpc/reference/echo.py").read_text()
     )
     run(folder, "grade", "--lab", "0", "--part", "a", "--runs", "10")
     assert "Begin in labs/lab0_rpc/client.py" in run(
@@ -226,7 +226,7 @@ def test_gradescope_gets_its_two_scripts_and_all_that_they_run(tmp_path: Path) -
             "distlab/secret",
             "distlab/requirements.lock",
         } <= names
-        assert "distlab/grading/lab0_rpc/reference/framing.py" in names
+        assert "distlab/solutions/lab0_rpc/reference/framing.py" in names
         for name in ("setup.sh", "run_autograder"):
             assert archive.getinfo(name).external_attr >> 16 & 0o111
             text = archive.read(name).decode()

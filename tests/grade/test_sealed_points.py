@@ -9,7 +9,7 @@ from distlab.grade.engine.runner import Request, grade
 from distlab.grade.reports.result import PartResult
 
 PROJECT = Path(__file__).parents[2]
-REFERENCE = PROJECT / "grading/lab0_rpc/reference"
+REFERENCE = PROJECT / "solutions/lab0_rpc/reference"
 
 
 @pytest.mark.parametrize(

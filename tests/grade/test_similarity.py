@@ -12,7 +12,7 @@ from distlab.grade.publish.skeleton import derive
 from distlab.grade.solution import root
 
 PATH = "lab0_rpc/client.py"
-OURS = (root() / "grading/lab0_rpc/reference/client.py").read_text()
+OURS = (root() / "solutions/lab0_rpc/reference/client.py").read_text()
 OTHER = (root() / "grading/lab2_log/given/kv_client.py").read_text()
 THIRD = (root() / "grading/lab2_log/given/group_log.py").read_text()
 

@@ -17,7 +17,7 @@ def test_every_slip_leaves_python_behind_and_every_other_line_where_it_was(lab: 
     for slip in [
         slip for slip in slips_of(load_lab(lab)) if slip.kind in ("raises", "prints 100 MB")
     ]:
-        file = root() / "grading" / lab / "reference" / f"{slip.function.module}.py"
+        file = root() / "solutions" / lab / "reference" / f"{slip.function.module}.py"
         source, changed = file.read_text(), slip.put_into(file.read_text())
         ast.parse(changed)
         before, after = source.splitlines(), changed.splitlines()
@@ -35,7 +35,7 @@ def test_a_function_with_a_solution_in_it_is_one_that_students_write() -> None:
 
 def test_a_slip_stands_in_the_place_of_the_body() -> None:
     (unseal,) = [f for f in written(load_lab("lab0")) if f.name == "unseal"]
-    source = (root() / "grading/lab0_rpc/reference/framing.py").read_text()
+    source = (root() / "solutions/lab0_rpc/reference/framing.py").read_text()
     changed = Slip("raises", unseal).put_into(source)
     function = next(n for n in ast.parse(changed).body if getattr(n, "name", "") == "unseal")
     assert isinstance(function, ast.FunctionDef)

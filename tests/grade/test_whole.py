@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from distlab.grade.engine.grading import Grading
-from distlab.grade.solution import load_lab, load_solution, load_whole, unwritten
+from distlab.grade.solution import load_lab, load_solution, load_whole, solutions_folder, unwritten
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -24,7 +24,7 @@ def write(project: Path, *modules: str, lab: str = "lab2_log") -> None:
     """Do the work."""
     for module in modules:
         file = Path(lab) / f"{module}.py"
-        shutil.copy(ROOT / "grading" / lab / "reference" / file.name, project / "labs" / file)
+        shutil.copy(ROOT / "solutions" / lab / "reference" / file.name, project / "labs" / file)
 
 
 def test_nothing_written_cannot_be_run(project: Path) -> None:
@@ -94,3 +94,18 @@ def test_a_file_that_is_needed_and_gone_is_named(project: Path) -> None:
     reasons = [p.broken.reason for p in result.promises if p.broken is not None]
     assert reasons
     assert all("partitioner" in reason for reason in reasons)
+
+
+def test_solutions_are_found_in_every_layout(tmp_path: Path) -> None:
+    """The layouts: only a copy of grading/, today's, a release's, and that of a lab written for distlab 0.1."""
+    lab = tmp_path / "grading/lab0_rpc"
+    lab.mkdir(parents=True)
+    assert solutions_folder("lab0_rpc", tmp_path) == ROOT / "solutions/lab0_rpc"
+    (tmp_path / "solutions/lab0_rpc").mkdir(parents=True)
+    assert solutions_folder("lab0_rpc", tmp_path) == tmp_path / "solutions/lab0_rpc"
+    (lab / "reference.pack").touch()
+    assert solutions_folder("lab0_rpc", tmp_path) == lab
+    (lab / "reference.pack").unlink()
+    (lab / "reference").mkdir()
+    (lab / "reference/echo.py").touch()
+    assert solutions_folder("lab0_rpc", tmp_path) == lab

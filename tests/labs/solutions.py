@@ -68,7 +68,9 @@ def assert_done_alone(folder: Path, name: str, part: str, done: tuple[str, ...])
     shutil.copytree(root() / "labs", folder / "labs")
     (folder / "grading").symlink_to(root() / "grading")
     for module in done:
-        shutil.copy(root() / "grading" / lab / "reference" / f"{module}.py", folder / "labs" / lab)
+        shutil.copy(
+            root() / "solutions" / lab / "reference" / f"{module}.py", folder / "labs" / lab
+        )
     graded = subprocess.run(
         [sys.executable, "-m", "distlab", "grade", "--lab", name, "--part", part],
         cwd=folder,

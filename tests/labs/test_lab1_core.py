@@ -106,7 +106,7 @@ class TestPartition:
     def test_it_is_the_same_in_every_process(self) -> None:
         program = (
             "import sys; from pathlib import Path; from distlab.core.overlay import overlay;"
-            f"overlay('labs.lab1_mapreduce', [Path({str(root() / 'grading/lab1_mapreduce/reference')!r})]);"
+            f"overlay('labs.lab1_mapreduce', [Path({str(root() / 'solutions/lab1_mapreduce/reference')!r})]);"
             "from labs.lab1_mapreduce.partition import partition_of;"
             "print([partition_of(b'%d' % n, 7) for n in range(100)])"
         )

@@ -263,7 +263,7 @@ def test_a_part_can_be_done_though_nothing_else_is(tmp_path: Path, part: str) ->
 def test_the_majority_of_the_config_is_right_until_members_are_written(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_members: bool, state: State
 ) -> None:
-    folder, reference = tmp_path / "labs/lab2_log", root() / "grading/lab2_log/reference"
+    folder, reference = tmp_path / "labs/lab2_log", root() / "solutions/lab2_log/reference"
     shutil.copytree(root() / "labs/lab2_log", folder)
     (tmp_path / "grading").symlink_to(root() / "grading")
     right = "2 * len(voters.intersection(server.members)) > len(server.members)"
@@ -291,7 +291,7 @@ def test_whether_members_are_written_is_read_once_for_each_solution(
 
     before = Solution(lab, "own", [tmp_path])
     assert not has_members(before)
-    shutil.copy(root() / "grading/lab2_log/reference/members.py", tmp_path)
+    shutil.copy(root() / "solutions/lab2_log/reference/members.py", tmp_path)
     assert not has_members(before)
     assert has_members(Solution(lab, "own", [tmp_path]))
 

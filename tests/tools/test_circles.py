@@ -36,7 +36,7 @@ BACK = {
 def _files() -> dict[str, Path]:
     """Module -> its file; a package is its ``__init__``."""
     files = {}
-    for base, folder in (("src", "src/distlab"), ("", "labs"), ("", "grading")):
+    for base, folder in (("src", "src/distlab"), ("", "labs"), ("", "grading"), ("", "solutions")):
         for path in (ROOT / folder).rglob("*.py"):
             parts = path.relative_to(ROOT / base).with_suffix("").parts
             files[".".join(parts[:-1] if parts[-1] == "__init__" else parts)] = path

@@ -42,8 +42,8 @@ def banned(path: str, code: str) -> list[str]:
 )
 def test_node_code_may_not_reach_past_its_node(code: str) -> None:
     assert len(banned("labs/lab0_rpc/client.py", code)) == 1
-    assert len(banned("grading/lab0_rpc/reference/client.py", code)) == 1
-    assert len(banned("grading/lab0_rpc/alternative.py", code)) == 1
+    assert len(banned("solutions/lab0_rpc/reference/client.py", code)) == 1
+    assert len(banned("solutions/lab0_rpc/alternative/client.py", code)) == 1
     assert banned("grading/lab0_rpc/promises.py", code) == []
     assert banned("src/distlab/live/supervision/run.py", code) == []
 

@@ -27,7 +27,7 @@ def _imports_are_read() -> None:
         ("src/distlab/trace/page/draw.js", "tests/trace/test_page.py", "tests/sim/test_disk.py"),
         ("grading/lab1_mapreduce/given/protocol.py", "tests/labs/test_lab3_jobs.py", "tests/sim/test_disk.py"),
         ("grading/lab1_mapreduce/hints.toml", "tests/grade/test_hints.py", "tests/labs/test_lab2_whole.py"),
-        ("grading/lab2_log/reference/member.py", "tests/labs/test_lab2_groups.py", "tests/labs/test_lab0_clocks.py"),
+        ("solutions/lab2_log/reference/member.py", "tests/labs/test_lab2_groups.py", "tests/labs/test_lab0_clocks.py"),
         ("grading/lab2_log/groups/variants.py", "tests/grade/test_graders.py", "tests/sim/test_disk.py"),
         ("docs/start.md", "tests/docs/test_examples.py", "tests/sim/test_disk.py"),
         ("tests/explore/twin.py", "tests/explore/test_twin.py", "tests/sim/test_disk.py"),
@@ -51,7 +51,7 @@ def test_a_part_is_judged_when_its_judges_change_or_its_solution() -> None:
     both = [("A", "reference"), ("A", "alternative")]
     for path in (
         "grading/lab1_mapreduce/jobs/exams/outputs.py",
-        "grading/lab1_mapreduce/reference/sequential.py",
+        "solutions/lab1_mapreduce/reference/sequential.py",
     ):
         work = asks("lab1_mapreduce", touched_by([path]))
         graded = [(ask.part, ask.solution) for ask in work if isinstance(ask, GradePart)]

@@ -24,7 +24,7 @@ from distlab.core.overlay import overlay
 from distlab.grade.lab import Promise, Run
 from distlab.grade.live import LIMIT, Judged, LiveStage, killed
 from distlab.grade.live_progress import Operations
-from distlab.grade.solution import Solution, load_lab, root
+from distlab.grade.solution import Solution, load_lab, root, solutions_folder
 from distlab.live.records.follow import as_event
 from distlab.live.records.recorder import Line
 from distlab.trace import NOTICED, Kind
@@ -88,7 +88,8 @@ def play(lab: str) -> None:
     known = load_lab(lab)
     folder = root() / "grading" / known.name
     modules = {module for part in known.parts for module in part.modules}
-    pins = {module: folder / "reference" / f"{module}.py" for module in sorted(modules)}
+    reference = solutions_folder(known.name) / "reference"
+    pins = {module: reference / f"{module}.py" for module in sorted(modules)}
     given = [file.stem for file in (folder / "given").glob("*.py")]
     overlay(known.package, [folder / "given"], pins, keep=given)
 

@@ -1,9 +1,9 @@
 """Solutions: finds labs and solutions by name, and combines the modules that are graded together.
 
-Solution ``own`` is in ``labs/``; ``reference`` and ``alternative`` are distlab's; ``mutant:NAME`` is the reference
-with one bug, ``variant:NAME`` with a change that is right. Given files take precedence over all of them. ``prior`` says
-where the modules of other parts come from: the student (``own``, except for parts that are not written yet) or the
-reference (``reference``, or its synonym ``oracle``).
+Solution ``own`` is in ``labs/``; ``reference`` and ``alternative`` are in ``solutions/``. ``mutant:NAME`` is the
+reference with one bug, and ``variant:NAME`` is the reference with a correct change. Given files take precedence over
+all of them. ``prior`` selects the modules of the other parts: the student's (``own``, except for parts that are not
+written yet) or the reference's (``reference``, or its synonym ``oracle``).
 """
 
 from __future__ import annotations
@@ -65,8 +65,35 @@ def root() -> Path:
     for folder in (here, *here.parents):
         if (folder / "grading").is_dir() and (folder / "labs").is_dir():
             return folder
+    return _checkout() or here
+
+
+def _checkout() -> Path | None:
+    """The source tree that distlab runs from, or None if it is installed as a wheel."""
     source = Path(__file__).resolve().parents[2]
-    return source.parent if source.name == "src" and (source.parent / "grading").is_dir() else here
+    return source.parent if source.name == "src" and (source.parent / "grading").is_dir() else None
+
+
+def solutions_folder(lab_name: str, project: Path | None = None) -> Path:
+    """The directory that holds a lab's ``reference`` and ``alternative``: usually ``solutions/<lab>``.
+
+    Student releases, and labs that were written for distlab 0.1, keep them in ``grading/<lab>``. A project that only
+    links to or copies ``grading/`` uses the solutions of the original.
+    """
+    grading = (project or root()) / "grading"
+    reference = grading / lab_name / "reference"
+    if not (any(reference.glob("*.py")) or is_packed(reference)):
+        for top in (grading.parent, grading.resolve().parent, _checkout()):
+            if top is not None and (folder := top / "solutions" / lab_name).is_dir():
+                return folder
+    return grading / lab_name
+
+
+def has_readable_solutions(project: Path) -> bool:
+    """Whether this is the full project. A student release has only packed solutions."""
+    return any(project.glob("solutions/lab*_*/reference")) or any(
+        project.glob("grading/lab*_*/reference")
+    )
 
 
 def is_in_project() -> bool:
@@ -231,14 +258,14 @@ class Layers(NamedTuple):
 
 def layers_of(lab: Lab, part: Part, name: str, prior: str) -> Layers:
     """The files of solution ``name`` for grading ``part``. Raises :class:`NoSuchThing`."""
-    grading = _grading(lab.name)
-    reference = grading / "reference"
+    grading, solutions = _grading(lab.name), solutions_folder(lab.name)
+    reference = solutions / "reference"
     if name != "own" and not (reference.is_dir() or is_packed(reference)):
         raise NoSuchThing("solution", name, ["own"])
     if name == "own":
         return Layers(grading / "given", [root() / "labs" / lab.name], _pins(lab, part, prior))
     if name == "alternative":
-        folders = [grading / "alternative", reference]
+        folders = [solutions / "alternative", reference]
     elif name == "reference":
         folders = [reference]
     elif name.startswith(CHANGED):
@@ -276,7 +303,7 @@ def load_mutant(lab: Lab, mutant: Mutant) -> Solution:
 
 def unwritten(lab: Lab) -> list[Part]:
     """The parts with a required module in ``labs/`` that is not complete."""
-    folder, reference = root() / "labs" / lab.name, _grading(lab.name) / "reference"
+    folder, reference = root() / "labs" / lab.name, solutions_folder(lab.name) / "reference"
     return [
         part
         for part in lab.parts
@@ -311,7 +338,9 @@ def load_whole(lab: Lab, name: str, is_prior: bool = False) -> tuple[Solution, l
     given, folders, pins = layers_of(lab, lab.parts[-1], name, "own")
     if name == "own":
         ours = sorted({module for part in lab.parts for module in part.modules} - written(lab))
-        pins |= {module: _grading(lab.name) / "reference" / f"{module}.py" for module in ours}
+        pins |= {
+            module: solutions_folder(lab.name) / "reference" / f"{module}.py" for module in ours
+        }
     overlay(lab.package, [given, *folders], pins, keep=[file.stem for file in given.glob("*.py")])
     return Solution(lab, name, folders, pins.values()), missing
 
@@ -320,15 +349,15 @@ def _pins(lab: Lab, part: Part, prior: str) -> dict[str, Path]:
     """Module -> file, of modules that come from ``prior``: those of other parts that are not this part's, too."""
     if prior not in PRIORS:
         raise NoSuchThing("prior", prior, PRIORS)
-    grading = _grading(lab.name)
+    solutions = solutions_folder(lab.name)
     others = {m for other in lab.parts for m in other.modules} - set(part.modules)
     if prior == "own":
-        files = {m: grading / "reference" / f"{m}.py" for m in sorted(others - written(lab))}
+        files = {m: solutions / "reference" / f"{m}.py" for m in sorted(others - written(lab))}
         return {module: file for module, file in files.items() if is_there(file)}
     files = {}
     for module in sorted(others):
         layers = ["oracle", "reference"] if prior == "oracle" else ["reference"]
-        found = [grading / layer / f"{module}.py" for layer in layers]
+        found = [solutions / layer / f"{module}.py" for layer in layers]
         files[module] = next(file for file in found if is_there(file))
     return files
 

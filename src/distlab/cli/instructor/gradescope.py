@@ -23,7 +23,7 @@ from distlab.cli.terminal.screen import Screen, plural
 from distlab.grade.publish.skeleton import derived_tree
 from distlab.grade.solution import root
 
-FOLDERS = ("src", "grading", "tools")
+FOLDERS = ("src", "grading", "solutions", "tools")
 FILES = ("Makefile", "LICENSE", "README.md", "pyproject.toml", "requirements.lock")
 
 RESERVE = 60

@@ -23,7 +23,7 @@ from distlab.grade.publish.release_pages import Tree
 from distlab.grade.publish.skeleton import Style
 from distlab.grade.reports.exports import from_json
 from distlab.grade.reports.result import State
-from distlab.grade.solution import root
+from distlab.grade.solution import has_readable_solutions, root
 
 SHOWN = 20
 """Most lines printed for one check."""
@@ -36,7 +36,7 @@ SHOWN = 20
 def release(through: int, out: Path, style: str) -> int:
     """Cut a student repository: labs up to a number, with their solutions packed."""
     project, screen = root(), Screen()
-    if not any((project / "grading").glob("lab*_*/reference")):
+    if not has_readable_solutions(project):
         raise NotReady("this is a release already: it has no reference solutions")
     if out.exists() and any(out.iterdir()) and not (out / cutting.MANIFEST).exists():
         usage(f"{shown(out)} is not empty, and no release: name another folder")

@@ -14,7 +14,7 @@ from distlab.grade.publish.skeleton import Style, derived_tree
 from distlab.grade.runs.known_failures import as_file, file_of
 from distlab.grade.selfcheck.verify import correct_solutions
 from distlab.grade.selfcheck.verify_mutant import known_failures
-from distlab.grade.solution import find_lab_name, lab_names, load_lab, root
+from distlab.grade.solution import find_lab_name, has_readable_solutions, lab_names, load_lab, root
 
 style_option = click.option(
     "--style",
@@ -32,7 +32,7 @@ style_option = click.option(
 def skeleton(lab: str, style: str, check: bool, force: bool) -> int:
     """Write anew what is derived: labs/ from the reference solutions, what known bugs look like, handouts' points."""
     grading, labs = root() / "grading", root() / "labs"
-    if not any(grading.glob("lab*_*/reference")):
+    if not has_readable_solutions(root()):
         raise NotReady("there are no reference solutions here: a student's release has none")
     tree = derived_tree(grading, Style(style))
     todo = changes(labs, tree, lab=_folder(lab) if lab else "")

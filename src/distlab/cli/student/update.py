@@ -14,7 +14,7 @@ from distlab.cli.state_folder import require_project, shown, write
 from distlab.cli.terminal.screen import Screen, plural
 from distlab.grade.publish.install import apply, changes, read_manifest
 from distlab.grade.publish.release import MANIFEST
-from distlab.grade.solution import root
+from distlab.grade.solution import has_readable_solutions, root
 
 _OURS = ("__pycache__", ".distlab", ".venv")
 """Folders that commands create; they are ignored."""
@@ -29,7 +29,7 @@ _OURS = ("__pycache__", ".distlab", ".venv")
 )
 def update(source: Path | None) -> int:
     """Bring in a new release without losing work."""
-    if any((require_project() / "grading").glob("lab*_*/reference")):
+    if has_readable_solutions(require_project()):
         raise NotReady(
             "this is the whole project and not a student's release, so there is nothing to update: use git. "
             "In a release, update replaces everything but what you changed"

@@ -85,8 +85,9 @@ def _stop_once(number: int, frame: FrameType | None) -> NoReturn:
 
 
 def make_project(task: Task, project: Path, place: Path) -> None:
-    """Make the project: skeletons, the submission's files over them, and a link to ``grading/``."""
-    (place / "grading").symlink_to((project / "grading").resolve())
+    """Make the project: skeletons, the submission's files over them, and links to the graders and solutions."""
+    for name in ("grading", "solutions"):
+        (place / name).symlink_to((project / name).resolve())
     for files in (task.skeletons, task.work.files):
         for path, content in files.items():
             file = place / "labs" / path

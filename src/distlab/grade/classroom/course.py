@@ -176,9 +176,9 @@ def key_of(work: Work) -> str:
 
 @lru_cache(maxsize=1)
 def release() -> str:
-    """Version of distlab, with a hash of its source and of ``grading/``."""
+    """Version of distlab, with a hash of its source, the graders and the solutions."""
     total = hashlib.sha256()
-    for folder in (Path(distlab.__file__).parent, root() / "grading"):
+    for folder in (Path(distlab.__file__).parent, root() / "grading", root() / "solutions"):
         for file in sorted(folder.rglob("*")):
             if file.suffix in (".py", ".toml", ".json", ".pack") and file.is_file():
                 total.update(file.relative_to(folder).as_posix().encode() + b"\0")

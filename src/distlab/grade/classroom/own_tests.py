@@ -20,7 +20,7 @@ from distlab.grade.engine.student_tests import BONUS, score
 from distlab.grade.limits.cpu_limit import Silence
 from distlab.grade.limits.hang_detector import HangDetector
 from distlab.grade.sealed.confine import confine, die_with_parent
-from distlab.grade.solution import load_lab, root
+from distlab.grade.solution import lab_names, load_lab, root, solutions_folder
 
 LONGEST = 200
 """Most characters of a remark."""
@@ -67,7 +67,8 @@ def _main(lab_name: str) -> None:
     die_with_parent()
     lab = load_lab(lab_name)
     sys.stdout = Silence()
-    confine([root() / "labs", (root() / "grading").resolve()], may_set_timers=True)
+    solutions = [solutions_folder(name).resolve() for name in lab_names()]
+    confine([root() / "labs", (root() / "grading").resolve(), *solutions], may_set_timers=True)
     result = score(lab)
     found = Bonus(0, result.objection[:LONGEST])
     if result.parts:

@@ -24,7 +24,7 @@ from msgspec.structs import replace
 from distlab.core.overlay import is_there, text_of
 from distlab.grade.classroom.submissions import Submission
 from distlab.grade.publish.skeleton import skeleton_of
-from distlab.grade.solution import root
+from distlab.grade.solution import solutions_folder
 
 K = 16
 """Tokens of a k-gram: about two lines."""
@@ -64,7 +64,7 @@ def with_copies_named(
 
 def _copies(found: Sequence[Submission], files: set[str]) -> Iterator[tuple[int, str, float]]:
     """(number of a submission, whose program it is most like, share), for one part; ours come first."""
-    places = [(root() / "grading" / lab, name) for lab, name in (path.split("/") for path in files)]
+    places = [(solutions_folder(lab), name) for lab, name in (path.split("/") for path in files)]
     given = grams(skeleton_of(lab / "reference" / name) for lab, name in places)
     ours = [
         grams(text_of(file) for lab, name in places if is_there(file := lab / layer / name))

@@ -27,7 +27,7 @@ from distlab.grade.classroom.entries import (
 from distlab.grade.classroom.file_names import readably
 from distlab.grade.classroom.placing import Labs, place
 from distlab.grade.classroom.platforms import Student, Upload, students_of
-from distlab.grade.solution import lab_names, root
+from distlab.grade.solution import lab_names, solutions_folder
 
 ARCHIVES = (".tar.gz", ".tgz", ".tar", ".zip")
 """Endings of archives that ``make submit`` and the workbench make and open."""
@@ -77,7 +77,7 @@ class Submission(Struct, frozen=True):
 def known_labs(asked: Collection[str] = ()) -> Labs:
     """Each lab's files that students write; first the labs that are asked for: loose files go to them in doubt."""
     return {
-        name: frozenset(file.name for file in modules_in(root() / "grading" / name / "reference"))
+        name: frozenset(file.name for file in modules_in(solutions_folder(name) / "reference"))
         for name in sorted(lab_names(), key=lambda name: name not in asked)
     }
 

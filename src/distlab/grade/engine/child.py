@@ -71,6 +71,7 @@ from distlab.grade.solution import (
     load_mutant,
     load_solution,
     root,
+    solutions_folder,
 )
 
 PROGRESS_EVERY = 20
@@ -204,7 +205,8 @@ def _run(
         case GradePart():
             forbidden = None
             if ask.solution == "own" and not solution.is_sealed:
-                forbidden = ForbiddenCalls(solution.folders, [root() / "grading"])
+                readable = [root() / "grading", solutions_folder(solution.lab.name)]
+                forbidden = ForbiddenCalls(solution.folders, readable)
             if ask.schedule:
                 part = only_schedules(part, ask.schedule)
             elif ask.integration_tests is not None:

@@ -18,7 +18,7 @@ from distlab.core import Node
 from distlab.core.overlay import modules_in, text_of
 from distlab.grade.lab import Lab, Part
 from distlab.grade.lints.lint import Finding
-from distlab.grade.solution import layers_of, root
+from distlab.grade.solution import layers_of, root, solutions_folder
 
 Name = tuple[str, str]
 """Qualified name of a class: (module, name)."""
@@ -43,7 +43,7 @@ def name_clashes(lab: Lab, part: Part, prior: str) -> list[Finding]:
     own = {name: file for name, file in written.items() if name not in {*given_files, *pins}}
     theirs, ours = _classes(lab, own), _classes(lab, pins)
     contract = _classes(lab, given_files)
-    reference = given.parent / "reference"
+    reference = solutions_folder(lab.name) / "reference"
     ordinary = _classes(lab, {name: reference / f"{name}.py" for name in own})
     everything = {**contract, **ours, **theirs}
     later = _only_in_later_parts(lab, part)

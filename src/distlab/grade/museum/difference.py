@@ -24,7 +24,7 @@ from msgspec import Struct
 from distlab.core.overlay import text_of
 from distlab.grade.lab import Lab, Mutant
 from distlab.grade.museum.unfold import passing_on, tidy, unfolded, with_head_of
-from distlab.grade.solution import root
+from distlab.grade.solution import root, solutions_folder
 
 CONTEXT = 3
 """Equal lines that are shown around a difference."""
@@ -154,7 +154,7 @@ def _file_of(module: str) -> Path:
     folder = root() / "grading" / lab
     if top == "labs":
         is_given = (folder / "given" / f"{names[0]}.py").exists()
-        folder /= "given" if is_given else "reference"
+        folder = folder / "given" if is_given else solutions_folder(lab) / "reference"
     return folder.joinpath(*names).with_suffix(".py")
 
 

@@ -27,6 +27,7 @@ from distlab.grade.publish.release_pages import (
     released,
 )
 from distlab.grade.publish.skeleton import Style, blocks, derived_tree, skeleton_of
+from distlab.grade.solution import solutions_folder
 
 MANIFEST = ".release.json"
 """The release's manifest: path -> SHA-256 of all its files."""
@@ -84,8 +85,8 @@ def release_tree(project: Path, through: int, style: Style = Style.GUIDED) -> Tr
             if not _is_secret(path)
         }
         for layer in ("reference", "alternative"):
-            if (grading / lab / layer).is_dir():
-                tree |= _pack(project, (grading / lab / layer).glob("*.py"))
+            if files := sorted((solutions_folder(lab, project) / layer).glob("*.py")):
+                tree[f"grading/{lab}/{layer}.pack"] = _packed(files)
     tree["Makefile"] = released((project / "Makefile").read_text(), through, "Makefile").encode()
     tree |= _stubs_and_packs(
         project, [*_known_bugs(project, labs), *_telling_judges(project, tree)]
@@ -126,11 +127,13 @@ def _pack(project: Path, files: Iterable[Path]) -> Tree:
     for file in sorted(files):
         folders.setdefault(file.parent, []).append(file)
     return {
-        f"{folder.relative_to(project).as_posix()}.pack": packed_texts(
-            dict(text for file in inside for text in _to_pack(file))
-        )
+        f"{folder.relative_to(project).as_posix()}.pack": _packed(inside)
         for folder, inside in folders.items()
     }
+
+
+def _packed(files: Iterable[Path]) -> bytes:
+    return packed_texts(dict(text for file in files for text in _to_pack(file)))
 
 
 def _to_pack(file: Path) -> Iterator[tuple[str, str]]:
@@ -175,7 +178,8 @@ def leaks(project: Path, tree: Tree) -> Iterator[Leak]:
     open_lines = set(_lines(path.read_text() for path in (project / "src").rglob("*.py")))
     open_lines |= set(_lines(path.read_text() for path in grading.glob("lab*_*/given/**/*.py")))
     secret: dict[str, str] = {}
-    for file in sorted(grading.glob("lab*_*/reference/**/*.py")):
+    references = (solutions_folder(lab.name, project) for lab in grading.glob("lab*_*"))
+    for file in sorted(file for lab in references for file in lab.glob("reference/**/*.py")):
         source = file.read_text()
         lines, marked = source.splitlines(), set()
         for block in blocks(source, file.name):

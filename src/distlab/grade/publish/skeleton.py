@@ -1,4 +1,4 @@
-"""Skeletons: derives ``labs/`` from ``grading/labN/given`` and ``reference``, without the solutions.
+"""Skeletons: derives ``labs/`` from ``grading/labN/given`` and ``solutions/labN/reference``.
 
 A solution stands between two comment lines, which are those of nbgrader and Otter::
 
@@ -31,6 +31,7 @@ from msgspec import Struct
 
 from distlab.core.errors import DistlabError
 from distlab.core.overlay import is_there, modules_in, text_of
+from distlab.grade.solution import solutions_folder
 
 LINE_LENGTH = 100
 """The formatter's line length; keep it equal to ``line-length`` in pyproject.toml."""
@@ -202,9 +203,8 @@ def derived_tree(grading: Path, style: Style = Style.GUIDED) -> dict[str, bytes]
     """
     tree: dict[str, bytes] = {}
     for lab in sorted(grading.glob("lab*_*")):
-        skeletons = {
-            file.name: skeleton_of(file, style).encode() for file in modules_in(lab / "reference")
-        }
+        reference = solutions_folder(lab.name, grading.parent) / "reference"
+        skeletons = {file.name: skeleton_of(file, style).encode() for file in modules_in(reference)}
         given = {
             file.relative_to(lab / "given").as_posix(): file.read_bytes()
             for file in _files(lab / "given")

@@ -30,7 +30,7 @@ from distlab.grade.reports.result import Frame, Problem, State
 from distlab.grade.runs.blame import Again, blamed, last_returned, start_of_unset
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.sealed.errors import Crossed, IsolationBroken
-from distlab.grade.solution import Solution, root
+from distlab.grade.solution import Solution, lab_names, root, solutions_folder
 from distlab.old_names.fields import WithOldFields
 from distlab.sim import ProgramError, Runaway, Simulation
 from distlab.sim.simulation import Calls
@@ -312,7 +312,8 @@ def _is_students(file: str, solution: Solution) -> bool:
 def _touches_a_lab(error: BaseException) -> bool:
     """Whether the traceback passes through a lab's code: a bad message of the student's may have caused it."""
     files = [Path(summary.filename) for summary in traceback.extract_tb(error.__traceback__)]
-    return any(file.is_relative_to(root() / top) for file in files for top in ("labs", "grading"))
+    folders = [root() / "labs", root() / "grading", *map(solutions_folder, lab_names())]
+    return any(file.is_relative_to(folder) for file in files for folder in folders)
 
 
 def frame_at(file: str, line: int, function: str) -> Frame:

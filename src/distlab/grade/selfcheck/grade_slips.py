@@ -31,7 +31,7 @@ from distlab.grade.limits.machine_speed import slowness
 from distlab.grade.reports.result import Break, State
 from distlab.grade.selfcheck.omissions import Omission
 from distlab.grade.selfcheck.slips import Slip
-from distlab.grade.solution import load_lab, load_solution, root
+from distlab.grade.solution import load_lab, load_solution, root, solutions_folder
 
 SECONDS = 10.0
 """Processor seconds within which the grader must report a slip."""
@@ -99,9 +99,12 @@ def project_of_references(lab: str, solution: str = "reference") -> Iterator[Pat
     with tempfile.TemporaryDirectory(prefix="distlab-slips-") as folder:
         place = Path(folder).resolve()
         (place / "grading").symlink_to(judgement)
-        for layer in dict.fromkeys(("given", "reference", solution)):
+        ours = solutions_folder(lab)
+        for layer in dict.fromkeys(
+            (judgement / lab / "given", ours / "reference", ours / solution)
+        ):
             shutil.copytree(
-                judgement / lab / layer,
+                layer,
                 place / "labs" / lab,
                 ignore=shutil.ignore_patterns("__pycache__"),
                 dirs_exist_ok=True,

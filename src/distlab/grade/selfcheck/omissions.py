@@ -21,7 +21,7 @@ from msgspec import Struct, structs
 
 from distlab.grade.lab import Lab
 from distlab.grade.selfcheck.slips import Written, written
-from distlab.grade.solution import root
+from distlab.grade.solution import solutions_folder
 
 _WITHOUT_EFFECT = (
     ast.FunctionDef,
@@ -80,7 +80,7 @@ def omissions_of(lab: Lab, solution: str = "reference") -> list[Omission]:
     for function in written(lab, solution):
         of_module.setdefault(function.module, []).append(function)
     for module, functions in of_module.items():
-        source = (root() / "grading" / lab.name / solution / f"{module}.py").read_text()
+        source = (solutions_folder(lab.name) / solution / f"{module}.py").read_text()
         nodes = [n for n in ast.walk(ast.parse(source)) if isinstance(n, ast.stmt) and _counts(n)]
         for function in functions:
             inside = [n for n in nodes if function.first <= n.lineno <= function.last]
@@ -94,7 +94,7 @@ def omissions_of(lab: Lab, solution: str = "reference") -> list[Omission]:
 
 def idle_with_reason(lab: Lab, solution: str = "reference") -> dict[tuple[str, str, str], str]:
     """:attr:`Omission.key` -> why the statement stands in the solution though no promise misses it."""
-    file = root() / "grading" / lab.name / solution / "idle.toml"
+    file = solutions_folder(lab.name) / solution / "idle.toml"
     listed = tomllib.loads(file.read_text()) if file.exists() else {}
     return {
         (module, function, statement): reason

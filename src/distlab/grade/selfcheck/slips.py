@@ -17,7 +17,7 @@ from msgspec import Struct
 
 from distlab.grade.lab import Lab
 from distlab.grade.publish.skeleton import blocks
-from distlab.grade.solution import root
+from distlab.grade.solution import solutions_folder
 
 
 class Written(Struct, frozen=True):
@@ -98,7 +98,7 @@ def _is_simple(line: str) -> bool:
 def written(lab: Lab, solution: str = "reference") -> list[Written]:
     """The functions that students write, wholly or in part; of the alternative all functions."""
     found: list[Written] = []
-    for file in sorted((root() / "grading" / lab.name / solution).glob("*.py")):
+    for file in sorted((solutions_folder(lab.name) / solution).glob("*.py")):
         source = file.read_text()
         marked = [(block.first, block.last) for block in blocks(source, file.name)]
         if solution != "reference":

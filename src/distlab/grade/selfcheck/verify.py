@@ -21,7 +21,13 @@ from distlab.grade.lab import Lab, Part
 from distlab.grade.reports.result import PartResult, PromiseResult, State, found_by
 from distlab.grade.selfcheck.verify_mutant import Kill
 from distlab.grade.selfcheck.verify_names import Naming, sample
-from distlab.grade.solution import NoSuchThing, find_mutant, load_lab, load_solution, root
+from distlab.grade.solution import (
+    NoSuchThing,
+    find_mutant,
+    load_lab,
+    load_solution,
+    solutions_folder,
+)
 
 TOGETHER = 30
 """Mutants for each child process."""
@@ -132,7 +138,7 @@ def scope(lab: Lab, part: str = "") -> tuple[Sequence[Part], list[str]]:
 def correct_solutions(lab: Lab) -> list[str]:
     """Names of the lab's solutions that must get full points."""
     names = ("reference", "alternative")
-    return [name for name in names if (root() / "grading" / lab.name / name).is_dir()]
+    return [name for name in names if (solutions_folder(lab.name) / name).is_dir()]
 
 
 def variants_of(lab: Lab, part: Part) -> list[str]:
