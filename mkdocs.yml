@@ -98,7 +98,7 @@ nav:
       - instructors/index.md
       - instructors/course.md
       - instructors/class.md
-      - instructors/sealed.md
+      - instructors/sandbox.md
       - instructors/release.md
       - instructors/authoring.md
       - instructors/framework.md

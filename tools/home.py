@@ -32,7 +32,7 @@ def broken_run() -> str:
     lab = load_lab(LAB)
     part = lab.part(PART)
     promise = next(one for one in part.promises if one.code == PROMISE)
-    scenario = next(one.scenario for one in part.directed if one.name == SCHEDULE)
+    scenario = next(one.scenario for one in part.schedules if one.name == SCHEDULE)
     recording = record(part, load_solution(lab, part, BUG), scenario)
     run = recording.performance.run
     assert run is not None

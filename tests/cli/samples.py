@@ -199,7 +199,7 @@ LAB3 = LabResult(
 LAB0 = LabResult(0, "lab0_rpc", "RPC over an unreliable network", (part("A", "Framing", PASSED),))
 LAB1 = LabResult(1, "lab1_mapreduce", "MapReduce", (part("B", "Master and workers", CRASHED),))
 LAB4 = LabResult(4, "lab4_transactions", "Transactions", (part("A", "WAL and 2PC", NOT_STARTED),))
-REPORT = Report((LAB0, LAB1, LAB3, LAB4), "0.1.0", 1, "own", "oracle", seconds=14.2)
+REPORT = Report((LAB0, LAB1, LAB3, LAB4), "0.1.0", 1, "own", "reference", seconds=14.2)
 EVERY_STATE = (PASSED, FAILED, UNKNOWN, CRASHED, HANGS, DIFFERS, NOT_STARTED)
 
 

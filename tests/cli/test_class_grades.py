@@ -12,12 +12,12 @@ from distlab.grade.classroom.course import Record
 from distlab.grade.classroom.lateness import lateness
 from distlab.grade.classroom.rosters import Roster
 from distlab.grade.classroom.sheets import NoTable
-from distlab.grade.sealed.confine import level
+from distlab.grade.sandbox.confine import level
 from distlab.grade.solution import root
 
 MORE = """
 from grading.lab0_rpc import LAB
-SCHEDULES += [Schedule(one.name, "B", one.scenario) for one in LAB.part("B").directed[:4]]
+SCHEDULES += [Schedule(one.name, "B", one.scenario) for one in LAB.part("B").schedules[:4]]
 """
 
 

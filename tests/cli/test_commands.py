@@ -424,12 +424,12 @@ def test_one_schedule_alone_is_run_and_changes_nothing_else(toy: Toy) -> None:
     assert "there is no schedule" in toy.run("grade", "--lab", "9", "--schedule", "x y").stderr
 
 
-def with_an_exam(toy: Toy) -> None:
+def with_a_unit_test(toy: Toy) -> None:
     """Give the toy's promise an exam."""
     part = toy.root / "grading/lab9_toy/storing/__init__.py"
-    exam = """
+    unit_test = """
 from distlab.check import Verdict, broken, kept
-from distlab.grade.lab import Exam
+from distlab.grade.lab import UnitTest
 from distlab.grade.solution import Solution
 from msgspec.structs import replace
 
@@ -439,14 +439,14 @@ def answers(solution: Solution) -> Verdict:
     return kept() if got == 42 else broken("ANSWER", expected="42", got=str(got))
 
 
-PROMISE = replace(PARTS[0].promises[0], exams=(Exam("six by seven", answers),))
+PROMISE = replace(PARTS[0].promises[0], unit_tests=(UnitTest("six by seven", answers),))
 PARTS = (replace(PARTS[0], promises=(PROMISE,)),)
 """
-    part.write_text(part.read_text() + exam)
+    part.write_text(part.read_text() + unit_test)
 
 
-def test_after_a_failed_exam_every_command_knows_of_it(toy: Toy) -> None:
-    with_an_exam(toy)
+def test_after_a_failed_unit_test_every_command_knows_of_it(toy: Toy) -> None:
+    with_a_unit_test(toy)
     toy.write("ANSWER = 54\n" + reference())
     for grading in (["grade"], ["grade", "--lab", "9"]):
         shutil.rmtree(toy.root / ".distlab", ignore_errors=True)

@@ -24,6 +24,6 @@ def test_a_part_means_all_of_its_pieces(
     lab = load_lab("2")
     promises = (PromiseResult(broken, "", 6, State.FAILED),) if broken else ()
     graded = LabResult(2, lab.name, "", (PartResult("D2", "", (), promises),))
-    report = Report((graded,), "", 1, "own", "oracle")
+    report = Report((graded,), "", 1, "own", "reference")
     monkeypatch.setattr(hint, "last_report", lambda: report)
     assert hint._chosen(lab, part, "", hints.load(hints_file(lab.name))) == meant

@@ -118,6 +118,6 @@ def test_a_mutant_of_another_part_is_refused() -> None:
 
 
 def test_solutions_and_mutants_are_verified_sealed(toy: Toy) -> None:
-    done = toy.run(*QUICK, "--sealed")
+    done = toy.run(*QUICK, "--sandbox")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "all as it should be" in done.stdout

@@ -70,17 +70,17 @@ distlab  4 labs, seed 1
 
 
 def test_what_was_only_graded_part_by_part_is_to_be_graded_together() -> None:
-    apart = text(Overview(s.apart("oracle")))
+    apart = text(Overview(s.apart("reference")))
     assert "lab5 apart  ██████████    12/12   each part done by itself" in apart
     assert "Next: make grade LAB=5 PRIOR=own" in apart
     assert "have not been graded together yet" in apart
-    shown = text(NextStep(s.apart("oracle"), s.apart("oracle").labs[1]))
+    shown = text(NextStep(s.apart("reference"), s.apart("reference").labs[1]))
     assert shown.startswith(
         "  next     make grade LAB=5 PRIOR=own\n  Your parts have not been graded"
     )
-    pieces = text(NextStep(s.apart("oracle"), s.apart("oracle").labs[1], "D"))
+    pieces = text(NextStep(s.apart("reference"), s.apart("reference").labs[1], "D"))
     assert "make grade LAB=5 PART=d PRIOR=own" in pieces
-    assert "each part done by itself" in progress_page(s.apart("oracle"))
+    assert "each part done by itself" in progress_page(s.apart("reference"))
 
 
 def test_what_was_graded_together_is_done() -> None:
@@ -92,9 +92,9 @@ def test_what_was_graded_together_is_done() -> None:
 
 
 def test_our_own_solutions_and_labs_of_one_part_need_not_be_graded_together() -> None:
-    ours = msgspec.structs.replace(s.apart("oracle"), solution="reference")
+    ours = msgspec.structs.replace(s.apart("reference"), solution="reference")
     assert "PRIOR" not in text(Overview(ours))
-    one = msgspec.structs.replace(s.apart("oracle"), labs=s.apart("oracle").labs[:1])
+    one = msgspec.structs.replace(s.apart("reference"), labs=s.apart("reference").labs[:1])
     assert "PRIOR" not in text(Overview(one))
 
 
@@ -117,7 +117,7 @@ def test_whoever_has_written_one_half_is_told_that_it_stands() -> None:
     )
     part = s.part("C", "Crashes", begun, runs=1)
     page = text(LabPage(msgspec.structs.replace(s.LAB3, parts=(part,))))
-    assert "3 exams passed so far; go on in" in page
+    assert "3 unit tests passed so far; go on in" in page
     assert "read     docs/labs/lab3.md" in page
 
 
@@ -168,17 +168,17 @@ def test_a_run_of_several_modules_is_filed_under_its_part() -> None:
     assert f"{s.FILE}:42" in shown
 
 
-def test_an_exam_is_filed_under_the_module_that_it_is_about() -> None:
+def test_a_unit_test_is_filed_under_the_module_that_it_is_about() -> None:
     assert s.FAILED.broken is not None
-    exam = msgspec.structs.replace(
+    unit_test = msgspec.structs.replace(
         s.FAILED.broken, found="exam: x", decisive=(), module="labs/lab3_register/quorum.py"
     )
-    shown = text(failure(msgspec.structs.replace(s.FAILED, broken=exam), Evidence()))
+    shown = text(failure(msgspec.structs.replace(s.FAILED, broken=unit_test), Evidence()))
     assert shown.splitlines()[0].endswith("labs/lab3_register/quorum.py")
 
 
 def test_what_is_to_be_graded_again_is_graded_as_it_was() -> None:
-    assert as_asked(s.apart("oracle")) == ""
+    assert as_asked(s.apart("reference")) == ""
     assert as_asked(s.apart("own")) == " PRIOR=own"
     asked = msgspec.structs.replace(s.REPORT, seed=7, solution="reference")
     assert as_asked(asked) == " SEED=7 SOLUTION=reference"
@@ -218,15 +218,15 @@ def test_a_crash_names_the_students_frames_and_what_was_handled() -> None:
     assert "costs MR-S4, MR-S5" in shown
 
 
-def test_an_exam_of_a_node_shows_what_it_was_told_and_said() -> None:
+def test_a_unit_test_of_a_node_shows_what_it_was_told_and_said() -> None:
     story = ("0 ms: Write(value=1) from client", f"   says Written({'x' * 99}) to client")
-    exam = msgspec.structs.replace(s.FAILED.broken, found="exam: x", decisive=(), story=story)
-    shown = text(failure(msgspec.structs.replace(s.FAILED, broken=exam), Evidence()))
+    unit_test = msgspec.structs.replace(s.FAILED.broken, found="exam: x", decisive=(), story=story)
+    shown = text(failure(msgspec.structs.replace(s.FAILED, broken=unit_test), Evidence()))
     assert "What the node was told before, and what it said:\n  0 ms: Write(value=1)" in shown
     assert max(map(len, shown.splitlines())) <= 80
 
 
-def test_a_crash_is_filed_under_no_promise_unless_an_exam_of_it_crashed() -> None:
+def test_a_crash_is_filed_under_no_promise_unless_a_unit_test_of_it_crashed() -> None:
     hinted = Evidence(hints=3)
     shown = text(failure(s.CRASHED, hinted))
     assert "Promise:" not in shown

@@ -22,7 +22,7 @@ def test_a_correct_solution_passes_the_example_judge_and_unit_test(name: str) ->
         exec(block, page)
 
     page["joins"](solution)
-    for schedule in (part.directed[0], page["DELAYED_REPLY"]):
+    for schedule in (part.schedules[0], page["DELAYED_REPLY"]):
         run = perform(part, solution, schedule.scenario).run
         assert run is not None
         assert page["commits_in_its_generation"](run).is_kept

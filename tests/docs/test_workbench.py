@@ -90,7 +90,9 @@ def test_a_wrong_program_is_shown_with_its_line_and_its_run(page: Page) -> None:
     assert graded(page, replay, echo=echo) == "Replay: fixed"
 
 
-def test_a_broken_promise_is_shown_with_what_was_printed_in_its_run_or_exam(page: Page) -> None:
+def test_a_broken_promise_is_shown_with_what_was_printed_in_its_run_or_unit_test(
+    page: Page,
+) -> None:
     sources = {name: (REFERENCE / f"{name}.py").read_text() for name in ("framing", "echo")}
     deaf = sources["echo"].replace("if frame is None:", "print('<heard>')\n        if True:")
     assert graded(page, **sources | {"echo": deaf}).endswith("of 15 points")

@@ -38,7 +38,7 @@ from tests.examples.raft_election import (
 MEMBERS = tuple(Address(f"n{i}") for i in range(5))
 CONFIG = VoterConfig(members=MEMBERS)
 SEEDS = range(60)
-TROUBLE = 3 * SECOND  # this long everything goes wrong
+FAULT_KINDS = 3 * SECOND  # this long everything goes wrong
 PEACE = 2 * SECOND  # this soon afterwards all agree
 
 
@@ -119,11 +119,11 @@ def trouble(seed: int) -> Plan:
                 reboot(one),
             )
         )
-        faults.append(Fault(At(dice.randint(0, TROUBLE)), action))
+        faults.append(Fault(At(dice.randint(0, FAULT_KINDS)), action))
         for _ in range(2):
             verb, what = dice.choice((("send", "VoteReply"), ("send", "RequestVote"), ("sync", "")))
             faults.append(Fault(Doing(one, verb, what, dice.randint(2, 8)), reboot(one)))
-    return Plan(tuple(faults), heal_at=TROUBLE)
+    return Plan(tuple(faults), heal_at=FAULT_KINDS)
 
 
 def wanted_by_two(seed: int) -> Plan:
@@ -131,11 +131,11 @@ def wanted_by_two(seed: int) -> Plan:
     dice = random.Random(seed)
     bridge, a, b, c, d = MEMBERS
     loses_power = Crash(bridge, dice.randint(1 * MS, 30 * MS), Survival.NOTHING)
-    apart = Partition(((bridge, a, b), (bridge, c, d)), TROUBLE)
+    apart = Partition(((bridge, a, b), (bridge, c, d)), FAULT_KINDS)
     crashes = (
         Fault(Doing(bridge, "send", "VoteReply", n), loses_power) for n in (2, 3, 5, 8, 13, 21)
     )
-    return Plan((Fault(At(0), apart), *crashes), heal_at=TROUBLE)
+    return Plan((Fault(At(0), apart), *crashes), heal_at=FAULT_KINDS)
 
 
 @cache
@@ -151,7 +151,7 @@ def run(seed: int) -> Simulation:
         straggle_by=100 * MS,
     )
     sim = Simulation(cluster, plan, noise, record=EVERYTHING)
-    sim.run(until=TROUBLE + PEACE)
+    sim.run(until=FAULT_KINDS + PEACE)
     return sim
 
 

@@ -9,17 +9,17 @@ import pytest
 
 from distlab.check import unknown
 from distlab.core import MS, Address, Message, Node, Ok, Operation, Ticket, Timer
-from distlab.grade import exams
-from distlab.grade.exams import (
+from distlab.grade import unit_tests
+from distlab.grade.unit_tests import (
     MOMENT,
     STEPS_TOLD,
     Bench,
     Wrong,
-    exam,
     expect,
     last_story,
     require,
     sent,
+    unit_test,
 )
 
 
@@ -72,7 +72,7 @@ class WithStore(Bench):
 
 
 def test_the_example_runs() -> None:
-    result = doctest.testmod(exams)
+    result = doctest.testmod(unit_tests)
     assert result.attempted > 0
     assert result.failed == 0
 
@@ -116,7 +116,7 @@ def test_neighbours_answer_while_time_passes() -> None:
 
 
 def verdict_of(check: Any, code: str = "") -> Any:
-    return exam("an exam", check, code=code).check(None)  # type: ignore[arg-type]
+    return unit_test("an exam", check, code=code).check(None)  # type: ignore[arg-type]
 
 
 def test_who_does_not_complain_is_content() -> None:
@@ -134,7 +134,7 @@ def test_a_complaint_says_why_what_was_wanted_and_what_came(check: Any) -> None:
     assert (verdict.reason, verdict.expected, verdict.got) == ("one", "1", "2")
 
 
-def test_an_exam_may_say_that_it_cannot_say() -> None:
+def test_a_unit_test_may_say_that_it_cannot_say() -> None:
     assert verdict_of(lambda _: unknown("no disk")) == unknown("no disk")
 
 
@@ -163,7 +163,7 @@ def test_a_complaint_repeats_the_last_steps(steps: list[str], told: str) -> None
     assert Wrong("it is gone", steps=steps).verdict.reason == told
 
 
-def test_the_last_story_is_what_a_node_was_told_and_said_and_ends_with_the_exam() -> None:
+def test_the_last_story_is_what_a_node_was_told_and_said_and_ends_with_the_unit_test() -> None:
     def check(_: object) -> None:
         late = Bench(Late)
         late.deliver(Ask(3), "client")

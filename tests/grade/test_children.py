@@ -25,7 +25,7 @@ def test_each_request_has_a_fresh_process_and_each_hash_seed_one_server(
     monkeypatch.setenv("DISTLAB_ROOT", str(root))
     with open_children() as children:
         for hash_seed in ("0", "0", "7"):
-            ask = TakeDigests("lab9_toy", "A", "own", "oracle", 1)
+            ask = TakeDigests("lab9_toy", "A", "own", "reference", 1)
             assert isinstance(children.ask(ask, hash_seed), Digests)
     rows = [line.split() for line in told.read_text().splitlines()]
     processes, servers, hashes, were_here = zip(*rows, strict=True)

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from distlab.cli import program
-from distlab.grade.sealed import confine, handle
+from distlab.grade.sandbox import confine, handle
 
 
 @pytest.fixture(autouse=True)
@@ -29,7 +29,7 @@ def test_another_system_is_told_what_sealing_needs(
         confine.confine([])
     confine.die_with_parent()
     assert (
-        program.run(["class", str(tmp_path), "--out", str(tmp_path / "out"), "--partly-sealed"])
+        program.run(["class", str(tmp_path), "--out", str(tmp_path / "out"), "--partial-sandbox"])
         == 3
     )
     assert "sealed grading needs Linux, and this is Darwin" in capsys.readouterr().err

@@ -9,7 +9,7 @@ import pytest
 
 from distlab.check import broken, kept
 from distlab.grade.engine.grading import Grading
-from distlab.grade.lab import Exam, Part, Promise, Situation
+from distlab.grade.lab import Part, Promise, Situation, UnitTest
 from distlab.grade.reports.result import Frame, PartResult, Problem, State
 from distlab.grade.runs.crashes import FIRST, MOST_STUCK, CrashedRuns
 from distlab.grade.scenario import Scenario
@@ -109,21 +109,23 @@ def test_what_is_not_written_yet_is_known_after_one_run() -> None:
 # -- which promises, in small ------------------------------------------------------------------------------------------
 
 
-def about(code: str, points: int, *situations: str, exams: int = 0) -> Promise:
+def about(code: str, points: int, *situations: str, unit_tests: int = 0) -> Promise:
     """A promise that is kept unless the run, a set of words, has "not CODE" in it."""
 
     def judge(run: Any) -> Any:
         return broken("so it is") if f"not {code}" in run else kept()
 
     needs = [Situation(name, lambda run, name=name: name in run) for name in situations]  # type: ignore[misc]
-    exam = Exam("an exam", lambda solution: kept())
-    return Promise(code, code, points, judge=judge, needs=needs, exams=(exam,) * exams)
+    unit_test = UnitTest("an exam", lambda solution: kept())
+    return Promise(
+        code, code, points, judge=judge, needs=needs, unit_tests=(unit_test,) * unit_tests
+    )
 
 
 PROMISES = (
     about("X-S1", 5, "a crash"),
     about("X-S2", 3, "a loss", "a crash"),
-    about("X-S3", 4, exams=1),
+    about("X-S3", 4, unit_tests=1),
 )
 
 

@@ -27,7 +27,7 @@ def saved(tmp_path, monkeypatch):
 def test_a_bug_that_needs_three_restarts_is_found_and_minimized(monkeypatch, saved):
     lab = load_lab("lab0")
     whole = lab.part("B")
-    part = replace(whole, directed=whole.directed[:1], draw=None, runs=0)
+    part = replace(whole, schedules=whole.schedules[:1], generate=None, runs=0)
     solution = load_solution(lab, part, "reference")
     server = solution.module("server").Server
     on_start = server.on_start

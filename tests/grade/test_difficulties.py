@@ -15,7 +15,7 @@ def student(name: str, *states: State, reason: str = "", size: str = "") -> Reco
         for n, state in enumerate(states)
     )
     part = PartResult("A", "Frames", (), promises)
-    report = Report((LabResult(0, "lab0_x", "", (part,)),), "1", 1, "own", "oracle")
+    report = Report((LabResult(0, "lab0_x", "", (part,)),), "1", 1, "own", "reference")
     return Record(name, name, "", report)
 
 

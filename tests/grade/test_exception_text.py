@@ -10,7 +10,7 @@ import pytest
 from distlab.cli.views.class_page import _is_suspicious
 from distlab.grade.engine.grading import Grading
 from distlab.grade.reports.result import Break, PartResult, Problem
-from distlab.grade.sealed.solution import load_sealed
+from distlab.grade.sandbox.solution import load_sandboxed
 from distlab.grade.solution import load_lab, load_solution, root
 
 LINE = "self.last_id += 1"
@@ -44,7 +44,7 @@ def is_marked(result: PartResult) -> bool:
     return any(_is_suspicious(p.broken) for p in result.promises if p.broken)
 
 
-@pytest.mark.parametrize("load", [load_solution, load_sealed])
+@pytest.mark.parametrize("load", [load_solution, load_sandboxed])
 def test_the_text_of_an_exception_does_not_matter(graded, load) -> None:
     ordinary = graded("raise ValueError('x')", load)
     alarming = graded("raise ValueError('isolation: Permission denied')", load)
@@ -53,13 +53,13 @@ def test_the_text_of_an_exception_does_not_matter(graded, load) -> None:
 
 
 def test_a_program_that_ends_its_process_is_marked_and_loses_more(graded) -> None:
-    result = graded("import os; os._exit(0)", load_sealed)
-    assert result.earned < graded("raise ValueError('x')", load_sealed).earned
+    result = graded("import os; os._exit(0)", load_sandboxed)
+    assert result.earned < graded("raise ValueError('x')", load_sandboxed).earned
     assert is_marked(result)
 
 
 def test_a_call_that_the_sandbox_denies_is_marked(graded) -> None:
-    assert is_marked(graded("open(__file__ + '.log', 'w')", load_sealed))
+    assert is_marked(graded("open(__file__ + '.log', 'w')", load_sandboxed))
 
 
 def test_a_stored_problem_without_the_new_fields_loads_and_keeps_its_mark() -> None:

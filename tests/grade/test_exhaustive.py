@@ -14,8 +14,8 @@ from msgspec.structs import replace
 
 (PART,) = PARTS
 (PROMISE,) = PART.promises
-PROMISES = (replace(PROMISE, needs=(), exams=()),)
-PARTS = (replace(PART, directed=(), runs=0, exhaustive=(ONE_CRASH,), promises=PROMISES),)
+PROMISES = (replace(PROMISE, needs=(), unit_tests=()),)
+PARTS = (replace(PART, schedules=(), runs=0, exhaustive=(ONE_CRASH,), promises=PROMISES),)
 """
 
 

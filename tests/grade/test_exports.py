@@ -26,7 +26,7 @@ def with_text(text: str) -> Report:
     """A report in which a student's program says ``text``."""
     promise = s.promise("X-1", "a title", 5, State.FAILED, broken=Break(text, "run 1"))
     return Report(
-        (LabResult(9, "lab9_x", "X", (s.part("A", "X", promise),)),), "0.1.0", 1, "own", "oracle"
+        (LabResult(9, "lab9_x", "X", (s.part("A", "X", promise),)),), "0.1.0", 1, "own", "reference"
     )
 
 

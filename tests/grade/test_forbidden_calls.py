@@ -1,4 +1,4 @@
-"""At home a program may do what sealed grading refuses: the report names it, and ``--sealed`` shows what it costs."""
+"""At home a program may do what sealed grading refuses: the report names it, and ``--sandbox`` shows what it costs."""
 
 from pathlib import Path
 
@@ -44,13 +44,13 @@ def test_sealed_grading_says_at_home_what_a_class_would(tmp_path: Path) -> None:
     line = "import time; time.sleep(0.001)"
     root = tree(tmp_path, reference().replace(HANDLER, f"        {line}\n{HANDLER}"))
     assert grade(root).earned == 10
-    sealed = promise(grade(root, isolation="sealed"))
-    assert (sealed.state, sealed.earned) == (State.CRASHED, 0)
+    sandboxed = promise(grade(root, isolation="sealed"))
+    assert (sandboxed.state, sandboxed.earned) == (State.CRASHED, 0)
 
 
 def test_where_there_are_no_walls_a_sentence_says_so(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("sys.platform", "darwin")
-    assert program.run(["grade", "--lab", "0", "--sealed"]) == 3
+    assert program.run(["grade", "--lab", "0", "--sandbox"]) == 3
     assert "sealed grading needs Linux" in capsys.readouterr().err

@@ -121,7 +121,7 @@ def test_bugs_and_schedules_have_names_of_their_own(name: str) -> None:
         [bug.name for bug in lab.mutants()],
         # One variant may be listed for two parts.
         [name for name, _ in {(variant.name, id(variant.by)) for variant in lab.variants()}],
-        *([directed.name for directed in part.directed] for part in lab.parts),
+        *([directed.name for directed in part.schedules] for part in lab.parts),
     ):
         assert not [name for name, times in Counter(names).items() if times > 1]
 

@@ -15,7 +15,7 @@ def test_a_shared_beginning_changes_no_verdict() -> None:
     """A bug that only random runs can show, since the schedules written for it are left out."""
     lab = load_lab("0")
     whole = lab.part("B")
-    part = msgspec.structs.replace(whole, directed=whole.directed[:4])
+    part = msgspec.structs.replace(whole, schedules=whole.schedules[:4])
     load_solution(lab, part, "reference")
     bug = next(mutant for mutant in lab.mutants() if mutant.part == "B")
     solution = load_solution(lab, part, f"mutant:{bug.name}")

@@ -6,7 +6,7 @@ from distlab.grade.classroom.course import Origin, Record
 from distlab.grade.classroom.merging import apart, merged
 from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 
-HERE = Origin("2.0", "seed 1", "sealed", "oracle", "the normal budget", processor_seconds=1.0)
+HERE = Origin("2.0", "seed 1", "sealed", "reference", "the normal budget", processor_seconds=1.0)
 
 
 def graded(key: str, seed: int = 1, **parts: int) -> Record:
@@ -21,7 +21,7 @@ def graded(key: str, seed: int = 1, **parts: int) -> Record:
         labs.append(LabResult(number, f"lab{number}_x", "", results))
     origin = replace(HERE, key=key, work=key, seeds=f"seed {seed}")
     origins = {name[1:]: origin for name in parts}
-    report = Report(tuple(labs), "2.0", seed, "own", "oracle")
+    report = Report(tuple(labs), "2.0", seed, "own", "reference")
     return Record("ada", "ada", key, report, work=key, origins=origins)
 
 

@@ -69,7 +69,7 @@ def test_a_page_leads_back_and_on() -> None:
     ]
 
 
-def test_a_bug_without_a_run_says_what_the_exam_said() -> None:
+def test_a_bug_without_a_run_says_what_the_unit_test_said() -> None:
     page = page_of("lab0_rpc", "zlibs-crc")
     assert "<dt>Expected<dd>0xe3069283" in page
     assert "exam:" in page

@@ -50,7 +50,7 @@ def test_a_namesake_is_named(
 ) -> None:
     project(tmp_path, monkeypatch, name, **{module: more})
     lab = load_lab(name)
-    (found,) = name_clashes(lab, lab.part(code), "oracle")
+    (found,) = name_clashes(lab, lab.part(code), "reference")
     assert f"{module}.py:" in str(found)
     assert told in str(found)
 
@@ -62,7 +62,7 @@ def test_what_is_meant_to_be_overridden_is_no_namesake(
     project(tmp_path, monkeypatch, name)
     lab = load_lab(name)
     assert {
-        part.code: found for part in lab.parts if (found := name_clashes(lab, part, "oracle"))
+        part.code: found for part in lab.parts if (found := name_clashes(lab, part, "reference"))
     } == {}
 
 

@@ -7,11 +7,11 @@ import pytest
 from distlab.core import MS, Node
 from distlab.faults import At
 from distlab.grade.engine.grading import Grading
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.reports.result import State
 from distlab.grade.runs.one_more_fault import POINTS, OneMoreFault
 from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_lab, load_solution
-from distlab.grade.trouble import ALL_TROUBLE
 from distlab.trace import NOTICED
 from tests.grade.toygrader import grade, promise, reference, tree
 
@@ -32,11 +32,11 @@ def test_the_plan_ends_after_all_its_faults() -> None:
     lab = load_lab("lab2")
     part = lab.part("A")
     name = "old segments go, and the power with them, 0"
-    schedule = next(schedule for schedule in part.directed if schedule.name == name)
+    schedule = next(schedule for schedule in part.schedules if schedule.name == name)
     assert schedule.scenario.plan.heal_at is None
     solution = load_solution(lab, part, "reference")
     shown = perform(part, solution, schedule.scenario, record=NOTICED | part.record | POINTS)
-    more = OneMoreFault(ALL_TROUBLE, frozenset(f"{lab.package}.{m}" for m in part.modules))
+    more = OneMoreFault(ALL_FAULTS, frozenset(f"{lab.package}.{m}" for m in part.modules))
     more.note(name, shown)
     plans = [scenario.plan for _, scenario in more.scenarios()]
     assert plans

@@ -30,7 +30,7 @@ def test_a_letter_means_all_pieces_of_its_part(code: str, wanted: str, is_meant:
     ("lab", "part"), [("2", "d"), ("2", "d1"), ("", "2d1"), ("2d1", ""), ("lab2", "2D")]
 )
 def test_a_piece_is_found_by_any_of_its_names(lab: str, part: str) -> None:
-    request = chosen(lab, part, "", 1, "own", "oracle")
+    request = chosen(lab, part, "", 1, "own", "reference")
     assert request.labs == ("lab2_log",)
     assert request.part.upper() in ("D", "D1")
 

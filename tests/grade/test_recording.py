@@ -16,7 +16,7 @@ def test_a_run_with_states_too_large_to_write_is_recorded_without_them(
     lab = load_lab("4")
     part = lab.part("D")
     solution = load_solution(lab, part, "reference")
-    scenario = part.directed[0].scenario
+    scenario = part.schedules[0].scenario
     assert recording.record(part, solution, scenario).states
 
     def endless(state: dict[str, Any]) -> list[str]:

@@ -19,7 +19,7 @@ def redelivered_runs(lab_name, code):
     solution = load_solution(lab, part, "reference")
     record = NOTICED | part.record | POINTS
     redelivery = Redelivery(part)
-    for schedule in part.directed:
+    for schedule in part.schedules:
         shown = perform(part, solution, schedule.scenario, record=record)
         redelivery.note(schedule.name, shown, OneMoreFault.of(lab, part).targets(shown.run))
     for _, scenario in redelivery.scenarios():
@@ -60,7 +60,7 @@ def test_request_ids_that_restart_after_a_crash_are_caught_unless_the_part_allow
 def test_every_part_whose_links_duplicate_datagrams_has_redelivery(name):
     lab = load_lab(name)
     for part in lab.parts:
-        if part.draw is None or allows_redelivery(part.trouble):
+        if part.generate is None or allows_redelivery(part.faults):
             continue
         scenarios = (random_scenario(lab, part, 1, number) for number in range(20))
         noisy = next((scenario for scenario in scenarios if scenario.noise.duplicate), None)
@@ -76,7 +76,9 @@ def test_a_worker_that_stays_slow_does_not_make_the_run_endless():
     lab = load_lab("lab1")
     part = lab.part("D")
     solution = load_solution(lab, part, "reference")
-    (slow,) = (s for s in part.directed if s.name == "one worker becomes slow for the reduce phase")
+    (slow,) = (
+        s for s in part.schedules if s.name == "one worker becomes slow for the reduce phase"
+    )
     shown = perform(part, solution, slow.scenario, record=NOTICED | part.record | POINTS)
     redelivery = Redelivery(part)
     redelivery.note(slow.name, shown, OneMoreFault.of(lab, part).targets(shown.run))

@@ -7,7 +7,7 @@ import pytest
 from distlab.core import MS
 from distlab.core.solo import Solo
 from grading.lab2_log.groups import fakes as group_fakes
-from grading.lab2_log.groups.exams.scripted import P0, P1, SOON, Coordinator
+from grading.lab2_log.groups.unit_tests.scripted import P0, P1, SOON, Coordinator
 from grading.lab4_transactions.logtx import fakes as txn_fakes
 from labs.lab2_log import group_log, groups
 from labs.lab4_transactions import logtx, txn_log

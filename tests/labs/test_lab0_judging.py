@@ -224,16 +224,16 @@ def test_an_unusual_program_that_is_right_passes(
 @pytest.mark.parametrize("code", "ABCD")
 def test_what_is_drawn_can_be_saved_and_is_healed(lab: Lab, code: str) -> None:
     part = lab.part(code)
-    assert part.draw is not None
+    assert part.generate is not None
     for number in range(100):
-        scenario = part.draw(stream(1, "test", number))
+        scenario = part.generate(stream(1, "test", number))
         assert Scenario.from_json(scenario.to_json()) == scenario
         assert code == "A" or scenario.plan.heal_at is not None
 
 
 @pytest.mark.parametrize("code", "ABCD")
 def test_the_same_draw_gives_the_same_scenario(lab: Lab, code: str) -> None:
-    draw = lab.part(code).draw
+    draw = lab.part(code).generate
     assert draw is not None
     assert draw(Random(7)) == draw(Random(7))
 
@@ -241,15 +241,15 @@ def test_the_same_draw_gives_the_same_scenario(lab: Lab, code: str) -> None:
 def test_simpler_shapes_have_less_damage_and_fewer_nodes(lab: Lab) -> None:
     for code, size in (("A", lambda s: len(str(s.shape))), ("B", lambda s: sum(s.shape.values()))):
         part = lab.part(code)
-        assert part.draw is not None
+        assert part.generate is not None
         for number in range(50):
-            scenario = part.draw(stream(1, "test", number))
+            scenario = part.generate(stream(1, "test", number))
             assert all(size(smaller) < size(scenario) for smaller in part.shapes(scenario))
 
 
 def test_every_part_opens_with_a_schedule_without_faults(lab: Lab) -> None:
     for part in lab.parts:
-        first = part.directed[0].scenario
+        first = part.schedules[0].scenario
         assert first.plan.faults == ()
         assert not any(first.shape.get(way) for way in ("queries", "responses"))
 

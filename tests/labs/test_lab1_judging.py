@@ -180,24 +180,28 @@ def test_points_are_those_of_the_curriculum(lab: Lab) -> None:
     assert [part.points for part in lab.parts] == [25, 25, 45, 25, 30]
 
 
-def test_an_exam_says_shortly_what_it_expected_and_what_it_got(lab: Lab) -> None:
+def test_a_unit_test_says_shortly_what_it_expected_and_what_it_got(lab: Lab) -> None:
     part = lab.part("A")
     load_solution(lab, part, "reference")
     names = [mutant.name for mutant in lab.mutants() if mutant.part == "A"]
     broken = 0
     for name in names[::3]:
         solution = load_solution(lab, part, f"mutant:{name}")
-        for exam in (exam for promise in part.promises for exam in promise.exams):
-            assert f"{exam.module}.py" in {file.name for file in solution.folders[0].glob("*.py")}
+        for unit_test in (
+            unit_test for promise in part.promises for unit_test in promise.unit_tests
+        ):
+            assert f"{unit_test.module}.py" in {
+                file.name for file in solution.folders[0].glob("*.py")
+            }
             try:
                 with solution.limited(0.5):
-                    verdict = exam.check(solution)
+                    verdict = unit_test.check(solution)
             except Stuck:
                 continue
             if verdict.is_broken:
                 broken += 1
-                assert verdict.expected, (name, exam.name)
-                assert verdict.got, (name, exam.name)
+                assert verdict.expected, (name, unit_test.name)
+                assert verdict.got, (name, unit_test.name)
                 assert max(len(verdict.reason), len(verdict.expected), len(verdict.got)) < 240, name
     assert broken >= 5
 
@@ -205,7 +209,7 @@ def test_an_exam_says_shortly_what_it_expected_and_what_it_got(lab: Lab) -> None
 def test_a_straggler_matters_without_backups(lab: Lab) -> None:
     part = lab.part("D")
     solution = load_solution(lab, part, "reference")
-    (slow,) = [d for d in part.directed if d.name == "one worker is ten times slower"]
+    (slow,) = [d for d in part.schedules if d.name == "one worker is ten times slower"]
     run = perform(part, solution, slow.scenario).run
     assert run is not None
     assert run.notes["without backups"]() > 2 * run.notes["baseline"]
@@ -224,9 +228,9 @@ def test_a_kill_is_dear_where_earlier_parts_are_wasteful(
 
 def test_drawn_scenarios_are_the_same_for_the_same_numbers(lab: Lab) -> None:
     for part in lab.parts:
-        assert part.draw is not None
-        assert part.draw(Random(5)) == part.draw(Random(5))
-        assert part.draw(Random(5)) != part.draw(Random(6))
+        assert part.generate is not None
+        assert part.generate(Random(5)) == part.generate(Random(5))
+        assert part.generate(Random(5)) != part.generate(Random(6))
 
 
 def test_every_promise_has_three_hints_and_a_place_in_the_handout(lab: Lab) -> None:

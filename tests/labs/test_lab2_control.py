@@ -10,8 +10,8 @@ from distlab.explore import Finding, explore
 from distlab.faults import At, Crash, Fault, Plan
 from distlab.grade.runs.exhaustive import search
 from distlab.grade.runs.perform import perform
+from distlab.grade.sandbox.solution import load_sandboxed
 from distlab.grade.scenario import Scenario
-from distlab.grade.sealed.solution import load_sealed
 from distlab.grade.solution import load_lab
 from grading.lab2_log.controller import PART_E, cluster, model
 from grading.lab2_log.controller.generate import ending
@@ -20,12 +20,12 @@ from tests.labs.lab2 import Modules, broker, sent, state
 from tests.labs.lab2 import lab as lab  # a fixture
 from tests.labs.lab2 import reference as reference
 
-EXAMS = [exam for promise in PART_E.promises for exam in promise.exams]
+UNIT_TESTS = [unit_test for promise in PART_E.promises for unit_test in promise.unit_tests]
 
 
-@pytest.mark.parametrize("exam", EXAMS, ids=lambda exam: exam.name)
-def test_both_solutions_pass_the_exams(lab: Modules, exam: object) -> None:
-    assert exam.check(lab.solution).is_kept
+@pytest.mark.parametrize("unit_test", UNIT_TESTS, ids=lambda unit_test: unit_test.name)
+def test_both_solutions_pass_the_unit_tests(lab: Modules, unit_test: object) -> None:
+    assert unit_test.check(lab.solution).is_kept
 
 
 def controller(lab: Modules, *, unclean: bool = False) -> Solo:
@@ -179,7 +179,7 @@ class TestModel:
 
 def test_the_model_is_searched_sealed_too() -> None:
     lab = load_lab("2")
-    solution = load_sealed(lab, lab.part("E"), "reference")
+    solution = load_sandboxed(lab, lab.part("E"), "reference")
     try:
         assert search(lab.part("E"), solution, model.SMALL).answer is Answer.KEPT
     finally:

@@ -84,7 +84,7 @@ class TestAssignors:
 
 
 def bench(solution: Solution, *arguments: Any, **more: Any) -> Any:
-    from grading.lab2_log.groups.exams.scripted import Coordinator
+    from grading.lab2_log.groups.unit_tests.scripted import Coordinator
 
     return Coordinator(solution, *arguments, **more)
 

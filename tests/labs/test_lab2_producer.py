@@ -9,20 +9,22 @@ from hypothesis import strategies as st
 
 from distlab.core import MS, Fail, Info, Ok
 from distlab.grade.solution import load_lab
-from grading.lab2_log.producer.exams.client import Producer
 from grading.lab2_log.producer.judges import hashing
+from grading.lab2_log.producer.unit_tests.client import Producer
 from tests.labs.lab2 import Modules
 from tests.labs.lab2 import lab as lab  # a fixture
 from tests.labs.lab2 import reference as reference
 from tests.labs.solutions import modules
 
 PART = load_lab("2").part("F")
-EXAMS = {exam.name: exam for promise in PART.promises for exam in promise.exams}
+UNIT_TESTS = {
+    unit_test.name: unit_test for promise in PART.promises for unit_test in promise.unit_tests
+}
 
 
-@pytest.mark.parametrize("name", EXAMS)
-def test_both_solutions_pass_every_exam(lab: Modules, name: str) -> None:
-    verdict = EXAMS[name].check(lab.solution)
+@pytest.mark.parametrize("name", UNIT_TESTS)
+def test_both_solutions_pass_every_unit_test(lab: Modules, name: str) -> None:
+    verdict = UNIT_TESTS[name].check(lab.solution)
     assert verdict.is_kept, verdict
 
 

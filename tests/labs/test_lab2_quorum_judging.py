@@ -283,11 +283,11 @@ def test_whether_members_are_written_is_read_once_for_each_solution(
 ) -> None:
     part = lab.part("D1")
     load_solution(lab, part, "reference")
-    play = next(d.scenario for d in part.directed if "play" in d.scenario.shape)
+    play = next(d.scenario for d in part.schedules if "play" in d.scenario.shape)
 
     def has_members(solution: Solution) -> bool:
-        assert part.stage is not None
-        return bool(part.stage(solution, play).notes["play"].has_members)
+        assert part.cluster is not None
+        return bool(part.cluster(solution, play).notes["play"].has_members)
 
     before = Solution(lab, "own", [tmp_path])
     assert not has_members(before)
@@ -308,7 +308,7 @@ def test_every_play_is_played_to_its_end(lab: Lab, name: str) -> None:
     for code in PARTS:
         part = lab.part(code)
         solution = load_solution(lab, part, name)
-        for directed in part.directed:
+        for directed in part.schedules:
             if "play" in directed.scenario.shape:
                 run = perform(part, solution, directed.scenario).run
                 assert run is not None
@@ -318,14 +318,14 @@ def test_every_play_is_played_to_its_end(lab: Lab, name: str) -> None:
 def test_a_play_is_never_made_smaller_than_its_cast(lab: Lab) -> None:
     part = lab.part("D1")
     solution = load_solution(lab, part, "reference")
-    assert part.stage is not None
-    of_five = [d.scenario for d in part.directed if d.scenario.shape.get("servers") == 5]
+    assert part.cluster is not None
+    of_five = [d.scenario for d in part.schedules if d.scenario.shape.get("servers") == 5]
     script = next(scenario for scenario in of_five if "play" in scenario.shape)
     smaller = [shape for shape in part.shapes(script) if shape.shape["servers"] < 5]
     assert smaller
     for scenario in smaller:
         with pytest.raises(ScenarioError, match="whole cast"):
-            part.stage(solution, scenario)
+            part.cluster(solution, scenario)
 
 
 def test_plays_end_when_they_should(lab: Lab) -> None:
@@ -347,7 +347,7 @@ def test_plays_end_when_they_should(lab: Lab) -> None:
         for code in PARTS:
             part = lab.part(code)
             solution = load_solution(lab, part, "reference")
-            for directed in part.directed:
+            for directed in part.schedules:
                 if "play" in directed.scenario.shape:
                     name = directed.name
                     perform(part, solution, directed.scenario)
@@ -369,7 +369,7 @@ def test_plays_end_when_they_should(lab: Lab) -> None:
 
 def test_drawn_scenarios_are_the_same_for_the_same_numbers(lab: Lab) -> None:
     for code in PARTS:
-        draw = lab.part(code).draw
+        draw = lab.part(code).generate
         assert draw is not None
         assert draw(Random(5)) == draw(Random(5))
         assert draw(Random(5)) != draw(Random(6))

@@ -6,7 +6,7 @@ from distlab.core import MS
 from distlab.faults import At, Fault, Pause
 from distlab.grade.runs.perform import judge, perform
 from distlab.grade.solution import load_lab, load_solution
-from grading.lab2_log.replication.exams.three_brokers import STORIES
+from grading.lab2_log.replication.unit_tests.three_brokers import STORIES
 from tests.labs.lab2 import Modules, broker, sent, state
 from tests.labs.lab2 import lab as lab  # a fixture
 from tests.labs.lab2 import reference as reference
@@ -114,7 +114,7 @@ def test_the_stories_end_well(lab: Modules, story: str) -> None:
 def test_a_leader_whose_retention_took_uncommitted_records_follows_again(solution, ending, since):
     lab = load_lab("2")
     part = lab.part("C")
-    calm = next(s.scenario for s in part.directed if "away" in s.name and s.name.endswith(ending))
+    calm = next(s.scenario for s in part.schedules if "away" in s.name and s.name.endswith(ending))
     paused = calm.with_faults((*calm.plan.faults, Fault(At(since * MS), Pause("b1", 400 * MS))))
     performance = perform(part, load_solution(lab, part, solution), paused)
     verdicts = [judge(promise, performance) for promise in part.promises if promise.judge]

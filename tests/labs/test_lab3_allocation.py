@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from distlab.grade.lab import Part
 from distlab.grade.solution import Solution, load_lab, load_solution, root
 from distlab.grade.teaching.hints import key_of, load
-from grading.lab3_scheduler.fair_shares.exams import CASES, refusal
+from grading.lab3_scheduler.fair_shares.unit_tests import CASES, refusal
 from grading.lab3_scheduler.gangs.judges import fits
 
 LAB = load_lab("3")

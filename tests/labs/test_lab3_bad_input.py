@@ -21,7 +21,7 @@ def broken_by(code: str, module: str, name: str, **methods: Any) -> set[str]:
     original = getattr(solution.module(module), name)
     setattr(solution.module(module), name, type(name, (original,), methods))
     try:
-        performance = perform(part, solution, part.directed[0].scenario)
+        performance = perform(part, solution, part.schedules[0].scenario)
     finally:
         setattr(solution.module(module), name, original)
     assert performance.run is not None, performance.problem

@@ -136,7 +136,7 @@ def test_the_figures_of_both_clusters_are_true() -> None:
     page = (root() / "docs" / "labs" / "lab3-offers.md").read_text()
     given, unused, through = [], [], []
     for name in ("apart", "apart, on requests"):
-        scenario: Scenario = next(d.scenario for d in part.directed if d.name == name)
+        scenario: Scenario = next(d.scenario for d in part.schedules if d.name == name)
         performance = perform(part, solution, scenario)
         assert performance.run is not None
         assert not any(judge(p, performance).is_broken for p in part.promises if p.judge)
@@ -155,7 +155,7 @@ def test_the_figures_of_both_clusters_are_true() -> None:
             f"{offers - started} declined" if offers else f"{len(leases) - started} given back"
         )
         through.append(f"{((entry.ended or 0) - entry.began) // MS} ms")
-    large = next(d.scenario for d in part.directed if d.name == "a large one and many small ones")
+    large = next(d.scenario for d in part.schedules if d.name == "a large one and many small ones")
     performance = perform(part, solution, large)
     assert performance.run is not None
     ends = [(e.ended or 0) // MS - e.began // MS for e in performance.run.history.entries]

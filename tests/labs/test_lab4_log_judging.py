@@ -220,7 +220,7 @@ def test_an_unusual_processor_passes(lab: Lab, make: Callable[[Any], Any]) -> No
 def verdict(lab: Lab, code: str, promise: str, solution: str, schedule: str) -> Any:
     part = lab.part(code)
     loaded = load_solution(lab, part, solution)
-    scenario = next(d.scenario for d in part.directed if d.name == schedule)
+    scenario = next(d.scenario for d in part.schedules if d.name == schedule)
     performance = perform(part, loaded, scenario)
     return judge(next(p for p in part.promises if p.code == promise), performance)
 

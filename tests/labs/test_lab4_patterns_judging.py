@@ -145,7 +145,7 @@ def test_a_wrong_balance_is_explained_by_what_was_said(lab: Lab, mutant: str) ->
 
 def test_a_disk_that_fills_stops_somebody(lab: Lab) -> None:
     for part in parts(lab):
-        for directed in part.directed:
+        for directed in part.schedules:
             if directed.name.startswith("the disk "):
                 solution = load_solution(lab, part, "reference")
                 run = perform(part, solution, directed.scenario).run
@@ -155,20 +155,20 @@ def test_a_disk_that_fills_stops_somebody(lab: Lab) -> None:
 
 
 def test_schedules_have_names_of_their_own(lab: Lab) -> None:
-    ours = [directed.name for part in parts(lab) for directed in part.directed]
-    others = [d.name for part in lab.parts if part.code not in PATTERNS for d in part.directed]
+    ours = [directed.name for part in parts(lab) for directed in part.schedules]
+    others = [d.name for part in lab.parts if part.code not in PATTERNS for d in part.schedules]
     assert [name for name in set(ours) if ours.count(name) > 1 or name in others] == []
 
 
 def test_drawn_scenarios_are_the_same_for_the_same_numbers(lab: Lab) -> None:
     for part in parts(lab):
-        assert part.draw is not None
-        assert part.draw(Random(5)) == part.draw(Random(5))
-        assert part.draw(Random(5)) != part.draw(Random(6))
+        assert part.generate is not None
+        assert part.generate(Random(5)) == part.generate(Random(5))
+        assert part.generate(Random(5)) != part.generate(Random(6))
 
 
 def test_every_order_of_six_messages_is_played() -> None:
-    from grading.lab4_transactions.tcc.exams import orders
+    from grading.lab4_transactions.tcc.unit_tests import orders
 
     assert len(set(orders())) == 90
     beginnings = {order[:length] for order in orders() for length in range(1, 7)}

@@ -14,11 +14,11 @@ def searched(solution: str, commits: bool) -> Result:
     lab = load_lab("4")
     part = lab.part("C")
     loaded = load_solution(lab, part, solution)
-    assert part.stage is not None
+    assert part.cluster is not None
     from grading.lab4_transactions.tcc import model as scopes
 
     scope = scopes.tried_and_confirmed if commits else scopes.tried_and_cancelled
-    return explore(scope(part.stage(loaded, Scenario()).cluster), budget=20_000)
+    return explore(scope(part.cluster(loaded, Scenario()).cluster), budget=20_000)
 
 
 @pytest.mark.parametrize("commits", [False, True])

@@ -12,10 +12,10 @@ def searched(solution: str) -> Result:
     lab = load_lab("lab4")
     part = lab.part("A")
     loaded = load_solution(lab, part, solution)
-    assert part.stage is not None
+    assert part.cluster is not None
     from grading.lab4_transactions.twophase.model import one_crash
 
-    stage = part.stage(loaded, Scenario(shape={"rms": 2}))
+    stage = part.cluster(loaded, Scenario(shape={"rms": 2}))
     return explore(one_crash(stage.cluster), budget=300_000)
 
 

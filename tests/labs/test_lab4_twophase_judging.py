@@ -26,7 +26,7 @@ def test_points_are_those_of_the_curriculum(lab: Lab) -> None:
 
 def test_drawn_scenarios_are_the_same_for_the_same_numbers(lab: Lab) -> None:
     for code in "AB":
-        draw = lab.part(code).draw
+        draw = lab.part(code).generate
         assert draw is not None
         assert draw(Random(5)) == draw(Random(5))
         assert draw(Random(5)) != draw(Random(6))

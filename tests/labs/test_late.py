@@ -24,13 +24,13 @@ def test_who_says_everything_a_little_later_passes(part: str) -> None:
 
 
 @pytest.mark.parametrize("code", ["3A", "3F", "5A2"])
-def test_exams_wait_for_who_says_everything_a_little_later(code: str) -> None:
+def test_unit_tests_wait_for_who_says_everything_a_little_later(code: str) -> None:
     lab = load_lab(code[0])
     part = lab.part(code[1:])
     solution = load_solution(lab, part, "reference")
     put_late(lab, part, solution)
-    exams = [exam for promise in part.promises for exam in promise.exams]
-    verdicts = {exam.name: exam.check(solution) for exam in exams}
+    unit_tests = [unit_test for promise in part.promises for unit_test in promise.unit_tests]
+    verdicts = {unit_test.name: unit_test.check(solution) for unit_test in unit_tests}
     assert {name: v.reason for name, v in verdicts.items() if not v.is_kept} == {}
 
 

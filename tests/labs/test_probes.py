@@ -24,6 +24,6 @@ def test_a_probe_of_another_type_breaks_its_promise(
     solution = load_solution(lab, part, "reference")
     module, name = node.split(":")
     monkeypatch.setattr(getattr(solution.module(module), name), "probe", lambda self: ([], []))
-    performance = perform(part, solution, part.directed[0].scenario)
+    performance = perform(part, solution, part.schedules[0].scenario)
     verdict = judge({known.code: known for known in part.promises}[promise], performance)
     assert verdict.reason.endswith("does not show what it has")

@@ -9,10 +9,11 @@ from distlab.grade.solution import lab_names, root
 OF_A_LAB = {
     "__init__", "given", "reference", "alternative", "hints", "live", "playground", "warmup", "witnesses",
     "known_failures",
-    "prices",
+    "costs",
 }  # fmt: skip
 OF_A_SUBJECT = {
-    "__init__", "cluster", "fakes", "generate", "schedules", "facts", "judges", "exams", "model", "mutants", "variants",
+    "__init__", "cluster", "fakes", "generate", "schedules", "facts", "judges", "unit_tests", "model", "mutants",
+    "variants",
     "live",
 }  # fmt: skip
 LONGEST = 400

@@ -15,7 +15,7 @@ def test_the_reference_keeps_every_promise_in_the_first_schedules(name):
     lab = load_lab(name)
     for part in lab.parts:
         solution = load_solution(lab, part, "reference")
-        for schedule in part.directed[:SCHEDULES]:
+        for schedule in part.schedules[:SCHEDULES]:
             performance = perform(part, solution, schedule.scenario)
             assert performance.problem is None, (part.code, schedule.name)
             broken = [p.code for p in part.promises if p.judge and judge(p, performance).is_broken]

@@ -50,7 +50,7 @@ def test_the_tests_named_for_the_changed_folder_come_first() -> None:
 def test_a_part_is_judged_when_its_judges_change_or_its_solution() -> None:
     both = [("A", "reference"), ("A", "alternative")]
     for path in (
-        "grading/lab1_mapreduce/jobs/exams/outputs.py",
+        "grading/lab1_mapreduce/jobs/unit_tests/outputs.py",
         "solutions/lab1_mapreduce/reference/sequential.py",
     ):
         work = asks("lab1_mapreduce", touched_by([path]))

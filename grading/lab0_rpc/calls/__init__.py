@@ -1,7 +1,7 @@
 """Part 0B: remote procedure calls that take effect exactly once, between clients, a front and servers."""
 
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
-from distlab.grade.trouble import ALL_TROUBLE
 from grading.lab0_rpc.calls.cluster import cluster
 from grading.lab0_rpc.calls.generate import SMALLER, generate
 from grading.lab0_rpc.calls.judges import costs, effects
@@ -14,10 +14,10 @@ PARTS = (
         title="Exactly-once effects",
         page="labs/lab0.md#part-0b-exactly-once-effects",
         modules=("client", "server"),
-        stage=cluster,
-        draw=generate,
-        directed=SCHEDULES,
-        trouble=ALL_TROUBLE,
+        cluster=cluster,
+        generate=generate,
+        schedules=SCHEDULES,
+        faults=ALL_FAULTS,
         runs=200,
         smaller=SMALLER,
         record=RECORD_MESSAGES,

@@ -2,15 +2,15 @@
 
 from functools import partial
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
-from distlab.grade.trouble import Trouble
+from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
 from grading.lab0_rpc.calls.cluster import cluster
 from grading.lab0_rpc.calls.generate import SMALLER
 from grading.lab0_rpc.calls.judges.costs import is_transparent
 from grading.lab0_rpc.calls.judges.situations import HEALED_UNDER_WAY
-from grading.lab0_rpc.clocks import exams, judges
+from grading.lab0_rpc.clocks import judges, unit_tests
 from grading.lab0_rpc.clocks.schedules import SCHEDULES, generate
 
 PARTS = (
@@ -19,10 +19,10 @@ PARTS = (
         title="Time and order",
         page="labs/lab0.md#part-0d-time-and-order",
         modules=("clocks", "clocked"),
-        stage=partial(cluster, layer="Clocked"),
-        draw=generate,
-        directed=SCHEDULES,
-        trouble=frozenset((Trouble.MESSAGES, Trouble.DISK, Trouble.PAUSE)),
+        cluster=partial(cluster, layer="Clocked"),
+        generate=generate,
+        schedules=SCHEDULES,
+        faults=frozenset((FaultKind.MESSAGES, FaultKind.DISK, FaultKind.PAUSE)),
         runs=70,
         smaller=SMALLER,
         record=RECORD_MESSAGES | {Kind.TIMER},
@@ -45,18 +45,24 @@ PARTS = (
                 "RPC-S9",
                 "before, after, concurrent: stamps alone tell which, and sort all events in one line",
                 3,
-                exams=(
-                    exam("a clock only goes forward", exams.clock_only_grows),
-                    exam("receiving forgets nothing", exams.nothing_is_forgotten),
-                    exam("who is not listed counts as zero", exams.not_listed_is_zero),
-                    exam(
-                        "what happened before has a smaller number", exams.pairs(exams.lamport_law)
+                unit_tests=(
+                    unit_test("a clock only goes forward", unit_tests.clock_only_grows),
+                    unit_test("receiving forgets nothing", unit_tests.nothing_is_forgotten),
+                    unit_test("who is not listed counts as zero", unit_tests.not_listed_is_zero),
+                    unit_test(
+                        "what happened before has a smaller number",
+                        unit_tests.pairs(unit_tests.lamport_law),
                     ),
-                    exam(
-                        "vectors tell before, after and concurrent", exams.pairs(exams.vector_law)
+                    unit_test(
+                        "vectors tell before, after and concurrent",
+                        unit_tests.pairs(unit_tests.vector_law),
                     ),
-                    exam("the total order is one, and agrees", exams.pairs(exams.order_law)),
-                    exam("no two nodes share a place in the total order", exams.ties_are_broken),
+                    unit_test(
+                        "the total order is one, and agrees", unit_tests.pairs(unit_tests.order_law)
+                    ),
+                    unit_test(
+                        "no two nodes share a place in the total order", unit_tests.ties_are_broken
+                    ),
                 ),
             ),
             Promise(

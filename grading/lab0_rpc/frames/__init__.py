@@ -1,9 +1,9 @@
 """Part 0A: frames with a checksum, between an asker and an echo server."""
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
-from distlab.grade.trouble import Trouble
-from grading.lab0_rpc.frames import exams, generate, judges
+from distlab.grade.unit_tests import unit_test
+from grading.lab0_rpc.frames import generate, judges, unit_tests
 from grading.lab0_rpc.frames.cluster import cluster
 from grading.lab0_rpc.frames.schedules import SCHEDULES
 
@@ -13,10 +13,10 @@ PARTS = (
         title="Frames",
         page="labs/lab0.md#part-0a-frames",
         modules=("framing", "echo"),
-        stage=cluster,
-        draw=generate.generate,
-        directed=SCHEDULES,
-        trouble=frozenset((Trouble.MESSAGES,)),
+        cluster=cluster,
+        generate=generate.generate,
+        schedules=SCHEDULES,
+        faults=frozenset((FaultKind.MESSAGES,)),
         runs=130,
         smaller=generate.SMALLER,
         record=RECORD_MESSAGES,
@@ -25,13 +25,13 @@ PARTS = (
                 "RPC-S1",
                 "a frame is laid out as the protocol says, under a CRC-32C that every small damage shows",
                 4,
-                exams=(
-                    exam("check values of CRC-32C (RFC 3720)", exams.crc_values),
-                    exam("a frame, byte by byte", exams.layout),
-                    exam("what is sealed is unsealed", exams.round_trip),
-                    exam("every small damage shows", exams.damage),
-                    exam("a length that is not true", exams.wrong_length),
-                    exam("no bytes make unseal raise", exams.hostile_bytes),
+                unit_tests=(
+                    unit_test("check values of CRC-32C (RFC 3720)", unit_tests.crc_values),
+                    unit_test("a frame, byte by byte", unit_tests.layout),
+                    unit_test("what is sealed is unsealed", unit_tests.round_trip),
+                    unit_test("every small damage shows", unit_tests.damage),
+                    unit_test("a length that is not true", unit_tests.wrong_length),
+                    unit_test("no bytes make unseal raise", unit_tests.hostile_bytes),
                 ),
             ),
             Promise(

@@ -10,8 +10,8 @@ from collections import Counter, defaultdict
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import Message
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run, Situation
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from labs.lab0_rpc.protocol import HEADER_BYTES, Query, Response, echo, to_body
 

@@ -1,13 +1,13 @@
 """Part 0C: tracing and log levels, as a layer round the clients and servers of part 0B."""
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
-from distlab.grade.trouble import ALL_TROUBLE
+from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
 from grading.lab0_rpc.calls.generate import SMALLER
 from grading.lab0_rpc.calls.judges.costs import is_transparent
 from grading.lab0_rpc.calls.judges.situations import HEALED_UNDER_WAY
-from grading.lab0_rpc.tracing import exams
+from grading.lab0_rpc.tracing import unit_tests
 from grading.lab0_rpc.tracing.generate import cluster, generate
 from grading.lab0_rpc.tracing.judges import levels, spans
 from grading.lab0_rpc.tracing.judges import situations as seen
@@ -19,10 +19,10 @@ PARTS = (
         title="Tracing",
         page="labs/lab0.md#part-0c-tracing",
         modules=("tracing", "traced"),
-        stage=cluster,
-        draw=generate,
-        directed=SCHEDULES,
-        trouble=ALL_TROUBLE,
+        cluster=cluster,
+        generate=generate,
+        schedules=SCHEDULES,
+        faults=ALL_FAULTS,
         runs=100,
         smaller=SMALLER,
         record=RECORD_MESSAGES | {Kind.TIMER, Kind.LOG},
@@ -40,9 +40,9 @@ PARTS = (
                 3,
                 judge=spans.ids_stay_with_their_work,
                 needs=(seen.RETRIED, seen.GATHERED),
-                exams=(
-                    exam("a timer that is moved", exams.a_timer_is_moved),
-                    exam("a timer of no request", exams.a_timer_of_nobody),
+                unit_tests=(
+                    unit_test("a timer that is moved", unit_tests.a_timer_is_moved),
+                    unit_test("a timer of no request", unit_tests.a_timer_of_nobody),
                 ),
             ),
             Promise(
@@ -58,11 +58,13 @@ PARTS = (
                 1,
                 judge=is_transparent,
                 needs=(HEALED_UNDER_WAY,),
-                exams=(
-                    exam("the layer keeps nothing of what is over", exams.nothing_is_kept),
-                    exam(
+                unit_tests=(
+                    unit_test(
+                        "the layer keeps nothing of what is over", unit_tests.nothing_is_kept
+                    ),
+                    unit_test(
                         "the layer keeps nothing of what was given up",
-                        exams.nothing_is_kept_of_the_unanswered,
+                        unit_tests.nothing_is_kept_of_the_unanswered,
                     ),
                 ),
             ),

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from functools import partial
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
-from distlab.grade.trouble import ALL_TROUBLE, Trouble
+from distlab.grade.unit_tests import unit_test
 from grading.lab1_mapreduce.jobs import generate
 from grading.lab1_mapreduce.jobs.cluster import cluster, cluster_with_baseline
-from grading.lab1_mapreduce.jobs.exams import memory, nodes
-from grading.lab1_mapreduce.jobs.exams import outputs as output_exams
 from grading.lab1_mapreduce.jobs.judges import commits, liveness, outputs, reexecution, words, work
 from grading.lab1_mapreduce.jobs.judges import situations as seen
 from grading.lab1_mapreduce.jobs.schedules import core, deaths, hard, network, stragglers
+from grading.lab1_mapreduce.jobs.unit_tests import memory, nodes
+from grading.lab1_mapreduce.jobs.unit_tests import outputs as output_unit_tests
 
 _same_bytes = partial(
     Promise,
@@ -47,13 +47,15 @@ _every_job_ends = partial(
 _part = partial(
     Part,
     page="labs/lab1.md",
-    stage=cluster,
+    cluster=cluster,
     smaller=generate.SMALLER,
     simpler=generate.simpler,
     record=RECORD_MESSAGES,
 )
 
-DURABLE = exam("a power cut after the report", output_exams.reported_is_durable, "map_side")
+DURABLE = unit_test(
+    "a power cut after the report", output_unit_tests.reported_is_durable, "map_side"
+)
 
 PARTS = (
     _part(
@@ -61,40 +63,48 @@ PARTS = (
         title="Functional core",
         record=frozenset(),
         modules=("partition", "records", "runs", "map_side", "reduce_side", "my_app"),
-        draw=generate.functional_core,
-        directed=core.SCHEDULES,
+        generate=generate.functional_core,
+        schedules=core.SCHEDULES,
         runs=50,
         promises=(
             _same_bytes(
                 10,
                 needs=(seen.MEMORY_FULL,),
                 judge=all_of(liveness.ends_in_time, outputs.equals_sequential_run),
-                exams=(
-                    exam(
-                        "every line in one split", output_exams.every_line_in_one_split, "records"
+                unit_tests=(
+                    unit_test(
+                        "every line in one split",
+                        output_unit_tests.every_line_in_one_split,
+                        "records",
                     ),
-                    exam(
-                        "the lines of a split", output_exams.lines_go_by_their_first_byte, "records"
+                    unit_test(
+                        "the lines of a split",
+                        output_unit_tests.lines_go_by_their_first_byte,
+                        "records",
                     ),
-                    exam(
-                        "lines longer than a read", output_exams.lines_longer_than_a_read, "records"
+                    unit_test(
+                        "lines longer than a read",
+                        output_unit_tests.lines_longer_than_a_read,
+                        "records",
                     ),
-                    exam("many runs merged", output_exams.merge_of_many_runs, "runs"),
-                    exam("the mean, combined in any way", output_exams.mean_of_means, "my_app"),
+                    unit_test("many runs merged", output_unit_tests.merge_of_many_runs, "runs"),
+                    unit_test(
+                        "the mean, combined in any way", output_unit_tests.mean_of_means, "my_app"
+                    ),
                     DURABLE,
-                    exam(
+                    unit_test(
                         "a reduce task, attempted three times",
-                        output_exams.reduced_more_than_once,
+                        output_unit_tests.reduced_more_than_once,
                         "reduce_side",
                     ),
-                    exam(
+                    unit_test(
                         "a map task, attempted twice",
-                        output_exams.mapped_more_than_once,
+                        output_unit_tests.mapped_more_than_once,
                         "map_side",
                     ),
-                    exam(
+                    unit_test(
                         "a death behind the last record",
-                        output_exams.no_record_is_blamed_for_the_disk,
+                        output_unit_tests.no_record_is_blamed_for_the_disk,
                         "map_side",
                     ),
                 ),
@@ -106,11 +116,13 @@ PARTS = (
                 8,
                 "order-and-place",
                 judge=outputs.in_order_and_in_place,
-                exams=(
-                    exam(
-                        "check values of the partition", output_exams.partition_values, "partition"
+                unit_tests=(
+                    unit_test(
+                        "check values of the partition",
+                        output_unit_tests.partition_values,
+                        "partition",
                     ),
-                    exam("rows without keys", output_exams.rows_are_dealt, "map_side"),
+                    unit_test("rows without keys", output_unit_tests.rows_are_dealt, "map_side"),
                 ),
             ),
             Promise(
@@ -118,14 +130,16 @@ PARTS = (
                 "an attempt holds no more than it may, however large its input is",
                 5,
                 "memory",
-                exams=(
-                    exam("1 MB through 32 kB, mapped", memory.mapped_in_little_memory, "map_side"),
-                    exam(
+                unit_tests=(
+                    unit_test(
+                        "1 MB through 32 kB, mapped", memory.mapped_in_little_memory, "map_side"
+                    ),
+                    unit_test(
                         "1 MB through 32 kB, reduced",
                         memory.reduced_in_little_memory,
                         "reduce_side",
                     ),
-                    exam("five words, many times", memory.few_words_are_combined, "map_side"),
+                    unit_test("five words, many times", memory.few_words_are_combined, "map_side"),
                 ),
             ),
         ),
@@ -134,9 +148,9 @@ PARTS = (
         code="B",
         title="Master and workers",
         modules=("scheduling", "shuffle", "master", "worker"),
-        draw=generate.message_faults,
-        directed=network.SCHEDULES,
-        trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+        generate=generate.message_faults,
+        schedules=network.SCHEDULES,
+        faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
         runs=85,
         promises=(
             _one_output_of_each(5, needs=(MESSAGE_LOST, MESSAGE_REPEATED, seen.PIECES)),
@@ -164,9 +178,9 @@ PARTS = (
                 1,
                 "few-questions",
                 judge=work.idle_workers_rest,
-                exams=(
-                    exam("Idle, when a job is over", nodes.ended_job_is_not_listed, "master"),
-                    exam(
+                unit_tests=(
+                    unit_test("Idle, when a job is over", nodes.ended_job_is_not_listed, "master"),
+                    unit_test(
                         "files of a job that is over",
                         nodes.files_of_ended_jobs_are_deleted,
                         "worker",
@@ -176,7 +190,9 @@ PARTS = (
             _every_job_ends(
                 5,
                 needs=(MESSAGE_LOST,),
-                exams=(exam("a report after the end", nodes.late_reports_are_noted, "master"),),
+                unit_tests=(
+                    unit_test("a report after the end", nodes.late_reports_are_noted, "master"),
+                ),
             ),
         ),
     ),
@@ -184,9 +200,9 @@ PARTS = (
         code="C",
         title="Failures",
         modules=("recovery", "commit", "scheduling", "shuffle", "master", "worker"),
-        draw=generate.worker_faults,
-        directed=deaths.SCHEDULES,
-        trouble=ALL_TROUBLE,
+        generate=generate.worker_faults,
+        schedules=deaths.SCHEDULES,
+        faults=ALL_FAULTS,
         runs=100,
         promises=(
             _same_bytes(6, needs=(seen.DIED, seen.TWICE)),
@@ -205,8 +221,8 @@ PARTS = (
                 "first-wins",
                 judge=all_of(commits.one_attempt_counts, work.no_record_counts_twice),
                 needs=(seen.TOO_LATE, seen.PAUSED, seen.TWIN),
-                exams=(
-                    exam(
+                unit_tests=(
+                    unit_test(
                         "counters of a rejected attempt",
                         nodes.rejected_counters_are_ignored,
                         "recovery",
@@ -226,26 +242,26 @@ PARTS = (
                     words.what_nobody_needs_is_stopped,
                 ),
                 needs=(seen.LOST_OUTPUT, seen.AFTER_COMMIT),
-                exams=(
+                unit_tests=(
                     DURABLE,
-                    exam(
+                    unit_test(
                         "a holder lives, its output is missed",
                         nodes.missed_output_is_made_again,
                         "master",
                     ),
-                    exam(
+                    unit_test(
                         "reports, and no heartbeats", nodes.any_message_renews_the_lease, "master"
                     ),
-                    exam("a late Abandon", nodes.late_abandon_stops_nothing, "worker"),
+                    unit_test("a late Abandon", nodes.late_abandon_stops_nothing, "worker"),
                 ),
             ),
             _every_job_ends(
                 9,
                 needs=(seen.DIED, seen.LOST_OUTPUT),
                 judge=all_of(liveness.ends_in_time, words.who_works_says_so),
-                exams=(
-                    exam("work after Abandon", nodes.works_again_after_abandon, "worker"),
-                    exam(
+                unit_tests=(
+                    unit_test("work after Abandon", nodes.works_again_after_abandon, "worker"),
+                    unit_test(
                         "a worker returns after many lease expiries",
                         nodes.returning_worker_gets_work,
                         "master",
@@ -258,10 +274,10 @@ PARTS = (
         code="D",
         title="Stragglers",
         modules=("backup",),
-        stage=cluster_with_baseline,
-        draw=generate.stragglers,
-        directed=stragglers.SCHEDULES,
-        trouble=frozenset((Trouble.REDELIVERY,)),
+        cluster=cluster_with_baseline,
+        generate=generate.stragglers,
+        schedules=stragglers.SCHEDULES,
+        faults=frozenset((FaultKind.REDELIVERY,)),
         runs=30,
         promises=(
             Promise(
@@ -291,9 +307,9 @@ PARTS = (
         code="E",
         title="Hard cases",
         modules=("skipping", "spreading", "checkpoint", "fencing"),
-        draw=generate.master_faults,
-        directed=hard.SCHEDULES,
-        trouble=frozenset((Trouble.REDELIVERY,)),
+        generate=generate.master_faults,
+        schedules=hard.SCHEDULES,
+        faults=frozenset((FaultKind.REDELIVERY,)),
         runs=100,
         promises=(
             Promise(
@@ -319,12 +335,16 @@ PARTS = (
                 "rows",
                 judge=outputs.every_row_once,
                 needs=(seen.DEALT_TWICE,),
-                exams=(
-                    exam(
-                        "SPARK-23207, a hundredth of it", output_exams.rows_dealt_twice, "spreading"
+                unit_tests=(
+                    unit_test(
+                        "SPARK-23207, a hundredth of it",
+                        output_unit_tests.rows_dealt_twice,
+                        "spreading",
                     ),
-                    exam(
-                        "many tasks of two rows", output_exams.few_rows_of_many_tasks, "spreading"
+                    unit_test(
+                        "many tasks of two rows",
+                        output_unit_tests.few_rows_of_many_tasks,
+                        "spreading",
                     ),
                 ),
             ),
@@ -335,7 +355,9 @@ PARTS = (
                 "checkpoint",
                 judge=all_of(reexecution.noted_is_remembered, reexecution.names_are_new),
                 needs=(seen.MASTER_BACK,),
-                exams=(exam("checkpoint size", nodes.checkpoints_stay_small, "checkpoint"),),
+                unit_tests=(
+                    unit_test("checkpoint size", nodes.checkpoints_stay_small, "checkpoint"),
+                ),
             ),
             Promise(
                 "MR-L3",

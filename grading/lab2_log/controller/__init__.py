@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import ALL_TROUBLE
+from distlab.grade.unit_tests import unit_test
 from grading.lab2_log.controller import cluster, generate, model, schedules
-from grading.lab2_log.controller.exams import controller, decisions, random_walk, shutdown
 from grading.lab2_log.controller.judges import durability, leadership, liveness, situations
 from grading.lab2_log.controller.judges.per_partition import judged_apart, seen_somewhere
-from grading.lab2_log.replication.exams.answering import (
+from grading.lab2_log.controller.unit_tests import controller, decisions, random_walk, shutdown
+from grading.lab2_log.replication.unit_tests.answering import (
     an_answer_that_says_nothing,
     an_answer_to_a_former_life,
     news_of_another_epoch,
     the_last_follower_leaves,
 )
-from grading.lab2_log.replication.exams.asking import where_the_epoch_began
+from grading.lab2_log.replication.unit_tests.asking import where_the_epoch_began
 
 FAILED_OVER = Situation("another controller took over", seen_somewhere(situations.failed_over))
 UNCLEAN = Situation(
@@ -33,11 +33,11 @@ PART_E = Part(
     title="Controller and ISR",
     page="labs/lab2-controller.md",
     modules=("decisions", "controller", "insync", "membership"),
-    stage=cluster.stage,
-    draw=generate.draw,
-    directed=schedules.SCHEDULES,
+    cluster=cluster.stage,
+    generate=generate.draw,
+    schedules=schedules.SCHEDULES,
     exhaustive=(model.SMALL,),
-    trouble=ALL_TROUBLE,
+    faults=ALL_FAULTS,
     runs=10,
     smaller=generate.SMALLER,
     promises=(
@@ -48,11 +48,11 @@ PART_E = Part(
             "by-right",
             judge=judged_apart(leadership.rightful),
             needs=(UNCLEAN, ELIGIBLE, FLAGGED),
-            exams=(
-                exam("a table of elections", decisions.elections, "decisions"),
-                exam("another life, another epoch", decisions.a_new_epoch, "decisions"),
-                exam("a long walk, beside the truth", random_walk.walks, "decisions"),
-                exam("a clean end, and another one", shutdown.farewells, "membership"),
+            unit_tests=(
+                unit_test("a table of elections", decisions.elections, "decisions"),
+                unit_test("another life, another epoch", decisions.a_new_epoch, "decisions"),
+                unit_test("a long walk, beside the truth", random_walk.walks, "decisions"),
+                unit_test("a clean end, and another one", shutdown.farewells, "membership"),
             ),
         ),
         Promise(
@@ -62,12 +62,14 @@ PART_E = Part(
             "compare-and-set",
             judge=judged_apart(durability.changed_by_asking),
             needs=(GREW,),
-            exams=(
-                exam("compare and set", decisions.compare_and_set, "decisions"),
-                exam("a leader is answered", controller.leaders_are_answered, "controller"),
-                exam("who comes in has caught up", decisions.caught_up, "insync"),
-                exam("a newcomer, and where the epoch began", where_the_epoch_began),
-                exam("an answer that settles nothing", an_answer_that_says_nothing, "membership"),
+            unit_tests=(
+                unit_test("compare and set", decisions.compare_and_set, "decisions"),
+                unit_test("a leader is answered", controller.leaders_are_answered, "controller"),
+                unit_test("who comes in has caught up", decisions.caught_up, "insync"),
+                unit_test("a newcomer, and where the epoch began", where_the_epoch_began),
+                unit_test(
+                    "an answer that settles nothing", an_answer_that_says_nothing, "membership"
+                ),
             ),
         ),
         Promise(
@@ -77,8 +79,10 @@ PART_E = Part(
             "one-decision",
             judge=judged_apart(leadership.one_decision),
             needs=(FAILED_OVER, CHANGED),
-            exams=(
-                exam("who is deposed is silent", controller.who_is_deposed_is_silent, "controller"),
+            unit_tests=(
+                unit_test(
+                    "who is deposed is silent", controller.who_is_deposed_is_silent, "controller"
+                ),
             ),
         ),
         Promise(
@@ -104,15 +108,19 @@ PART_E = Part(
             "a-leader-in-time",
             judge=judged_apart(liveness.led),
             needs=(FAILED_OVER, CHANGED),
-            exams=(
-                exam(
+            unit_tests=(
+                unit_test(
                     "the office ends, and somebody waits",
                     controller.the_operator_does_not_wait_for_ever,
                     "controller",
                 ),
-                exam("echoes of a former life", controller.echoes_keep_nobody_alive, "controller"),
-                exam("the operator is answered", controller.the_operator_is_answered, "controller"),
-                exam(
+                unit_test(
+                    "echoes of a former life", controller.echoes_keep_nobody_alive, "controller"
+                ),
+                unit_test(
+                    "the operator is answered", controller.the_operator_is_answered, "controller"
+                ),
+                unit_test(
                     "the operator waits in line",
                     controller.the_operator_waits_in_line,
                     "controller",
@@ -126,10 +134,10 @@ PART_E = Part(
             "in-sync-again",
             judge=judged_apart(liveness.in_sync_again),
             needs=(GREW,),
-            exams=(
-                exam("the answer names another leader", news_of_another_epoch),
-                exam("an answer to a former life", an_answer_to_a_former_life, "membership"),
-                exam("the last follower leaves", the_last_follower_leaves, "membership"),
+            unit_tests=(
+                unit_test("the answer names another leader", news_of_another_epoch),
+                unit_test("an answer to a former life", an_answer_to_a_former_life, "membership"),
+                unit_test("the last follower leaves", the_last_follower_leaves, "membership"),
             ),
         ),
         Promise(
@@ -139,11 +147,11 @@ PART_E = Part(
             "bursts",
             judge=judged_apart(liveness.nobody_is_thrown_out),
             needs=(BURST, FAILED_OVER),
-            exams=(
-                exam("time, not records", decisions.in_time, "insync"),
-                exam("a short silence", controller.a_short_silence, "controller"),
-                exam("it stood still itself", controller.it_stood_still, "controller"),
-                exam("active for the second time", controller.a_second_office, "controller"),
+            unit_tests=(
+                unit_test("time, not records", decisions.in_time, "insync"),
+                unit_test("a short silence", controller.a_short_silence, "controller"),
+                unit_test("it stood still itself", controller.it_stood_still, "controller"),
+                unit_test("active for the second time", controller.a_second_office, "controller"),
             ),
         ),
         Promise(
@@ -152,8 +160,10 @@ PART_E = Part(
             2,
             "cost-of-deciding",
             judge=liveness.written_seldom,
-            exams=(
-                exam("what is heard", controller.what_is_heard_is_not_told_again, "controller"),
+            unit_tests=(
+                unit_test(
+                    "what is heard", controller.what_is_heard_is_not_told_again, "controller"
+                ),
                 under_load("E", cluster.stage, generate.load),
             ),
         ),

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import Trouble
+from distlab.grade.unit_tests import unit_test
 from grading.lab2_log.groups import cluster, generate
-from grading.lab2_log.groups.exams import assignors, commits, group_log, rebalances
-from grading.lab2_log.groups.exams import members as member_exams
 from grading.lab2_log.groups.judges import coordinators, liveness, members, situations
 from grading.lab2_log.groups.judges.per_group import each_group, in_some_group
 from grading.lab2_log.groups.schedules.consuming import CONSUMING
 from grading.lab2_log.groups.schedules.coordinating import COORDINATING
+from grading.lab2_log.groups.unit_tests import assignors, commits, group_log, rebalances
+from grading.lab2_log.groups.unit_tests import members as member_unit_tests
 
 PAGE = "labs/lab2-groups.md"
 
@@ -28,7 +28,7 @@ KEPT = Situation(
     "a member kept a partition through a rebalance", in_some_group(situations.kept_some)
 )
 
-TROUBLE = frozenset((Trouble.MESSAGES, Trouble.POWER, Trouble.PAUSE))
+FAULT_KINDS = frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE))
 """Neither coordinators nor members have disks."""
 
 PART_G1 = Part(
@@ -42,23 +42,23 @@ PART_G1 = Part(
             "every partition goes to exactly one member that subscribes to its topic",
             2,
             "one-share",
-            exams=(exam("everything goes to exactly one", assignors.exactly_once),),
+            unit_tests=(unit_test("everything goes to exactly one", assignors.exactly_once),),
         ),
         Promise(
             "CG-S5",
             "shares are balanced, and sticky ones move no more than they must",
             4,
             "balance",
-            exams=(
-                exam("Javadoc: range", assignors.javadoc_range),
-                exam("Javadoc: round-robin", assignors.javadoc_round_robin),
-                exam("Javadoc: sticky", assignors.javadoc_sticky),
-                exam("KAFKA-7026", assignors.kafka_7026),
-                exam("range cuts each topic", assignors.cuts_each_topic),
-                exam("round-robin deals in order", assignors.deals_in_order),
-                exam("sticky is balanced", assignors.balanced),
-                exam("sticky moves little", assignors.moves_little),
-                exam("a large group grows", assignors.scales_out),
+            unit_tests=(
+                unit_test("Javadoc: range", assignors.javadoc_range),
+                unit_test("Javadoc: round-robin", assignors.javadoc_round_robin),
+                unit_test("Javadoc: sticky", assignors.javadoc_sticky),
+                unit_test("KAFKA-7026", assignors.kafka_7026),
+                unit_test("range cuts each topic", assignors.cuts_each_topic),
+                unit_test("round-robin deals in order", assignors.deals_in_order),
+                unit_test("sticky is balanced", assignors.balanced),
+                unit_test("sticky moves little", assignors.moves_little),
+                unit_test("a large group grows", assignors.scales_out),
             ),
         ),
         Promise(
@@ -66,7 +66,7 @@ PART_G1 = Part(
             "the cooperative assignor gives away nothing that another still owns",
             2,
             "two-steps",
-            exams=(exam("who owns it lets go first", assignors.lets_go_first),),
+            unit_tests=(unit_test("who owns it lets go first", assignors.lets_go_first),),
         ),
     ),
 )
@@ -76,10 +76,10 @@ PART_G2 = Part(
     title="Groups: coordinator",
     page=PAGE,
     modules=("coordinator",),
-    stage=cluster.stage,
-    draw=generate.draw_coordinating,
-    directed=COORDINATING,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.POWER, Trouble.PAUSE)),
+    cluster=cluster.stage,
+    generate=generate.draw_coordinating,
+    schedules=COORDINATING,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),
     runs=12,
     smaller=generate.SMALLER,
     promises=(
@@ -90,13 +90,13 @@ PART_G2 = Part(
             "one-share",
             judge=each_group(coordinators.one_owner),
             needs=(FAILED_OVER,),
-            exams=(
-                exam("not before it is in the log", group_log.not_before_the_log),
-                exam("all leave, others come", group_log.all_gone),
-                exam("tools are answered", group_log.tools),
-                exam("what members say of themselves", rebalances.says_what_it_was_told),
-                exam("a late word of the log", group_log.a_late_word_of_the_log),
-                exam("a member with another assignor", rebalances.rejects_another_assignor),
+            unit_tests=(
+                unit_test("not before it is in the log", group_log.not_before_the_log),
+                unit_test("all leave, others come", group_log.all_gone),
+                unit_test("tools are answered", group_log.tools),
+                unit_test("what members say of themselves", rebalances.says_what_it_was_told),
+                unit_test("a late word of the log", group_log.a_late_word_of_the_log),
+                unit_test("a member with another assignor", rebalances.rejects_another_assignor),
             ),
         ),
         Promise(
@@ -106,9 +106,9 @@ PART_G2 = Part(
             "fencing-commits",
             judge=each_group(coordinators.fenced),
             needs=(REFUSED,),
-            exams=(
-                exam("a zombie on the bench", commits.zombie),
-                exam("last words", commits.last_words),
+            unit_tests=(
+                unit_test("a zombie on the bench", commits.zombie),
+                unit_test("last words", commits.last_words),
             ),
         ),
         Promise(
@@ -118,15 +118,15 @@ PART_G2 = Part(
             "acknowledged-commits",
             judge=each_group(coordinators.remembered),
             needs=(FAILED_OVER, TAKEN_OVER),
-            exams=(
-                exam("echoes of commits", commits.echo),
-                exam(
+            unit_tests=(
+                unit_test("echoes of commits", commits.echo),
+                unit_test(
                     "a commit that is overtaken in one partition",
                     commits.overtaken_in_part,
                 ),
-                exam("overtaken on the way to the log", commits.overtaken_on_the_way),
-                exam("not before the log is read", group_log.not_before_it_is_read),
-                exam("what is not in the log yet", group_log.only_what_is_in_the_log),
+                unit_test("overtaken on the way to the log", commits.overtaken_on_the_way),
+                unit_test("not before the log is read", group_log.not_before_it_is_read),
+                unit_test("what is not in the log yet", group_log.only_what_is_in_the_log),
             ),
         ),
         Promise(
@@ -135,11 +135,11 @@ PART_G2 = Part(
             1,
             "whole-again",
             judge=each_group(liveness.is_whole),
-            exams=(
-                exam("the leader dies between Join and Sync", rebalances.leader_dies),
-                exam("a member does not join again", rebalances.does_not_come),
-                exam("a member leaves in a rebalance", rebalances.leaves_in_a_rebalance),
-                exam(
+            unit_tests=(
+                unit_test("the leader dies between Join and Sync", rebalances.leader_dies),
+                unit_test("a member does not join again", rebalances.does_not_come),
+                unit_test("a member leaves in a rebalance", rebalances.leaves_in_a_rebalance),
+                unit_test(
                     "a member dies with its coordinator",
                     rebalances.dies_with_its_coordinator,
                 ),
@@ -151,11 +151,11 @@ PART_G2 = Part(
             1,
             "no-herd",
             judge=each_group(coordinators.few_rebalances),
-            exams=(
-                exam("another coordinator goes on", group_log.goes_on),
-                exam("an echo of a JoinGroup", rebalances.echo_of_a_join),
-                exam("an empty group waits for others", rebalances.waits_for_others),
-                exam("a quiet group", group_log.a_quiet_group),
+            unit_tests=(
+                unit_test("another coordinator goes on", group_log.goes_on),
+                unit_test("an echo of a JoinGroup", rebalances.echo_of_a_join),
+                unit_test("an empty group waits for others", rebalances.waits_for_others),
+                unit_test("a quiet group", group_log.a_quiet_group),
                 under_load("G2", cluster.stage, generate.load),
             ),
         ),
@@ -165,18 +165,18 @@ PART_G2 = Part(
             1,
             "in-time-for-the-group",
             judge=each_group(coordinators.nobody_in_time_is_out),
-            exams=(
-                exam("whoever waits is not silent", rebalances.waits_patiently),
-                exam("the answer to a JoinGroup is lost", rebalances.the_answer_is_lost),
-                exam("a JoinGroup is answered again", rebalances.answers_again),
-                exam("who commits is not silent", rebalances.speaks_by_commits),
-                exam("each has its own rebalance timeout", rebalances.each_its_own_time),
-                exam("each has its own session timeout", rebalances.each_its_own_silence),
-                exam(
+            unit_tests=(
+                unit_test("whoever waits is not silent", rebalances.waits_patiently),
+                unit_test("the answer to a JoinGroup is lost", rebalances.the_answer_is_lost),
+                unit_test("a JoinGroup is answered again", rebalances.answers_again),
+                unit_test("who commits is not silent", rebalances.speaks_by_commits),
+                unit_test("each has its own rebalance timeout", rebalances.each_its_own_time),
+                unit_test("each has its own session timeout", rebalances.each_its_own_silence),
+                unit_test(
                     "an echo of a JoinGroup in the next rebalance",
                     rebalances.echo_while_it_works,
                 ),
-                exam("an echo of a LeaveGroup", rebalances.echo_of_a_farewell),
+                unit_test("an echo of a LeaveGroup", rebalances.echo_of_a_farewell),
             ),
         ),
     ),
@@ -188,10 +188,10 @@ PART_G3 = Part(
     title="Groups: member",
     page=PAGE,
     modules=("member", "places"),
-    stage=cluster.stage,
-    draw=generate.draw_consuming,
-    directed=CONSUMING,
-    trouble=TROUBLE,
+    cluster=cluster.stage,
+    generate=generate.draw_consuming,
+    schedules=CONSUMING,
+    faults=FAULT_KINDS,
     redelivers_across_restarts=False,
     runs=12,
     smaller=generate.SMALLER,
@@ -217,9 +217,9 @@ PART_G3 = Part(
                 )
             ),
             needs=(TAKEN_OVER,),
-            exams=(
-                exam("lag", member_exams.lags),
-                exam("a stale fetch reply", member_exams.ignores_stale_fetch),
+            unit_tests=(
+                unit_test("lag", member_unit_tests.lags),
+                unit_test("a stale fetch reply", member_unit_tests.ignores_stale_fetch),
             ),
         ),
         Promise(
@@ -245,8 +245,8 @@ PART_G3 = Part(
             "no-herd",
             judge=each_group(all_of(coordinators.joins_once, liveness.keeps_its_share)),
             needs=(KEPT,),
-            exams=(
-                exam("the leader's assignor", member_exams.uses_configured_assignor),
+            unit_tests=(
+                unit_test("the leader's assignor", member_unit_tests.uses_configured_assignor),
                 under_load("G3", cluster.stage, generate.load),
             ),
         ),

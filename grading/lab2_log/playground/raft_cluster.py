@@ -99,11 +99,11 @@ class RaftCluster:
     def __init__(self, program: str = "reference", seed: int = 1) -> None:
         lab = load_lab("lab2_log")
         part = lab.part("D3")
-        assert part.stage is not None
+        assert part.cluster is not None
         known = {promise.code: promise for each in lab.parts for promise in each.promises}
         self._promises = [known[code] for code in PROMISES]
         self._scenario = Scenario(shape=SHAPE, noise=Noise(seed=seed, delay=(LATENCY, LATENCY)))
-        self._stage = part.stage(load_solution(lab, part, program), self._scenario)
+        self._stage = part.cluster(load_solution(lab, part, program), self._scenario)
         self._sim = set_up(self._stage, self._scenario, NOTICED | part.record)
         self._cut: set[tuple[Address, Address]] = set()
         self._broken: dict[str, Verdict] = {}

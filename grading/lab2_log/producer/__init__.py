@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from distlab.grade.exams import exam
-from distlab.grade.lab import RECORD_MESSAGES, Exam, Part, Promise, Situation
-from distlab.grade.prices import under_load
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
 from distlab.grade.solution import Solution
-from distlab.grade.trouble import ALL_TROUBLE, Trouble
+from distlab.grade.unit_tests import unit_test
 from grading.lab2_log.producer import cluster, generate
-from grading.lab2_log.producer.exams import broker, client, outcomes, patience, records
 from grading.lab2_log.producer.judges import cost, safety
 from grading.lab2_log.producer.schedules import SCHEDULES
+from grading.lab2_log.producer.unit_tests import broker, client, outcomes, patience, records
 
 AGAIN = Situation("a batch was sent again that was in the log already", safety.came_again)
 MOVED = Situation("a batch was sent to one broker, and then to another", safety.moved)
@@ -28,9 +28,11 @@ SHORT_LOG = {"entries in memory": 2}
 """Old records go while this load lasts, so memory need not grow; an index may be a few entries longer."""
 
 
-def _exams(code: str, module: str, **checks: Callable[[Solution], None]) -> tuple[Exam, ...]:
+def _unit_tests(
+    code: str, module: str, **checks: Callable[[Solution], None]
+) -> tuple[UnitTest, ...]:
     return tuple(
-        exam(name.replace("_", " "), check, module, code) for name, check in checks.items()
+        unit_test(name.replace("_", " "), check, module, code) for name, check in checks.items()
     )
 
 
@@ -39,10 +41,10 @@ PART = Part(
     title="Producer",
     page="labs/lab2-producer.md",
     modules=("producers", "partitioner", "accumulator", "producer", "broker"),
-    stage=cluster.stage,
-    draw=generate.draw,
-    directed=SCHEDULES,
-    trouble=ALL_TROUBLE - {Trouble.CLOCK},  # producers expire by the wall clock
+    cluster=cluster.stage,
+    generate=generate.draw,
+    schedules=SCHEDULES,
+    faults=ALL_FAULTS - {FaultKind.CLOCK},  # producers expire by the wall clock
     runs=35,
     simpler=generate.simpler,
     promises=(
@@ -53,8 +55,8 @@ PART = Part(
             "once",
             judge=safety.once_and_in_sequence,
             needs=(AGAIN, MOVED),
-            exams=(
-                *_exams(
+            unit_tests=(
+                *_unit_tests(
                     "PR-S1",
                     BROKERS,
                     the_next_batch_a_repeat_a_gap=broker.next_repeat_gap,
@@ -68,7 +70,7 @@ PART = Part(
                     random_programs=broker.programs,
                     what_is_damaged_is_corrupt=broker.checked_first,
                 ),
-                *_exams(
+                *_unit_tests(
                     "PR-S1",
                     CLIENT,
                     a_retry_is_the_same_batch=client.passing_errors,
@@ -84,14 +86,14 @@ PART = Part(
             "truly-reported",
             judge=safety.truly_reported,
             needs=(MOVED,),
-            exams=(
-                *_exams(
+            unit_tests=(
+                *_unit_tests(
                     "PR-S2",
                     BROKERS,
                     what_was_cut_off_is_forgotten=broker.cut_is_forgotten,
                     a_repeat_waits_for_the_commit=broker.repeats_wait,
                 ),
-                *_exams(
+                *_unit_tests(
                     "PR-S2",
                     CLIENT,
                     a_doubt_stays_one=client.doubt_stays,
@@ -106,7 +108,7 @@ PART = Part(
             3,
             "where-it-belongs",
             judge=safety.where_it_belongs,
-            exams=_exams(
+            unit_tests=_unit_tests(
                 "PR-S3",
                 "partitioner",
                 hashes=client.murmur_values,
@@ -122,7 +124,7 @@ PART = Part(
             "in-order",
             judge=safety.in_order,
             needs=(OVERTOOK, HOLE),
-            exams=_exams("PR-S4", CLIENT, a_new_epoch_behind_a_hole=client.over_a_hole),
+            unit_tests=_unit_tests("PR-S4", CLIENT, a_new_epoch_behind_a_hole=client.over_a_hole),
         ),
         Promise(
             "PR-L1",
@@ -131,7 +133,7 @@ PART = Part(
             "settled",
             judge=cost.settled_in_time,
             needs=(VAIN,),
-            exams=_exams(
+            unit_tests=_unit_tests(
                 "PR-L1",
                 CLIENT,
                 what_may_pass_is_tried_again=client.passing_errors,
@@ -153,8 +155,8 @@ PART = Part(
             "together",
             judge=cost.batched,
             needs=(MANY,),
-            exams=(
-                *_exams(
+            unit_tests=(
+                *_unit_tests(
                     "PR-C1",
                     "accumulator",
                     full_lingered_flushed=client.fills_and_lingers,
@@ -172,7 +174,7 @@ PART = Part(
             "spread",
             judge=cost.spread,
             needs=(NO_KEY,),
-            exams=_exams(
+            unit_tests=_unit_tests(
                 "PR-C2",
                 "partitioner",
                 only_where_somebody_leads=client.only_where_somebody_leads,

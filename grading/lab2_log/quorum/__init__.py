@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
-from distlab.grade.lab import RECORD_MESSAGES, Exam, Part, Promise, Situation
-from distlab.grade.prices import under_load
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
 from distlab.grade.situations import UNSYNCED_LOST, struck
-from distlab.grade.trouble import ALL_TROUBLE
-from grading.lab2_log.quorum import cluster, exams, generate
+from distlab.grade.unit_tests import unit_test
+from grading.lab2_log.quorum import cluster, generate, unit_tests
 from grading.lab2_log.quorum.judges import cost, liveness, safety, situations
 from grading.lab2_log.quorum.judges.safety import follows, judged
 from grading.lab2_log.quorum.schedules import clusters
@@ -30,7 +30,7 @@ DEPARTED = Situation("a leader was removed", situations.leader_was_removed)
 CRASHED = Situation("a server crashed", struck("crash"))
 
 
-def _vote(points: int, *needs: Situation, exams: tuple[Exam, ...] = ()) -> Promise:
+def _vote(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RF-S6",
         "a server's term never goes back, and it votes once in a term, over all its lives",
@@ -38,7 +38,7 @@ def _vote(points: int, *needs: Situation, exams: tuple[Exam, ...] = ()) -> Promi
         "one-vote",
         judge=judged("RF-S6", follows("term", "vote")),
         needs=needs,
-        exams=exams,
+        unit_tests=unit_tests,
     )
 
 
@@ -86,7 +86,7 @@ def _names(points: int, *needs: Situation) -> Promise:
     )
 
 
-def _in_time(points: int, *needs: Situation, exams: tuple[Exam, ...] = ()) -> Promise:
+def _in_time(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RF-L1",
         "with a majority up and connected, commands are answered within ten election time-outs",
@@ -94,7 +94,7 @@ def _in_time(points: int, *needs: Situation, exams: tuple[Exam, ...] = ()) -> Pr
         "in-time",
         judge=judged("RF-L1", liveness.answered_in_time),
         needs=needs,
-        exams=exams,
+        unit_tests=unit_tests,
     )
 
 
@@ -117,10 +117,10 @@ PART_D1 = Part(
     title="Quorum: election",
     page=PAGE,
     modules=("election", "raft", "raft_state"),
-    stage=cluster.stage,
-    draw=generate.draw_d1,
-    directed=clusters.PART_D1,
-    trouble=ALL_TROUBLE,
+    cluster=cluster.stage,
+    generate=generate.draw_d1,
+    schedules=clusters.PART_D1,
+    faults=ALL_FAULTS,
     runs=60,
     smaller=generate.SMALLER,
     promises=(
@@ -152,10 +152,10 @@ PART_D2 = Part(
     title="Quorum: replication",
     page=PAGE,
     modules=("replication", "machine", "raft", "raft_state"),
-    stage=cluster.stage,
-    draw=generate.draw_d2,
-    directed=clusters.PART_D2,
-    trouble=ALL_TROUBLE,
+    cluster=cluster.stage,
+    generate=generate.draw_d2,
+    schedules=clusters.PART_D2,
+    faults=ALL_FAULTS,
     runs=50,
     smaller=generate.SMALLER,
     promises=(
@@ -173,7 +173,9 @@ PART_D2 = Part(
         _in_time(
             2,
             CHANGED,
-            exams=(exam("a follower names its leader", exams.a_follower_names_its_leader),),
+            unit_tests=(
+                unit_test("a follower names its leader", unit_tests.a_follower_names_its_leader),
+            ),
         ),
         Promise(
             "RF-L2",
@@ -190,7 +192,7 @@ PART_D2 = Part(
             2,
             "quiet",
             judge=judged("RF-C3", cost.quiet_when_idle, cost.batches_are_bounded),
-            exams=(under_load("D2", cluster.stage, generate.load, free=SNAPSHOTS),),
+            unit_tests=(under_load("D2", cluster.stage, generate.load, free=SNAPSHOTS),),
         ),
     ),
     record=RECORD_MESSAGES,
@@ -201,10 +203,10 @@ PART_D3 = Part(
     title="Quorum: persistence",
     page=PAGE,
     modules=("persistence", "raft", "raft_state"),
-    stage=cluster.stage,
-    draw=generate.draw_d3,
-    directed=clusters.PART_D3,
-    trouble=ALL_TROUBLE,
+    cluster=cluster.stage,
+    generate=generate.draw_d3,
+    schedules=clusters.PART_D3,
+    faults=ALL_FAULTS,
     runs=50,
     smaller=generate.SMALLER,
     promises=(
@@ -212,7 +214,7 @@ PART_D3 = Part(
             5,
             VOTER_BACK,
             UNSYNCED_LOST,
-            exams=(exam("votes of many terms", exams.votes_of_many_terms),),
+            unit_tests=(unit_test("votes of many terms", unit_tests.votes_of_many_terms),),
         ),
         _names(6, UNSYNCED_LOST),
         _states(3, UNSYNCED_LOST),
@@ -227,10 +229,10 @@ PART_D4 = Part(
     title="Quorum: snapshots and reads",
     page=PAGE,
     modules=("snapshots", "reads", "raft", "raft_state"),
-    stage=cluster.stage,
-    draw=generate.draw_d4,
-    directed=clusters.PART_D4,
-    trouble=ALL_TROUBLE,
+    cluster=cluster.stage,
+    generate=generate.draw_d4,
+    schedules=clusters.PART_D4,
+    faults=ALL_FAULTS,
     runs=50,
     smaller=generate.SMALLER,
     promises=(
@@ -244,8 +246,8 @@ PART_D4 = Part(
             1,
             "a-short-log",
             judge=judged("RF-C1", cost.log_is_short),
-            exams=(
-                exam("four hundred entries, twenty snapshots", exams.files_stay_small),
+            unit_tests=(
+                unit_test("four hundred entries, twenty snapshots", unit_tests.files_stay_small),
                 under_load("D4", cluster.stage, generate.load, free=SNAPSHOTS),
             ),
         ),
@@ -255,7 +257,7 @@ PART_D4 = Part(
             1,
             "reads",
             judge=judged("RF-C2", cost.reads_cost_nothing),
-            exams=(exam("a read is answered once", exams.read_once),),
+            unit_tests=(unit_test("a read is answered once", unit_tests.read_once),),
         ),
         _in_time(1, CHANGED),
         _caught_up(1, INSTALLED),
@@ -268,10 +270,10 @@ PART_D5 = Part(
     title="Quorum: members",
     page=PAGE,
     modules=("members", "raft", "raft_state"),
-    stage=cluster.stage,
-    draw=generate.draw_d5,
-    directed=clusters.PART_D5,
-    trouble=ALL_TROUBLE,
+    cluster=cluster.stage,
+    generate=generate.draw_d5,
+    schedules=clusters.PART_D5,
+    faults=ALL_FAULTS,
     runs=50,
     smaller=generate.SMALLER,
     promises=(
@@ -282,9 +284,9 @@ PART_D5 = Part(
             "one-at-a-time",
             judge=judged("RF-M1", follows("firm ground", "one by one")),
             needs=(MOVED,),
-            exams=(
-                exam("a change that changes nothing", exams.changes_nothing),
-                exam("somebody is left", exams.somebody_is_left),
+            unit_tests=(
+                unit_test("a change that changes nothing", unit_tests.changes_nothing),
+                unit_test("somebody is left", unit_tests.somebody_is_left),
             ),
         ),
         Promise(
@@ -305,7 +307,10 @@ PART_D5 = Part(
         ),
         _linear(1, MOVED, CHANGED),
         _in_time(
-            1, MOVED, CHANGED, exams=(exam("a change is answered", exams.a_change_is_answered),)
+            1,
+            MOVED,
+            CHANGED,
+            unit_tests=(unit_test("a change is answered", unit_tests.a_change_is_answered),),
         ),
         _caught_up(1, MOVED),
     ),

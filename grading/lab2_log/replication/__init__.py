@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
-from distlab.grade.lab import RECORD_MESSAGES, Exam, Part, Promise, Situation
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import ALL_TROUBLE
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
+from distlab.grade.unit_tests import unit_test
 from grading.lab2_log.replication import cluster, generate
-from grading.lab2_log.replication.exams import answering, asking, three_brokers
 from grading.lab2_log.replication.judges import commits, elections, waiting
 from grading.lab2_log.replication.schedules import electing, following
+from grading.lab2_log.replication.unit_tests import answering, asking, three_brokers
 
 PAGE = "labs/lab2.md"
 
@@ -18,7 +18,7 @@ LACK = Situation("too few were in sync for a batch", commits.refused_for_lack)
 WAITED = Situation("a consumer waited for what was not there yet", waiting.somebody_waited)
 
 
-def _in_sync(points: int, *needs: Situation, exams: tuple[Exam, ...] = ()) -> Promise:
+def _in_sync(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RL-L1",
         "soon after all is well every replica is in sync, and everything is committed",
@@ -26,7 +26,7 @@ def _in_sync(points: int, *needs: Situation, exams: tuple[Exam, ...] = ()) -> Pr
         "in-sync-again",
         judge=commits.all_in_sync,
         needs=needs,
-        exams=exams,
+        unit_tests=unit_tests,
     )
 
 
@@ -35,10 +35,10 @@ PART_B = Part(
     title="Leader, followers, high watermark",
     page=PAGE,
     modules=("leader", "follower", "broker"),
-    stage=cluster.stage,
-    draw=generate.draw_b,
-    directed=following.PART_B,
-    trouble=ALL_TROUBLE,
+    cluster=cluster.stage,
+    generate=generate.draw_b,
+    schedules=following.PART_B,
+    faults=ALL_FAULTS,
     runs=40,
     smaller=generate.SMALLER,
     promises=(
@@ -49,10 +49,10 @@ PART_B = Part(
             "high-watermark",
             judge=commits.high_watermark,
             needs=(SHRANK,),
-            exams=(
-                exam("a follower's high watermark", asking.no_further_than_its_end),
-                exam("a follower that has more", asking.no_further_than_it_heard),
-                exam("the first record", answering.times_of_the_committed),
+            unit_tests=(
+                unit_test("a follower's high watermark", asking.no_further_than_its_end),
+                unit_test("a follower that has more", asking.no_further_than_it_heard),
+                unit_test("the first record", answering.times_of_the_committed),
             ),
         ),
         Promise(
@@ -62,12 +62,12 @@ PART_B = Part(
             "acknowledged",
             judge=commits.acknowledged,
             needs=(LACK,),
-            exams=(
-                exam("the table of acks", asking.the_table_of_acks),
-                exam("asked for is not in", asking.asked_for_is_not_in),
-                exam("two producers wait", answering.each_has_its_own_time),
-                exam("no answer is wanted", answering.no_answer_is_wanted),
-                exam("a follower has what it says", asking.has_what_it_says),
+            unit_tests=(
+                unit_test("the table of acks", asking.the_table_of_acks),
+                unit_test("asked for is not in", asking.asked_for_is_not_in),
+                unit_test("two producers wait", answering.each_has_its_own_time),
+                unit_test("no answer is wanted", answering.no_answer_is_wanted),
+                unit_test("a follower has what it says", asking.has_what_it_says),
             ),
         ),
         Promise(
@@ -77,18 +77,18 @@ PART_B = Part(
             "long-poll",
             judge=waiting.nobody_waits_too_long,
             needs=(WAITED,),
-            exams=(
-                exam("two consumers wait", answering.each_in_its_time),
-                exam("one consumer waits twice", answering.one_waits_twice),
-                exam("no bytes are enough", answering.nothing_is_enough),
+            unit_tests=(
+                unit_test("two consumers wait", answering.each_in_its_time),
+                unit_test("one consumer waits twice", answering.one_waits_twice),
+                unit_test("no bytes are enough", answering.nothing_is_enough),
             ),
         ),
         _in_sync(
             6,
             SHRANK,
-            exams=(
-                exam("KIP-16: always a little behind", asking.keeps_up),
-                exam("at the same place, or far behind", asking.falls_behind),
+            unit_tests=(
+                unit_test("KIP-16: always a little behind", asking.keeps_up),
+                unit_test("at the same place, or far behind", asking.falls_behind),
             ),
         ),
         Promise(
@@ -97,7 +97,7 @@ PART_B = Part(
             3,
             "cost-of-following",
             judge=commits.few_fetches,
-            exams=(under_load("B", cluster.stage, generate.load),),
+            unit_tests=(under_load("B", cluster.stage, generate.load),),
         ),
     ),
     record=RECORD_MESSAGES,
@@ -112,10 +112,10 @@ PART_C = Part(
     title="Epochs and truncation",
     page=PAGE,
     modules=("epochs", "reconcile", "roles", "broker"),
-    stage=cluster.stage,
-    draw=generate.draw_c,
-    directed=electing.PART_C,
-    trouble=ALL_TROUBLE,
+    cluster=cluster.stage,
+    generate=generate.draw_c,
+    schedules=electing.PART_C,
+    faults=ALL_FAULTS,
     runs=43,
     smaller=generate.SMALLER,
     promises=(
@@ -132,13 +132,13 @@ PART_C = Part(
             "below a leader's high watermark every in-sync replica has what the leader has",
             8,
             "strong-isr",
-            exams=(
-                *(exam(name, story) for name, story in three_brokers.STORIES.items()),
-                exam("KIP-595: a follower that only fetches", asking.only_fetches),
-                exam("restarted, and elected again", answering.after_a_restart),
-                exam("a refusal", answering.a_refusal_cuts_nothing),
-                exam("an old place to cut", answering.an_old_place_to_cut),
-                exam("another life", answering.an_answer_to_another_life),
+            unit_tests=(
+                *(unit_test(name, story) for name, story in three_brokers.STORIES.items()),
+                unit_test("KIP-595: a follower that only fetches", asking.only_fetches),
+                unit_test("restarted, and elected again", answering.after_a_restart),
+                unit_test("a refusal", answering.a_refusal_cuts_nothing),
+                unit_test("an old place to cut", answering.an_old_place_to_cut),
+                unit_test("another life", answering.an_answer_to_another_life),
             ),
         ),
         Promise(
@@ -156,11 +156,11 @@ PART_C = Part(
             "fencing",
             judge=elections.only_in_its_epoch,
             needs=(FENCED,),
-            exams=(
-                exam("an answer of yesterday", asking.answer_of_yesterday),
-                exam("who is behind, and who is ahead", asking.behind_and_ahead),
-                exam("who waits when an epoch ends", answering.told_that_it_is_over),
-                exam("the first record", answering.only_leaders_answer),
+            unit_tests=(
+                unit_test("an answer of yesterday", asking.answer_of_yesterday),
+                unit_test("who is behind, and who is ahead", asking.behind_and_ahead),
+                unit_test("who waits when an epoch ends", answering.told_that_it_is_over),
+                unit_test("the first record", answering.only_leaders_answer),
             ),
         ),
         Promise(
@@ -170,12 +170,14 @@ PART_C = Part(
             "consumed",
             judge=elections.consumed_stays,
             needs=(CHANGED,),
-            exams=(
-                exam("a consumer that is further", answering.further_than_the_new_leader_knows),
-                exam("known to be committed", answering.still_committed),
+            unit_tests=(
+                unit_test(
+                    "a consumer that is further", answering.further_than_the_new_leader_knows
+                ),
+                unit_test("known to be committed", answering.still_committed),
             ),
         ),
-        _in_sync(6, CHANGED, exams=(exam("a new leader gives time", asking.has_time),)),
+        _in_sync(6, CHANGED, unit_tests=(unit_test("a new leader gives time", asking.has_time),)),
         Promise(
             "RL-L3",
             "a follower finds out where its log leaves its leader's in a few questions",

@@ -7,9 +7,9 @@ from typing import Any
 
 from msgspec import Struct
 
-from distlab.grade.exams import MOMENT
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import held_since
 from distlab.trace import Event, Kind
 from grading.lab2_log.replication.cluster import PARTITION

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import ALL_TROUBLE, Trouble
+from distlab.grade.unit_tests import unit_test
 from grading.lab2_log.storage import cluster, generate, judges, schedules
-from grading.lab2_log.storage.exams import storage, truncation
+from grading.lab2_log.storage.unit_tests import storage, truncation
 
 PAGE = "labs/lab2.md"
 
@@ -22,10 +22,10 @@ PART_A = Part(
     title="Segment store",
     page=PAGE,
     modules=("checksum", "batch", "segment", "commitlog", "cleaner", "storage"),
-    stage=cluster.stage,
-    draw=generate.draw,
-    directed=schedules.SCHEDULES,
-    trouble=ALL_TROUBLE - {Trouble.CLOCK},  # records grow old by the wall clock
+    cluster=cluster.stage,
+    generate=generate.draw,
+    schedules=schedules.SCHEDULES,
+    faults=ALL_FAULTS - {FaultKind.CLOCK},  # records grow old by the wall clock
     runs=60,
     smaller=generate.SMALLER,
     promises=(
@@ -35,7 +35,7 @@ PART_A = Part(
             4,
             "next-offset",
             judge=judges.judge("LOG-S1"),
-            exams=(exam("random programs", storage.law(storage.QUIET), code="LOG-S1"),),
+            unit_tests=(unit_test("random programs", storage.law(storage.QUIET), code="LOG-S1"),),
         ),
         Promise(
             "LOG-S2",
@@ -43,9 +43,9 @@ PART_A = Part(
             3,
             "never-changes",
             judge=judges.judge("LOG-S2"),
-            exams=(
-                exam("random programs", storage.law(storage.QUIET, times=4), code="LOG-S2"),
-                exam("a copy comes twice", storage.copies_do_not_overlap, code="LOG-S2"),
+            unit_tests=(
+                unit_test("random programs", storage.law(storage.QUIET, times=4), code="LOG-S2"),
+                unit_test("a copy comes twice", storage.copies_do_not_overlap, code="LOG-S2"),
             ),
         ),
         Promise(
@@ -55,27 +55,29 @@ PART_A = Part(
             "prefix",
             judge=judges.judge("LOG-S3"),
             needs=(LOST, CAME_BACK),
-            exams=(
-                exam(
+            unit_tests=(
+                unit_test(
                     "random programs with crashes",
                     storage.law(storage.CRASHES, times=10),
                     code="LOG-S3",
                 ),
-                exam("a bit rots", storage.rot, code="LOG-S3"),
-                exam(
+                unit_test("a bit rots", storage.rot, code="LOG-S3"),
+                unit_test(
                     "a bit rots in the segment that grows",
                     storage.rot_where_it_grows,
                     code="LOG-S3",
                 ),
-                exam("what was cut off stays away", storage.the_dead_stay_dead, code="LOG-S3"),
-                exam("cut, and begun anew", storage.cut_and_begun_anew, code="LOG-S3"),
-                exam(
+                unit_test("what was cut off stays away", storage.the_dead_stay_dead, code="LOG-S3"),
+                unit_test("cut, and begun anew", storage.cut_and_begun_anew, code="LOG-S3"),
+                unit_test(
                     "torn before the old recovery point", storage.torn_further_down, code="LOG-S3"
                 ),
-                exam("a crash during a truncation", truncation.crash_during_truncation),
-                exam("cut to nothing", storage.cut_to_nothing, code="LOG-S3"),
-                exam("an index entry is torn", storage.torn_beside_the_batches, code="LOG-S3"),
-                exam("a gap before the active segment", storage.cleaned_at_its_end, code="LOG-S3"),
+                unit_test("a crash during a truncation", truncation.crash_during_truncation),
+                unit_test("cut to nothing", storage.cut_to_nothing, code="LOG-S3"),
+                unit_test("an index entry is torn", storage.torn_beside_the_batches, code="LOG-S3"),
+                unit_test(
+                    "a gap before the active segment", storage.cleaned_at_its_end, code="LOG-S3"
+                ),
             ),
         ),
         Promise(
@@ -84,10 +86,10 @@ PART_A = Part(
             5,
             "found",
             judge=judges.judge("LOG-S4"),
-            exams=(
-                exam("random programs", storage.law(storage.QUIET), code="LOG-S4"),
-                exam("large batches", storage.large_batches, code="LOG-S4"),
-                exam("cut in a gap", storage.cut_in_a_gap, code="LOG-S4"),
+            unit_tests=(
+                unit_test("random programs", storage.law(storage.QUIET), code="LOG-S4"),
+                unit_test("large batches", storage.large_batches, code="LOG-S4"),
+                unit_test("cut in a gap", storage.cut_in_a_gap, code="LOG-S4"),
             ),
         ),
         Promise(
@@ -96,23 +98,27 @@ PART_A = Part(
             4,
             "old",
             judge=judges.judge("LOG-S5"),
-            exams=(
-                exam("old segments go", storage.retention_works, code="LOG-S5"),
-                exam("old records in new files", storage.old_records_in_new_files, code="LOG-S5"),
-                exam("one reason is enough", storage.one_reason_is_enough, code="LOG-S5"),
-                exam("cleaned bytes", storage.cleaned_bytes_do_not_count, code="LOG-S5"),
-                exam("killed while segments go", storage.gone_twice, code="LOG-S5"),
-                exam("batches larger than a segment", storage.larger_than_a_segment),
-                exam("a small old segment", storage.small_and_old, code="LOG-S5"),
-                exam("an old record before a young one", storage.young_behind_old, code="LOG-S5"),
-                exam("old segments and restarts", storage.old_though_restarted, code="LOG-S5"),
-                exam("no segment is too large", storage.no_more_than_promised, code="LOG-S5"),
-                exam(
+            unit_tests=(
+                unit_test("old segments go", storage.retention_works, code="LOG-S5"),
+                unit_test(
+                    "old records in new files", storage.old_records_in_new_files, code="LOG-S5"
+                ),
+                unit_test("one reason is enough", storage.one_reason_is_enough, code="LOG-S5"),
+                unit_test("cleaned bytes", storage.cleaned_bytes_do_not_count, code="LOG-S5"),
+                unit_test("killed while segments go", storage.gone_twice, code="LOG-S5"),
+                unit_test("batches larger than a segment", storage.larger_than_a_segment),
+                unit_test("a small old segment", storage.small_and_old, code="LOG-S5"),
+                unit_test(
+                    "an old record before a young one", storage.young_behind_old, code="LOG-S5"
+                ),
+                unit_test("old segments and restarts", storage.old_though_restarted, code="LOG-S5"),
+                unit_test("no segment is too large", storage.no_more_than_promised, code="LOG-S5"),
+                unit_test(
                     "random programs",
                     storage.law(storage.QUIET, configs=storage.RETENTION),
                     code="LOG-S5",
                 ),
-                exam(
+                unit_test(
                     "random programs with crashes",
                     storage.law(storage.CRASHES, configs=storage.RETENTION),
                     code="LOG-S5",
@@ -125,24 +131,24 @@ PART_A = Part(
             4,
             "newest",
             judge=judges.judge("LOG-S6"),
-            exams=(
-                exam("old values go", storage.compaction_works, code="LOG-S6"),
-                exam("tombstones stay for a while", storage.early_tombstones, code="LOG-S6"),
-                exam("records without a key stay", storage.without_a_key, code="LOG-S6"),
-                exam("a cleaned segment's index is torn", storage.torn_after_cleaning),
-                exam("the power fails between two renames", storage.half_renamed),
-                exam("an empty value", storage.empty_values, code="LOG-S6"),
-                exam(
+            unit_tests=(
+                unit_test("old values go", storage.compaction_works, code="LOG-S6"),
+                unit_test("tombstones stay for a while", storage.early_tombstones, code="LOG-S6"),
+                unit_test("records without a key stay", storage.without_a_key, code="LOG-S6"),
+                unit_test("a cleaned segment's index is torn", storage.torn_after_cleaning),
+                unit_test("the power fails between two renames", storage.half_renamed),
+                unit_test("an empty value", storage.empty_values, code="LOG-S6"),
+                unit_test(
                     "the power fails while a key is deleted",
                     storage.deleted_for_good,
                     code="LOG-S6",
                 ),
-                exam(
+                unit_test(
                     "random programs",
                     storage.law(storage.QUIET, configs=storage.COMPACTION),
                     code="LOG-S6",
                 ),
-                exam(
+                unit_test(
                     "random programs with crashes",
                     storage.law(storage.CRASHES, configs=storage.COMPACTION, times=16),
                     code="LOG-S6",
@@ -155,7 +161,9 @@ PART_A = Part(
             3,
             "nothing",
             judge=judges.judge("LOG-S7"),
-            exams=(exam("random programs", storage.law(storage.QUIET, times=4), code="LOG-S7"),),
+            unit_tests=(
+                unit_test("random programs", storage.law(storage.QUIET, times=4), code="LOG-S7"),
+            ),
         ),
         Promise(
             "LOG-S8",
@@ -163,18 +171,20 @@ PART_A = Part(
             6,
             "end-to-end",
             judge=judges.judge("LOG-S8"),
-            exams=(
-                exam("CRC-32C of RFC 3720", storage.crc_values, code="LOG-S8"),
-                exam("Kafka's format 2", storage.layout, code="LOG-S8"),
-                exam("damage shows", storage.damage, code="LOG-S8"),
-                exam("a damaged copy", storage.copies_are_checked, code="LOG-S8"),
-                exam(
+            unit_tests=(
+                unit_test("CRC-32C of RFC 3720", storage.crc_values, code="LOG-S8"),
+                unit_test("Kafka's format 2", storage.layout, code="LOG-S8"),
+                unit_test("damage shows", storage.damage, code="LOG-S8"),
+                unit_test("a damaged copy", storage.copies_are_checked, code="LOG-S8"),
+                unit_test(
                     "damaged batches among sound ones",
                     storage.law({**storage.QUIET, "damaged": 4}, times=2),
                     code="LOG-S8",
                 ),
-                exam("a bit rots", storage.rot, code="LOG-S8"),
-                exam("a bit rots before the cleaner comes", storage.rot_and_clean, code="LOG-S8"),
+                unit_test("a bit rots", storage.rot, code="LOG-S8"),
+                unit_test(
+                    "a bit rots before the cleaner comes", storage.rot_and_clean, code="LOG-S8"
+                ),
             ),
         ),
         Promise(
@@ -182,9 +192,9 @@ PART_A = Part(
             "finding a record and starting again cost a few kilobytes, however large the log is",
             2,
             "cost",
-            exams=(
-                exam("400 records in one segment", storage.price, code="LOG-C1"),
-                exam("forty small segments", storage.price_of_many_segments, code="LOG-C1"),
+            unit_tests=(
+                unit_test("400 records in one segment", storage.price, code="LOG-C1"),
+                unit_test("forty small segments", storage.price_of_many_segments, code="LOG-C1"),
                 under_load("A", cluster.stage, generate.load, free=INDEX),
             ),
         ),

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from distlab.grade.exams import Wrong
+from distlab.grade.unit_tests import Wrong
 from grading.lab2_log.storage.fakes import codec
 from labs.lab2_log.batches import Record
 from labs.lab2_log.brokers import (

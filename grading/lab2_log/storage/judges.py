@@ -14,9 +14,9 @@ from distlab.faults import (
     Rot,
 )
 from distlab.faults.actions import FailRead
-from distlab.grade.exams import Wrong
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import Wrong
 from distlab.trace import Kind
 from grading.lab2_log.storage.cluster import log_config
 from grading.lab2_log.storage.facts import LogOracle

@@ -2,23 +2,23 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED, struck
-from distlab.grade.trouble import Trouble
+from distlab.grade.unit_tests import unit_test
 from grading.lab3_scheduler.containers import generate
 from grading.lab3_scheduler.containers.cluster import cluster
-from grading.lab3_scheduler.containers.exams import (
+from grading.lab3_scheduler.containers.judges import failover, liveness, safety
+from grading.lab3_scheduler.containers.schedules import lifecycle
+from grading.lab3_scheduler.containers.schedules.failover import SCHEDULES as FAILOVER
+from grading.lab3_scheduler.containers.unit_tests import (
     leases,
     manager,
     master,
     node_manager,
     succession,
 )
-from grading.lab3_scheduler.containers.judges import failover, liveness, safety
-from grading.lab3_scheduler.containers.schedules import lifecycle
-from grading.lab3_scheduler.containers.schedules.failover import SCHEDULES as FAILOVER
 
 PAGE = "labs/lab3.md"
 
@@ -41,10 +41,10 @@ PART_A = Part(
     title="RM, NM, AM, leases",
     page=PAGE,
     modules=("leases", "binding", "manager", "node_manager", "master"),
-    stage=cluster,
-    draw=generate.draw_a,
-    directed=lifecycle.SCHEDULES,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+    cluster=cluster,
+    generate=generate.draw_a,
+    schedules=lifecycle.SCHEDULES,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=50,
     smaller=generate.SMALLER,
     promises=(
@@ -55,11 +55,11 @@ PART_A = Part(
             "capacity",
             judge=safety.fits_the_node,
             needs=(FULL, DIED, LOST, ZOMBIE, UNUSED),
-            exams=(
-                exam("places", manager.nothing_is_free_before_its_node_says_so, "manager"),
-                exam("one's own", manager.only_ones_own_containers, "manager"),
-                exam("old registrations", manager.the_dead_stay_dead, "manager"),
-                exam("old heartbeats", manager.old_lives_say_nothing, "manager"),
+            unit_tests=(
+                unit_test("places", manager.nothing_is_free_before_its_node_says_so, "manager"),
+                unit_test("one's own", manager.only_ones_own_containers, "manager"),
+                unit_test("old registrations", manager.the_dead_stay_dead, "manager"),
+                unit_test("old heartbeats", manager.old_lives_say_nothing, "manager"),
             ),
         ),
         Promise(
@@ -69,13 +69,13 @@ PART_A = Part(
             "once-with-a-live-lease",
             judge=safety.once_with_a_live_lease,
             needs=(MESSAGE_REPEATED, AGAIN, DIED, UNUSED, PAUSED),
-            exams=(
-                exam("signature", leases.signature, "leases"),
-                exam("faults", leases.faults, "leases"),
-                exam("a node by itself", node_manager.one_container, "node_manager"),
-                exam("long over", node_manager.long_over, "node_manager"),
-                exam("clocks", node_manager.expired_on_the_rms_clock, "node_manager"),
-                exam("lives", node_manager.lives_rise, "node_manager"),
+            unit_tests=(
+                unit_test("signature", leases.signature, "leases"),
+                unit_test("faults", leases.faults, "leases"),
+                unit_test("a node by itself", node_manager.one_container, "node_manager"),
+                unit_test("long over", node_manager.long_over, "node_manager"),
+                unit_test("clocks", node_manager.expired_on_the_rms_clock, "node_manager"),
+                unit_test("lives", node_manager.lives_rise, "node_manager"),
             ),
         ),
         Promise(
@@ -85,7 +85,7 @@ PART_A = Part(
             "labels-and-sizes",
             judge=safety.where_it_may,
             needs=(LABELS,),
-            exams=(exam("sizes and labels", leases.sizes_and_labels, "binding"),),
+            unit_tests=(unit_test("sizes and labels", leases.sizes_and_labels, "binding"),),
         ),
         Promise(
             "SC-L1",
@@ -94,7 +94,7 @@ PART_A = Part(
             "every-application-ends",
             judge=liveness.ends_in_time,
             needs=(MESSAGE_LOST, LOST, UNUSED),
-            exams=(exam("a name that is used up", manager.a_name_is_used_up, "manager"),),
+            unit_tests=(unit_test("a name that is used up", manager.a_name_is_used_up, "manager"),),
         ),
         Promise(
             "SC-L2",
@@ -103,10 +103,12 @@ PART_A = Part(
             "given-back",
             judge=liveness.given_back,
             needs=(MESSAGE_LOST, LOST, UNUSED),
-            exams=(
-                exam("over before it began", manager.over_before_it_began, "manager"),
-                exam("started a moment ago", manager.started_a_moment_ago, "manager"),
-                exam("over while something runs", manager.over_while_something_runs, "manager"),
+            unit_tests=(
+                unit_test("over before it began", manager.over_before_it_began, "manager"),
+                unit_test("started a moment ago", manager.started_a_moment_ago, "manager"),
+                unit_test(
+                    "over while something runs", manager.over_while_something_runs, "manager"
+                ),
             ),
         ),
         Promise(
@@ -116,11 +118,11 @@ PART_A = Part(
             "no-surplus",
             judge=liveness.no_surplus,
             needs=(WAITED, MESSAGE_REPEATED),
-            exams=(
-                exam("asks", leases.alike_ones_are_counted, "binding"),
-                exam("counts in flight", manager.counts_in_flight, "manager"),
-                exam("told once", manager.answers_are_told_once, "manager"),
-                exam("repeated unchanged", master.repeats_unchanged, "master"),
+            unit_tests=(
+                unit_test("asks", leases.alike_ones_are_counted, "binding"),
+                unit_test("counts in flight", manager.counts_in_flight, "manager"),
+                unit_test("told once", manager.answers_are_told_once, "manager"),
+                unit_test("repeated unchanged", master.repeats_unchanged, "master"),
             ),
         ),
         Promise(
@@ -130,7 +132,7 @@ PART_A = Part(
             "late-binding",
             judge=liveness.late_binding,
             needs=(ELSEWHERE,),
-            exams=(exam("preferences", leases.whose_data_is_there, "binding"),),
+            unit_tests=(unit_test("preferences", leases.whose_data_is_there, "binding"),),
         ),
         Promise(
             "SC-C3",
@@ -138,7 +140,7 @@ PART_A = Part(
             1,
             "no-chatter",
             judge=liveness.few_messages,
-            exams=(under_load("A", cluster, lifecycle.load, free=TICKS),),
+            unit_tests=(under_load("A", cluster, lifecycle.load, free=TICKS),),
         ),
     ),
     record=RECORD_MESSAGES,
@@ -153,10 +155,10 @@ PART_E1 = Part(
     title="Another RM takes over",
     page=PAGE,
     modules=("leadership", "inheritance", "manager", "node_manager", "master"),
-    stage=cluster,
-    draw=generate.draw_e,
-    directed=FAILOVER,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+    cluster=cluster,
+    generate=generate.draw_e,
+    schedules=FAILOVER,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=50,
     smaller=generate.SMALLER,
     promises=(
@@ -167,17 +169,17 @@ PART_E1 = Part(
             "work-goes-on",
             judge=failover.work_goes_on,
             needs=(REPLACED, INHERITED),
-            exams=(
-                exam(
+            unit_tests=(
+                unit_test(
                     "ended under the RM before",
                     node_manager.ended_under_the_rm_before,
                     "node_manager",
                 ),
-                exam("a life goes on", node_manager.outlives_its_rms, "node_manager"),
-                exam("what a master holds", master.holds_what_it_has_bound, "master"),
-                exam("held, and over", succession.tells_what_has_ended, "manager"),
-                exam("meant for the RM before", succession.old_words_are_not_taken, "manager"),
-                exam("a second recovery", succession.recovers_each_time, "manager"),
+                unit_test("a life goes on", node_manager.outlives_its_rms, "node_manager"),
+                unit_test("what a master holds", master.holds_what_it_has_bound, "master"),
+                unit_test("held, and over", succession.tells_what_has_ended, "manager"),
+                unit_test("meant for the RM before", succession.old_words_are_not_taken, "manager"),
+                unit_test("a second recovery", succession.recovers_each_time, "manager"),
             ),
         ),
         Promise(
@@ -187,11 +189,11 @@ PART_E1 = Part(
             "no-word-of-the-old-rm",
             judge=safety.once_with_a_live_lease,
             needs=(REPLACED, TOO_LATE),
-            exams=(
-                exam("another RM", node_manager.another_rm, "node_manager"),
-                exam("two claims", succession.one_of_two_claims_succeeds, "manager"),
-                exam("twelve epochs", succession.epochs_rise, "manager"),
-                exam("who does not lead", succession.silent_unless_it_leads, "manager"),
+            unit_tests=(
+                unit_test("another RM", node_manager.another_rm, "node_manager"),
+                unit_test("two claims", succession.one_of_two_claims_succeeds, "manager"),
+                unit_test("twelve epochs", succession.epochs_rise, "manager"),
+                unit_test("who does not lead", succession.silent_unless_it_leads, "manager"),
             ),
         ),
         Promise(
@@ -201,7 +203,7 @@ PART_E1 = Part(
             "capacity",
             judge=safety.fits_the_node,
             needs=(INHERITED, FULL),
-            exams=(exam("nobody's containers", succession.what_runs_counts, "manager"),),
+            unit_tests=(unit_test("nobody's containers", succession.what_runs_counts, "manager"),),
         ),
         Promise(
             "SC-L1",
@@ -210,11 +212,11 @@ PART_E1 = Part(
             "every-application-ends",
             judge=liveness.ends_in_time,
             needs=(REPLACED, MESSAGE_LOST),
-            exams=(
-                exam(
+            unit_tests=(
+                unit_test(
                     "registered, and dead", succession.misses_a_node_without_heartbeats, "manager"
                 ),
-                exam("a long reign", master.turns_to_the_next, "master"),
+                unit_test("a long reign", master.turns_to_the_next, "master"),
             ),
         ),
         Promise(
@@ -224,9 +226,9 @@ PART_E1 = Part(
             "given-back",
             judge=liveness.given_back,
             needs=(REPLACED,),
-            exams=(
-                exam("first write, then look", manager.writes_then_looks, "manager"),
-                exam("first claim, then read", succession.claims_then_reads, "manager"),
+            unit_tests=(
+                unit_test("first write, then look", manager.writes_then_looks, "manager"),
+                unit_test("first claim, then read", succession.claims_then_reads, "manager"),
             ),
         ),
     ),

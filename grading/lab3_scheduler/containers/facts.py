@@ -15,9 +15,9 @@ from msgspec import Struct
 
 from distlab.check.history import Entry
 from distlab.core import Finished
-from distlab.grade.exams import MOMENT
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from labs.lab3_scheduler import cluster as p
 from labs.lab3_scheduler.containers import RunContainer

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
-from grading.lab3_scheduler.fair_shares import exams, generate
+from distlab.grade.unit_tests import unit_test
+from grading.lab3_scheduler.fair_shares import generate, unit_tests
 from grading.lab3_scheduler.fair_shares.cluster import cluster_with
 from grading.lab3_scheduler.fair_shares.judges.oracle import FairnessOracle
 from grading.lab3_scheduler.fair_shares.judges.replay import OracleJudges
@@ -32,9 +32,9 @@ PART_B = Part(
     title="Fairness",
     page="labs/lab3-allocation.md",
     modules=("division", "fair"),
-    stage=CLUSTER,
-    draw=generate.draw,
-    directed=SCHEDULES,
+    cluster=CLUSTER,
+    generate=generate.draw,
+    schedules=SCHEDULES,
     runs=100,
     smaller=generate.SMALLER,
     promises=(
@@ -53,7 +53,7 @@ PART_B = Part(
             "once",
             judge=JUDGES.judge("SC-S2"),
             needs=(GIVEN_BACK,),
-            exams=(exam("numbers after a restart", exams.numbers_after_a_restart),),
+            unit_tests=(unit_test("numbers after a restart", unit_tests.numbers_after_a_restart),),
         ),
         Promise(
             "SC-S3",
@@ -72,9 +72,9 @@ PART_B = Part(
             "turns",
             judge=JUDGES.judge("SC-S5"),
             needs=(CONTENDED, OWED, CHANGED),
-            exams=(
-                exam("vectors that tell DRF from other rules", exams.dominant_shares),
-                exam("much ends between two heartbeats", exams.much_between_two_beats),
+            unit_tests=(
+                unit_test("vectors that tell DRF from other rules", unit_tests.dominant_shares),
+                unit_test("much ends between two heartbeats", unit_tests.much_between_two_beats),
             ),
         ),
         Promise(
@@ -83,7 +83,7 @@ PART_B = Part(
             4,
             "what-fits",
             judge=JUDGES.judge("SC-L1"),
-            exams=(exam("a large node", exams.a_large_node),),
+            unit_tests=(unit_test("a large node", unit_tests.a_large_node),),
             needs=(GIVEN_BACK,),
         ),
         Promise(
@@ -91,8 +91,12 @@ PART_B = Part(
             "a large cluster is filled in time",
             3,
             "in-time",
-            exams=(
-                exam(f"{exams.NODES} nodes, {exams.APPS} applications", exams.many, is_timed=True),
+            unit_tests=(
+                unit_test(
+                    f"{unit_tests.NODES} nodes, {unit_tests.APPS} applications",
+                    unit_tests.many,
+                    is_timed=True,
+                ),
                 under_load("B", CLUSTER, load, free=TIDIED_LATER),
             ),
         ),
@@ -103,7 +107,7 @@ PART_B = Part(
             "refused",
             judge=JUDGES.judge("SC-S10"),
             needs=(REFUSED,),
-            exams=(exam("sizes that are no sizes", exams.not_whole),),
+            unit_tests=(unit_test("sizes that are no sizes", unit_tests.not_whole),),
         ),
     ),
     record=RECORD_MESSAGES,

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
+from distlab.grade.unit_tests import unit_test
 from grading.lab3_scheduler.fair_shares.cluster import cluster_with
 from grading.lab3_scheduler.fair_shares.generate import SMALLER
 from grading.lab3_scheduler.fair_shares.judges.replay import OracleJudges
-from grading.lab3_scheduler.gangs import exams
+from grading.lab3_scheduler.gangs import unit_tests
 from grading.lab3_scheduler.gangs.generate import draw
 from grading.lab3_scheduler.gangs.judges import GangOracle
 from grading.lab3_scheduler.gangs.schedules import SCHEDULES, load
@@ -30,9 +30,9 @@ PART_D = Part(
     title="Gangs, packing, reservations",
     page="labs/lab3-allocation.md",
     modules=("gangs", "order", "packing"),
-    stage=CLUSTER,
-    draw=draw,
-    directed=SCHEDULES,
+    cluster=CLUSTER,
+    generate=draw,
+    schedules=SCHEDULES,
     runs=80,
     smaller=SMALLER,
     promises=(
@@ -50,7 +50,7 @@ PART_D = Part(
             "gangs",
             judge=JUDGES.judge("SC-S6"),
             needs=(GANG,),
-            exams=(exam("two gangs of a hundred", exams.two_gangs),),
+            unit_tests=(unit_test("two gangs of a hundred", unit_tests.two_gangs),),
         ),
         Promise(
             "SC-S8",
@@ -81,18 +81,20 @@ PART_D = Part(
             "whole nodes stay whole",
             3,
             "whole-nodes",
-            exams=(exam("packing beats spreading on seeded traces", exams.packs),),
+            unit_tests=(unit_test("packing beats spreading on seeded traces", unit_tests.packs),),
         ),
         Promise(
             "SC-L4",
             "a large cluster is filled in time, node by node",
             3,
             "many-nodes",
-            exams=(
-                exam(
-                    f"{exams.CONTAINERS} containers, {exams.NODES} nodes", exams.many, is_timed=True
+            unit_tests=(
+                unit_test(
+                    f"{unit_tests.CONTAINERS} containers, {unit_tests.NODES} nodes",
+                    unit_tests.many,
+                    is_timed=True,
                 ),
-                exam("a gang that fits nowhere", exams.no_way_at_all),
+                unit_test("a gang that fits nowhere", unit_tests.no_way_at_all),
                 under_load("D", CLUSTER, load),
             ),
         ),
@@ -103,9 +105,9 @@ PART_D = Part(
             "nothing-idle",
             judge=JUDGES.judge("SC-L5"),
             needs=(GANG,),
-            exams=(
-                exam("a gang that fits in one way only", exams.one_way_only),
-                exam("two places among many nodes", exams.far_apart),
+            unit_tests=(
+                unit_test("a gang that fits in one way only", unit_tests.one_way_only),
+                unit_test("two places among many nodes", unit_tests.far_apart),
             ),
         ),
     ),

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from distlab.grade.exams import Wrong
+from distlab.grade.unit_tests import Wrong
 from grading.lab3_scheduler.fair_shares.judges.oracle import FairnessOracle, single, total_of
 from labs.lab3_scheduler.desk import Answered, Deed, Leave, Look, Register, Want
 from labs.lab3_scheduler.placing import Job, Placement, Reserved, Round

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.trouble import Trouble
-from grading.lab3_scheduler.master_restart import exams, generate
+from distlab.grade.unit_tests import unit_test
+from grading.lab3_scheduler.master_restart import generate, unit_tests
 from grading.lab3_scheduler.master_restart.cluster import cluster
 from grading.lab3_scheduler.master_restart.judges import attempts, safety
 from grading.lab3_scheduler.master_restart.schedules import SCHEDULES
@@ -21,10 +21,10 @@ PART_E2 = Part(
     title="Attempts of an ApplicationMaster",
     page="labs/lab3.md",
     modules=("app_keeper", "app_attempt"),
-    stage=cluster,
-    draw=generate.draw,
-    directed=SCHEDULES,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+    cluster=cluster,
+    generate=generate.draw,
+    schedules=SCHEDULES,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=40,
     smaller=generate.SMALLER,
     promises=(
@@ -35,8 +35,10 @@ PART_E2 = Part(
             "one-master-one-commit",
             judge=safety.one_master_one_commit,
             needs=(REPLACED, WOKE_UP, CARRIED_OUT),
-            exams=(
-                exam("two decisions", exams.another_decision_comes_first, "app_attempt", "SC-S9"),
+            unit_tests=(
+                unit_test(
+                    "two decisions", unit_tests.another_decision_comes_first, "app_attempt", "SC-S9"
+                ),
             ),
         ),
         Promise(
@@ -45,8 +47,10 @@ PART_E2 = Part(
             2,
             "nothing-twice",
             judge=safety.nothing_twice,
-            exams=(
-                exam("tasks of the first master", exams.finds_tasks_of_the_first, "app_attempt"),
+            unit_tests=(
+                unit_test(
+                    "tasks of the first master", unit_tests.finds_tasks_of_the_first, "app_attempt"
+                ),
             ),
             needs=(REPLACED,),
         ),
@@ -56,9 +60,9 @@ PART_E2 = Part(
             2,
             "who-counts",
             judge=attempts.attempts_count,
-            exams=(
-                exam("the first attempt", exams.numbers_begin_with_one, "app_keeper"),
-                exam("a busy cluster", exams.preempted_without_end, "app_keeper"),
+            unit_tests=(
+                unit_test("the first attempt", unit_tests.numbers_begin_with_one, "app_keeper"),
+                unit_test("a busy cluster", unit_tests.preempted_without_end, "app_keeper"),
             ),
             needs=(PREEMPTED, GIVEN_UP),
         ),

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.trouble import Trouble
+from distlab.grade.unit_tests import unit_test
 from grading.lab3_scheduler.offers import generate, judges
 from grading.lab3_scheduler.offers.cluster import cluster
-from grading.lab3_scheduler.offers.exams import job_scheduler, master
 from grading.lab3_scheduler.offers.facts.offers import judge, saw
 from grading.lab3_scheduler.offers.schedules import SCHEDULES
+from grading.lab3_scheduler.offers.unit_tests import job_scheduler, master
 
 WENT_BACK = Situation("an offer was rescinded", saw("an offer was rescinded"))
 TOO_LATE = Situation("an offer was taken too late", saw("an offer was taken too late"))
@@ -27,10 +27,10 @@ PART_F = Part(
     title="Offers, as in Mesos",
     page="labs/lab3-offers.md",
     modules=("job_scheduler", "framework", "agent", "allocator", "offer_master"),
-    stage=cluster,
-    draw=generate.draw,
-    directed=SCHEDULES,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+    cluster=cluster,
+    generate=generate.draw,
+    schedules=SCHEDULES,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=50,
     smaller=generate.SMALLER,
     promises=(
@@ -40,13 +40,13 @@ PART_F = Part(
             4,
             "nobody-elses",
             judge=judge("ME-S1"),
-            exams=(
-                exam(
+            unit_tests=(
+                unit_test(
                     "a report for the master before",
                     master.a_report_for_the_master_before,
                     "offer_master",
                 ),
-                exam(
+                unit_test(
                     "a report of the life before",
                     master.a_report_of_the_life_before,
                     "offer_master",
@@ -60,11 +60,11 @@ PART_F = Part(
             3,
             "only-on-an-offer",
             judge=judge("ME-S2"),
-            exams=(
-                exam("more than was offered", master.too_much, "offer_master"),
-                exam("an offer of somebody else", master.somebody_elses, "offer_master"),
-                exam("orders of others", master.orders_of_others, "agent"),
-                exam("an order of long ago", master.an_order_of_long_ago, "agent"),
+            unit_tests=(
+                unit_test("more than was offered", master.too_much, "offer_master"),
+                unit_test("an offer of somebody else", master.somebody_elses, "offer_master"),
+                unit_test("orders of others", master.orders_of_others, "agent"),
+                unit_test("an order of long ago", master.an_order_of_long_ago, "agent"),
             ),
             needs=(TOO_LATE, REPLACED),
         ),
@@ -90,14 +90,14 @@ PART_F = Part(
             1,
             "guaranteed",
             judge=judges.guaranteed,
-            exams=(
-                exam("who is asked first", master.owed_first, "offer_master"),
-                exam("who has to go, and when", master.others_go, "offer_master"),
-                exam("how many have to go", master.no_more_than_needed, "offer_master"),
-                exam("owed a second time", master.owed_again, "offer_master"),
-                exam("who has had his chance", master.has_his_chance, "offer_master"),
-                exam("who need not go", master.in_vain, "offer_master"),
-                exam("one to spare", master.one_to_spare, "offer_master"),
+            unit_tests=(
+                unit_test("who is asked first", master.owed_first, "offer_master"),
+                unit_test("who has to go, and when", master.others_go, "offer_master"),
+                unit_test("how many have to go", master.no_more_than_needed, "offer_master"),
+                unit_test("owed a second time", master.owed_again, "offer_master"),
+                unit_test("who has had his chance", master.has_his_chance, "offer_master"),
+                unit_test("who need not go", master.in_vain, "offer_master"),
+                unit_test("one to spare", master.one_to_spare, "offer_master"),
             ),
             needs=(REVOKED,),
         ),
@@ -115,9 +115,9 @@ PART_F = Part(
             1,
             "in-turn",
             judge=judges.asked_in_turn,
-            exams=(
-                exam("who takes it all", master.takes_turns, "offer_master"),
-                exam("full in one dimension", master.what_is_left, "offer_master"),
+            unit_tests=(
+                unit_test("who takes it all", master.takes_turns, "offer_master"),
+                unit_test("full in one dimension", master.what_is_left, "offer_master"),
             ),
             needs=(DECLINED,),
         ),
@@ -136,9 +136,9 @@ PART_F = Part(
             "one-job-two-clusters",
             judge=judges.apart_on_both,
             needs=(ON_BOTH, APART),
-            exams=(
-                exam("places", job_scheduler.places, module="job_scheduler"),
-                exam("the life of a job", job_scheduler.life, module="job_scheduler"),
+            unit_tests=(
+                unit_test("places", job_scheduler.places, module="job_scheduler"),
+                unit_test("the life of a job", job_scheduler.life, module="job_scheduler"),
             ),
         ),
     ),

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from msgspec import structs
 
 from distlab.core import MS
-from distlab.grade.exams import Wrong
+from distlab.grade.unit_tests import Wrong
 from grading.lab3_scheduler.fair_shares.judges.oracle import FairnessOracle, share
 from labs.lab3_scheduler.desk import Answered, Beat, Deed, Look
 from labs.lab3_scheduler.reclaiming import GRACE, Claim, Plan, Wish

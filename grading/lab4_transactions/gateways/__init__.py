@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
-from distlab.grade.prices import under_load
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
-from distlab.grade.trouble import ALL_TROUBLE
+from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
 from grading.lab4_transactions.gateways import judges
 from grading.lab4_transactions.gateways.cluster import cluster
-from grading.lab4_transactions.gateways.exams import deadlocks, sqlite_store
 from grading.lab4_transactions.gateways.generate import generate
 from grading.lab4_transactions.gateways.schedules import SCHEDULES
+from grading.lab4_transactions.gateways.unit_tests import deadlocks, sqlite_store
 from grading.lab4_transactions.twophase import BEHIND, IN_DOUBT, TICKS
 from grading.lab4_transactions.twophase.generate import SMALLER
 from grading.lab4_transactions.twophase.judges import contents, liveness, outcomes
@@ -31,10 +31,10 @@ PART_B = Part(
     title="Real participants",
     page="labs/lab4.md",
     modules=("gateway", "sqlite_store", "deadlocks"),
-    stage=cluster,
-    draw=generate,
-    directed=SCHEDULES,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate,
+    schedules=SCHEDULES,
+    faults=ALL_FAULTS,
     runs=50,
     smaller=SMALLER,
     promises=(
@@ -43,16 +43,18 @@ PART_B = Part(
             "a database that cannot promise keeps promises all the same, over any kill",
             5,
             "a-database-that-cannot-promise",
-            exams=(
-                exam("prepared, committed, rolled back", sqlite_store.promises, "sqlite_store"),
-                exam("what is over", sqlite_store.twice, "sqlite_store"),
-                exam("what was forced", sqlite_store.heuristics, "sqlite_store"),
-                exam("two in doubt", sqlite_store.side_by_side, "sqlite_store"),
-                exam("opened again", sqlite_store.half_open, "sqlite_store"),
-                exam("killed before every statement", sqlite_store.killed, "sqlite_store"),
-                exam("full at every statement", sqlite_store.full, "sqlite_store"),
-                exam("the file has vanished", sqlite_store.vanished, "sqlite_store"),
-                exam("on disk, and not in memory", sqlite_store.durable, "sqlite_store"),
+            unit_tests=(
+                unit_test(
+                    "prepared, committed, rolled back", sqlite_store.promises, "sqlite_store"
+                ),
+                unit_test("what is over", sqlite_store.twice, "sqlite_store"),
+                unit_test("what was forced", sqlite_store.heuristics, "sqlite_store"),
+                unit_test("two in doubt", sqlite_store.side_by_side, "sqlite_store"),
+                unit_test("opened again", sqlite_store.half_open, "sqlite_store"),
+                unit_test("killed before every statement", sqlite_store.killed, "sqlite_store"),
+                unit_test("full at every statement", sqlite_store.full, "sqlite_store"),
+                unit_test("the file has vanished", sqlite_store.vanished, "sqlite_store"),
+                unit_test("on disk, and not in memory", sqlite_store.durable, "sqlite_store"),
             ),
         ),
         Promise(
@@ -105,13 +107,13 @@ PART_B = Part(
             "deadlocks",
             judge=judges.few_victims,
             needs=(VICTIM,),
-            exams=(
-                exam("who gives way", deadlocks.chooses_victims, "deadlocks"),
-                exam("who is the youngest", deadlocks.goes_by_age, "deadlocks"),
-                exam("drawn for people", deadlocks.random_graphs, "deadlocks"),
-                exam("a victim that does not wait", deadlocks.late_victim, "gateway"),
-                exam("who waited yesterday", deadlocks.yesterday, "deadlocks"),
-                exam("who waits no more", deadlocks.over, "deadlocks"),
+            unit_tests=(
+                unit_test("who gives way", deadlocks.chooses_victims, "deadlocks"),
+                unit_test("who is the youngest", deadlocks.goes_by_age, "deadlocks"),
+                unit_test("drawn for people", deadlocks.random_graphs, "deadlocks"),
+                unit_test("a victim that does not wait", deadlocks.late_victim, "gateway"),
+                unit_test("who waited yesterday", deadlocks.yesterday, "deadlocks"),
+                unit_test("who waits no more", deadlocks.over, "deadlocks"),
                 under_load("B", cluster, load, free=TICKS),
             ),
         ),

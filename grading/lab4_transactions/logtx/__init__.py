@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import ALL_TROUBLE
+from distlab.grade.unit_tests import unit_test
 from grading.lab4_transactions.logtx.cluster import cluster
-from grading.lab4_transactions.logtx.exams import coordinator as questions
-from grading.lab4_transactions.logtx.exams import partition
 from grading.lab4_transactions.logtx.generate import (
     SMALLER,
     generate_coordinating,
@@ -16,6 +14,8 @@ from grading.lab4_transactions.logtx.generate import (
 )
 from grading.lab4_transactions.logtx.judges import exactly_once, liveness, safety, situations
 from grading.lab4_transactions.logtx.schedules import coordinator, processor
+from grading.lab4_transactions.logtx.unit_tests import coordinator as questions
+from grading.lab4_transactions.logtx.unit_tests import partition
 from grading.lab4_transactions.twophase import TICKS
 
 PAGE = "labs/lab4-log.md"
@@ -47,15 +47,17 @@ PART_F1 = Part(
             "what is aborted is never handed out, what is committed always is, and once",
             4,
             "handed-out",
-            exams=(
-                exam("logs in pieces of every size", partition.reads_rightly, "txn_reader"),
-                exam(
+            unit_tests=(
+                unit_test("logs in pieces of every size", partition.reads_rightly, "txn_reader"),
+                unit_test(
                     "what was aborted, in every piece of a log",
                     partition.lists_aborted,
                     "txn_index",
                 ),
-                exam("what was aborted long ago", partition.lists_all_aborted, "txn_index"),
-                exam("what a forgotten producer had aborted", partition.still_told, "txn_index"),
+                unit_test("what was aborted long ago", partition.lists_all_aborted, "txn_index"),
+                unit_test(
+                    "what a forgotten producer had aborted", partition.still_told, "txn_index"
+                ),
             ),
         ),
         Promise(
@@ -63,13 +65,15 @@ PART_F1 = Part(
             "what comes late or again is not appended, and what is next is",
             3,
             "late-or-again",
-            exams=(
-                exam(
+            unit_tests=(
+                unit_test(
                     "everything that may come, at every moment",
                     partition.judges_batches,
                     "txn_index",
                 ),
-                exam("who is forgotten, and who is not", partition.forgets_rightly, "txn_index"),
+                unit_test(
+                    "who is forgotten, and who is not", partition.forgets_rightly, "txn_index"
+                ),
             ),
         ),
         Promise(
@@ -77,14 +81,16 @@ PART_F1 = Part(
             "the LSO is where the oldest open transaction begins: not behind it, and not before",
             2,
             "the-lso",
-            exams=(exam("every log, every high watermark", partition.is_stable, "txn_index"),),
+            unit_tests=(
+                unit_test("every log, every high watermark", partition.is_stable, "txn_index"),
+            ),
         ),
         Promise(
             "TX-L2",
             "lag is counted to where one may read",
             1,
             "lag",
-            exams=(exam("lag", partition.lags, "txn_reader"),),
+            unit_tests=(unit_test("lag", partition.lags, "txn_reader"),),
         ),
     ),
 )
@@ -94,10 +100,10 @@ PART_F2 = Part(
     title="Log transactions: the coordinator",
     page=PAGE,
     modules=("txn_coordinator",),
-    stage=cluster,
-    draw=generate_coordinating,
-    directed=coordinator.COORDINATING,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate_coordinating,
+    schedules=coordinator.COORDINATING,
+    faults=ALL_FAULTS,
     runs=50,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
@@ -141,10 +147,12 @@ PART_F2 = Part(
             "nothing-hangs",
             judge=liveness.nothing_hangs,
             needs=(TIMED_OUT, TOOK_OVER, LOST, SHORT),
-            exams=(
-                exam("another one coordinates", questions.does_not_lead),
-                exam("there is nothing to end", questions.nothing_to_end),
-                exam("EndTxn again, after a fail-over", questions.same_answer_after_a_fail_over),
+            unit_tests=(
+                unit_test("another one coordinates", questions.does_not_lead),
+                unit_test("there is nothing to end", questions.nothing_to_end),
+                unit_test(
+                    "EndTxn again, after a fail-over", questions.same_answer_after_a_fail_over
+                ),
             ),
         ),
         Promise(
@@ -153,7 +161,7 @@ PART_F2 = Part(
             1,
             "cost-of-a-transaction",
             judge=liveness.costs_little,
-            exams=(under_load("F2", cluster, coordinator.load, free=SLOW_TICKS),),
+            unit_tests=(under_load("F2", cluster, coordinator.load, free=SLOW_TICKS),),
         ),
     ),
 )
@@ -163,10 +171,10 @@ PART_F3 = Part(
     title="Log transactions: consume, process, produce",
     page=PAGE,
     modules=("txn_processor",),
-    stage=cluster,
-    draw=generate_processing,
-    directed=processor.PROCESSING,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate_processing,
+    schedules=processor.PROCESSING,
+    faults=ALL_FAULTS,
     runs=50,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
@@ -193,7 +201,7 @@ PART_F3 = Part(
             1,
             "cost-of-processing",
             judge=exactly_once.processes_cheaply,
-            exams=(under_load("F3", cluster, processor.load, free=TICKS),),
+            unit_tests=(under_load("F3", cluster, processor.load, free=TICKS),),
         ),
     ),
 )

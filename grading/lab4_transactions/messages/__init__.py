@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.situations import died
-from distlab.grade.trouble import ALL_TROUBLE
 from grading.lab4_transactions.messages import judges
 from grading.lab4_transactions.messages.cluster import cluster
 from grading.lab4_transactions.messages.generate import generate
@@ -20,10 +20,10 @@ PART_E2 = Part(
     title="Transactional messages",
     page="labs/lab4-patterns.md",
     modules=("txmsg_seller", "txmsg_broker"),
-    stage=cluster,
-    draw=generate,
-    directed=SCHEDULES,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate,
+    schedules=SCHEDULES,
+    faults=ALL_FAULTS,
     runs=70,
     record=RECORD_MESSAGES,
     promises=(

@@ -40,7 +40,7 @@ FAULTS: Final = (
 
 def stage(solution: Solution) -> LiveStage:
     """The clusters of all three parts, joined."""
-    stages = [each.PARTS[0].stage(solution, Scenario()) for each in (outbox, messages, xts)]
+    stages = [each.PARTS[0].cluster(solution, Scenario()) for each in (outbox, messages, xts)]
     members = {name: member for each in stages for name, member in each.cluster.members.items()}
     return LiveStage(
         about=[

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
 from distlab.grade.situations import died
-from distlab.grade.trouble import ALL_TROUBLE
 from distlab.trace import Kind
 from grading.lab4_transactions.outbox import judges
 from grading.lab4_transactions.outbox.cluster import cluster
@@ -23,10 +23,10 @@ PART_E1 = Part(
     title="Outbox",
     page="labs/lab4-patterns.md",
     modules=("outbox_relay", "outbox_consumer"),
-    stage=cluster,
-    draw=generate,
-    directed=SCHEDULES,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate,
+    schedules=SCHEDULES,
+    faults=ALL_FAULTS,
     runs=50,
     record=RECORD_MESSAGES | {Kind.WRITE},
     promises=(
@@ -53,7 +53,7 @@ PART_E1 = Part(
             "received",
             judge=judges.costs_little,
             needs=(TWICE,),
-            exams=(under_load("E1", cluster, load, free=TICKS),),
+            unit_tests=(under_load("E1", cluster, load, free=TICKS),),
         ),
     ),
 )

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.trouble import ALL_TROUBLE
 from grading.lab4_transactions.saga import judges
 from grading.lab4_transactions.saga.cluster import cluster
 from grading.lab4_transactions.saga.generate import SMALLER, generate
@@ -21,10 +21,10 @@ PART_D = Part(
     title="Saga",
     page="labs/lab4-patterns.md",
     modules=("saga_orchestrator",),
-    stage=cluster,
-    draw=generate,
-    directed=SCHEDULES,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate,
+    schedules=SCHEDULES,
+    faults=ALL_FAULTS,
     runs=80,
     smaller=SMALLER,
     record=RECORD_MESSAGES,

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import ALL_TROUBLE
 from grading.lab4_transactions.tcc.cluster import cluster
-from grading.lab4_transactions.tcc.exams import ORDERS, exams
 from grading.lab4_transactions.tcc.generate import SMALLER, generate
 from grading.lab4_transactions.tcc.judges import liveness, safety, situations
 from grading.lab4_transactions.tcc.schedules import SCHEDULES, load
+from grading.lab4_transactions.tcc.unit_tests import ORDERS, unit_tests
 from grading.lab4_transactions.twophase import TICKS
 
 COMMITTED = Situation("a transfer was committed", situations.some_committed)
@@ -27,10 +27,10 @@ PART_C = Part(
     title="TCC",
     page="labs/lab4-patterns.md",
     modules=("tcc_bank", "tcc_manager"),
-    stage=cluster,
-    draw=generate,
-    directed=SCHEDULES,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate,
+    schedules=SCHEDULES,
+    faults=ALL_FAULTS,
     runs=100,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
@@ -42,7 +42,7 @@ PART_C = Part(
             "conserved",
             judge=safety.money_is_conserved,
             needs=(COMMITTED, REFUSED, BANK_DIED),
-            exams=exams("TX2-S4", "nonsense", "no more than there is"),
+            unit_tests=unit_tests("TX2-S4", "nonsense", "no more than there is"),
         ),
         Promise(
             "TX2-S5",
@@ -51,7 +51,7 @@ PART_C = Part(
             "fences",
             judge=safety.branches_end_once,
             needs=(EMPTY, HANGING),
-            exams=exams("TX2-S5", ORDERS, "branches are apart", "tombstones stay"),
+            unit_tests=unit_tests("TX2-S5", ORDERS, "branches are apart", "tombstones stay"),
         ),
         Promise(
             "TX2-S6",
@@ -60,7 +60,7 @@ PART_C = Part(
             "idempotence",
             judge=safety.one_key_one_transfer,
             needs=(TWICE,),
-            exams=exams("TX2-S6", ORDERS),
+            unit_tests=unit_tests("TX2-S6", ORDERS),
         ),
         Promise(
             "TX2-L7",
@@ -77,7 +77,10 @@ PART_C = Part(
             "rows",
             judge=liveness.costs_little,
             needs=(COMMITTED,),
-            exams=(*exams("TX2-C3", "rows go"), under_load("C", cluster, load, free=TICKS)),
+            unit_tests=(
+                *unit_tests("TX2-C3", "rows go"),
+                under_load("C", cluster, load, free=TICKS),
+            ),
         ),
     ),
 )

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
-from distlab.grade.prices import under_load
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED, UNSYNCED_LOST
-from distlab.grade.trouble import ALL_TROUBLE
+from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
-from grading.lab4_transactions.twophase import exams
+from grading.lab4_transactions.twophase import unit_tests
 from grading.lab4_transactions.twophase.cluster import cluster
 from grading.lab4_transactions.twophase.generate import SMALLER, generate
 from grading.lab4_transactions.twophase.judges import contents, liveness, outcomes, situations
@@ -35,10 +35,10 @@ PART_A = Part(
     title="WAL and two-phase commit",
     page="labs/lab4.md",
     modules=("wal", "locks", "coordinator", "participant"),
-    stage=cluster,
-    draw=generate,
-    directed=SCHEDULES,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate,
+    schedules=SCHEDULES,
+    faults=ALL_FAULTS,
     runs=70,
     smaller=SMALLER,
     promises=(
@@ -47,10 +47,10 @@ PART_A = Part(
             "a log is read back as it was written, up to what a crash tore off its end",
             4,
             "what-a-log-keeps",
-            exams=(
-                exam("the format", exams.layout, "wal"),
-                exam("every crash of a small script", exams.survives, "wal"),
-                exam("one sync for many records", exams.one_sync, "wal"),
+            unit_tests=(
+                unit_test("the format", unit_tests.layout, "wal"),
+                unit_test("every crash of a small script", unit_tests.survives, "wal"),
+                unit_test("one sync for many records", unit_tests.one_sync, "wal"),
             ),
         ),
         Promise(
@@ -58,10 +58,10 @@ PART_A = Part(
             "damage to what had been forced is reported, and never cut off",
             2,
             "rot",
-            exams=(
-                exam("every bit of what was forced", exams.rot, "wal"),
-                exam("every bit of the last record", exams.nothing_wrong, "wal"),
-                exam("a long record", exams.long, "wal"),
+            unit_tests=(
+                unit_test("every bit of what was forced", unit_tests.rot, "wal"),
+                unit_test("every bit of the last record", unit_tests.nothing_wrong, "wal"),
+                unit_test("a long record", unit_tests.long, "wal"),
             ),
         ),
         Promise(
@@ -126,7 +126,7 @@ PART_A = Part(
             3,
             "cost",
             judge=liveness.few_syncs,
-            exams=(under_load("A", cluster, load, free=TICKS),),
+            unit_tests=(under_load("A", cluster, load, free=TICKS),),
         ),
         Promise(
             "TX2-R1",

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.trouble import ALL_TROUBLE
 from grading.lab4_transactions.xts import judges
 from grading.lab4_transactions.xts.cluster import cluster
 from grading.lab4_transactions.xts.generate import generate
@@ -18,10 +18,10 @@ PART_E3 = Part(
     title="XTS: phase 2 later",
     page="labs/lab4-patterns.md",
     modules=("xts_initiator",),
-    stage=cluster,
-    draw=generate,
-    directed=SCHEDULES,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=generate,
+    schedules=SCHEDULES,
+    faults=ALL_FAULTS,
     runs=50,
     record=RECORD_MESSAGES,
     promises=(

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
-from distlab.grade.prices import under_load
 from distlab.grade.situations import died, struck
-from distlab.grade.trouble import Trouble
-from grading.lab5_streaming.acking import exams, judges
+from distlab.grade.unit_tests import unit_test
+from grading.lab5_streaming.acking import judges, unit_tests
 from grading.lab5_streaming.acking.cluster import cluster
 from grading.lab5_streaming.acking.generate import SMALLER, generate
 from grading.lab5_streaming.acking.schedules import SCHEDULES, load
@@ -24,10 +24,10 @@ PARTS = (
         title="Storm's acker",
         page="labs/lab5.md",
         modules=("acker", "bolt", "spout"),
-        stage=cluster,
-        draw=generate,
-        directed=SCHEDULES,
-        trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+        cluster=cluster,
+        generate=generate,
+        schedules=SCHEDULES,
+        faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
         runs=70,
         smaller=SMALLER,
         record=RECORD_MESSAGES,
@@ -39,7 +39,7 @@ PARTS = (
                 "done-means-done",
                 judge=all_of(judges.done_means_done, judges.ids_are_long),
                 needs=(LOST, TWICE, FIRST),
-                exams=(exam("an Init comes twice", exams.begins_twice, "acker"),),
+                unit_tests=(unit_test("an Init comes twice", unit_tests.begins_twice, "acker"),),
             ),
             Promise(
                 "SM-S2",
@@ -48,7 +48,7 @@ PARTS = (
                 "nothing-is-lost",
                 judge=judges.no_message_is_lost,
                 needs=(LOST, DIED),
-                exams=(exam("a tree has failed", exams.again, "spout"),),
+                unit_tests=(unit_test("a tree has failed", unit_tests.again, "spout"),),
             ),
             Promise(
                 "SM-L1",
@@ -57,12 +57,14 @@ PARTS = (
                 "done-at-once",
                 judge=judges.done_without_delay,
                 needs=(DEEP,),
-                exams=(
-                    exam(
-                        "the tree 0110, 1010, 0011, told in every order", exams.every_order, "acker"
+                unit_tests=(
+                    unit_test(
+                        "the tree 0110, 1010, 0011, told in every order",
+                        unit_tests.every_order,
+                        "acker",
                     ),
-                    exam("when a tree is over", exams.its_time, "acker"),
-                    exam("trees do not mix", exams.apart, "acker"),
+                    unit_test("when a tree is over", unit_tests.its_time, "acker"),
+                    unit_test("trees do not mix", unit_tests.apart, "acker"),
                 ),
             ),
             Promise(
@@ -72,8 +74,10 @@ PARTS = (
                 "ackers-forget",
                 judge=judges.costs_little,
                 needs=(LOST, DIED),
-                exams=(
-                    exam("what is remembered is counted", exams.counts_its_roots, "acker"),
+                unit_tests=(
+                    unit_test(
+                        "what is remembered is counted", unit_tests.counts_its_roots, "acker"
+                    ),
                     under_load("A2", cluster, load),
                 ),
             ),

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from functools import partial
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
-from distlab.grade.trouble import ALL_TROUBLE
-from grading.lab5_streaming.checkpoints import exams
+from distlab.grade.unit_tests import unit_test
+from grading.lab5_streaming.checkpoints import unit_tests
 from grading.lab5_streaming.checkpoints.cluster import cluster
 from grading.lab5_streaming.checkpoints.generate import SMALLER, generate
 from grading.lab5_streaming.checkpoints.judges import coordinator, cut
@@ -33,9 +33,9 @@ PART_D1 = Part(
     title="Barriers",
     page=PAGE,
     modules=("barriers",),
-    stage=cluster,
-    draw=partial(generate, modes=(Mode.ALIGNED, Mode.ALIGNED, Mode.AT_LEAST_ONCE), calm=0.1),
-    directed=BARRIERS,
+    cluster=cluster,
+    generate=partial(generate, modes=(Mode.ALIGNED, Mode.ALIGNED, Mode.AT_LEAST_ONCE), calm=0.1),
+    schedules=BARRIERS,
     runs=25,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
@@ -47,7 +47,7 @@ PART_D1 = Part(
             "a-consistent-cut",
             judge=cut.stored_and_consistent,
             needs=(WAITED,),
-            exams=(exam("barriers in every order", exams.every_order, "barriers"),),
+            unit_tests=(unit_test("barriers in every order", unit_tests.every_order, "barriers"),),
         ),
         Promise(
             "CP-S1",
@@ -73,10 +73,10 @@ PART_D2 = Part(
     title="Coordinator and recovery",
     page=PAGE,
     modules=("coordinator",),
-    stage=cluster,
-    draw=partial(generate, modes=tuple(Mode), calm=0.1),
-    directed=COORDINATING,
-    trouble=ALL_TROUBLE,
+    cluster=cluster,
+    generate=partial(generate, modes=tuple(Mode), calm=0.1),
+    schedules=COORDINATING,
+    faults=ALL_FAULTS,
     runs=25,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
@@ -130,9 +130,9 @@ PART_D3 = Part(
     title="Unaligned checkpoints",
     page=PAGE,
     modules=("unaligned",),
-    stage=cluster,
-    draw=partial(generate, modes=(Mode.UNALIGNED,), calm=0.25),
-    directed=UNALIGNED,
+    cluster=cluster,
+    generate=partial(generate, modes=(Mode.UNALIGNED,), calm=0.25),
+    schedules=UNALIGNED,
     runs=25,
     smaller=SMALLER,
     record=RECORD_MESSAGES,

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import Trouble
 from distlab.trace import Kind
 from grading.lab5_streaming.end_to_end.cluster import cluster
 from grading.lab5_streaming.end_to_end.generate import generate, simpler
@@ -35,10 +35,10 @@ PART_E1 = Part(
     title="A transactional sink",
     page=PAGE,
     modules=("sinks", "pipeline"),
-    stage=cluster,
-    draw=generate,
-    directed=SINKS,
-    trouble=frozenset((Trouble.POWER,)),
+    cluster=cluster,
+    generate=generate,
+    schedules=SINKS,
+    faults=frozenset((FaultKind.POWER,)),
     runs=40,
     simpler=simpler,
     record=RECORD,
@@ -75,10 +75,10 @@ PART_E2 = Part(
     title="A hybrid source",
     page=PAGE,
     modules=("sources",),
-    stage=cluster,
-    draw=generate,
-    directed=SOURCES,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.POWER)),
+    cluster=cluster,
+    generate=generate,
+    schedules=SOURCES,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),
     runs=40,
     simpler=simpler,
     record=RECORD,
@@ -104,7 +104,7 @@ PART_E2 = Part(
             "a source reads what is new, and not again what it has handed on",
             1,
             "only-what-is-new",
-            exams=(under_load("E2", cluster, load, free=ONE_BY_ONE),),
+            unit_tests=(under_load("E2", cluster, load, free=ONE_BY_ONE),),
         ),
     ),
 )

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.trouble import Trouble
+from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
 from grading.lab5_streaming.event_time.cluster import cluster
-from grading.lab5_streaming.event_time.exams import watermarks as watermark_exams
-from grading.lab5_streaming.event_time.exams import windows as window_exams
 from grading.lab5_streaming.event_time.generate import SMALLER, generate
 from grading.lab5_streaming.event_time.judges import watermarks, windows
 from grading.lab5_streaming.event_time.schedules import WATERMARKS, WINDOWS
+from grading.lab5_streaming.event_time.unit_tests import watermarks as watermark_unit_tests
+from grading.lab5_streaming.event_time.unit_tests import windows as window_unit_tests
 
 PAGE = "labs/lab5-time.md"
 RECORD = RECORD_MESSAGES | {Kind.TIMER}
@@ -32,10 +32,10 @@ PART_B1 = Part(
     title="Watermarks",
     page=PAGE,
     modules=("watermarks", "timed"),
-    stage=cluster,
-    draw=generate,
-    directed=WATERMARKS,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+    cluster=cluster,
+    generate=generate,
+    schedules=WATERMARKS,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=40,
     smaller=SMALLER,
     record=RECORD,
@@ -47,15 +47,21 @@ PART_B1 = Part(
             "never-back-never-ahead",
             judge=watermarks.never_back_never_ahead,
             needs=(SEVERAL, DISORDER, SILENT, BACK),
-            exams=(
-                exam("the watermark of one partition", watermark_exams.disorder, "watermarks"),
-                exam(
-                    "all inputs fall silent, in every order", watermark_exams.all_idle, "watermarks"
+            unit_tests=(
+                unit_test(
+                    "the watermark of one partition", watermark_unit_tests.disorder, "watermarks"
                 ),
-                exam("a valve, script by script", watermark_exams.scripts, "watermarks"),
-                exam("inputs end one by one", watermark_exams.ended, "watermarks"),
-                exam("what a watermark sets going", watermark_exams.sets_going, "timed"),
-                exam("two edges from the same tasks", watermark_exams.every_channel, "timed"),
+                unit_test(
+                    "all inputs fall silent, in every order",
+                    watermark_unit_tests.all_idle,
+                    "watermarks",
+                ),
+                unit_test("a valve, script by script", watermark_unit_tests.scripts, "watermarks"),
+                unit_test("inputs end one by one", watermark_unit_tests.ended, "watermarks"),
+                unit_test("what a watermark sets going", watermark_unit_tests.sets_going, "timed"),
+                unit_test(
+                    "two edges from the same tasks", watermark_unit_tests.every_channel, "timed"
+                ),
             ),
         ),
         Promise(
@@ -65,9 +71,9 @@ PART_B1 = Part(
             "nobody-is-held-back",
             judge=watermarks.nobody_is_held_back,
             needs=(SILENT, ALL_SILENT, BACK),
-            exams=(
-                exam("when a partition is idle", watermark_exams.silence, "watermarks"),
-                exam("an alarm while all is silent", watermark_exams.rings, "timed"),
+            unit_tests=(
+                unit_test("when a partition is idle", watermark_unit_tests.silence, "watermarks"),
+                unit_test("an alarm while all is silent", watermark_unit_tests.rings, "timed"),
             ),
         ),
     ),
@@ -78,10 +84,10 @@ PART_B2 = Part(
     title="Windows and timers",
     page=PAGE,
     modules=("timers", "windows"),
-    stage=cluster,
-    draw=generate,
-    directed=WINDOWS,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+    cluster=cluster,
+    generate=generate,
+    schedules=WINDOWS,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=50,
     smaller=SMALLER,
     record=RECORD,
@@ -93,7 +99,9 @@ PART_B2 = Part(
             "in-its-windows-or-aside",
             judge=windows.in_its_windows_or_aside,
             needs=(LATE, AGAIN, MERGED, NEGATIVE),
-            exams=(exam("which windows an event has", window_exams.assignment, "windows"),),
+            unit_tests=(
+                unit_test("which windows an event has", window_unit_tests.assignment, "windows"),
+            ),
         ),
         Promise(
             "ST-S6",
@@ -102,10 +110,14 @@ PART_B2 = Part(
             "timers-in-order",
             judge=windows.in_order,
             needs=(TOGETHER,),
-            exams=(
-                exam("timers, script by script", window_exams.timers, "timers"),
-                exam("a timer that is moved again and again", window_exams.many_timers, "timers"),
-                exam("most timers are taken back", window_exams.most_are_taken_back, "timers"),
+            unit_tests=(
+                unit_test("timers, script by script", window_unit_tests.timers, "timers"),
+                unit_test(
+                    "a timer that is moved again and again", window_unit_tests.many_timers, "timers"
+                ),
+                unit_test(
+                    "most timers are taken back", window_unit_tests.most_are_taken_back, "timers"
+                ),
             ),
         ),
         Promise(
@@ -114,10 +126,10 @@ PART_B2 = Part(
             4,
             "nothing-stays",
             judge=windows.nothing_stays,
-            exams=(
-                exam(
+            unit_tests=(
+                unit_test(
                     "two windows are kept, until they are expired",
-                    window_exams.counts_its_windows,
+                    window_unit_tests.counts_its_windows,
                     "windows",
                 ),
             ),

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.trouble import Trouble
-from grading.lab5_streaming.flow import exams, judges
+from distlab.grade.unit_tests import unit_test
+from grading.lab5_streaming.flow import judges, unit_tests
 from grading.lab5_streaming.flow.cluster import cluster
 from grading.lab5_streaming.flow.generate import SMALLER, generate
 from grading.lab5_streaming.flow.schedules import SCHEDULES
@@ -23,10 +23,10 @@ PARTS = (
         title="Channels and partitioners",
         page="labs/lab5.md",
         modules=("partitioners", "channels", "task"),
-        stage=cluster,
-        draw=generate,
-        directed=SCHEDULES,
-        trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+        cluster=cluster,
+        generate=generate,
+        schedules=SCHEDULES,
+        faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
         runs=40,
         smaller=SMALLER,
         record=RECORD_MESSAGES,
@@ -46,14 +46,14 @@ PARTS = (
                 "where-records-go",
                 judge=judges.goes_where_it_must,
                 needs=(KEYED, EVENLY),
-                exams=(
-                    exam("whose key group it is", exams.owners, "partitioners"),
-                    exam("a key's two choices", exams.choices, "partitioners"),
-                    exam("what is dealt, and how evenly", exams.laws, "partitioners"),
-                    exam("where senders begin", exams.beginnings, "partitioners"),
-                    exam("numbers as keys", exams.numbers_as_keys, "partitioners"),
-                    exam("several hot keys", exams.by_load, "partitioners"),
-                    exam("several outputs", exams.by_its_tag, "task"),
+                unit_tests=(
+                    unit_test("whose key group it is", unit_tests.owners, "partitioners"),
+                    unit_test("a key's two choices", unit_tests.choices, "partitioners"),
+                    unit_test("what is dealt, and how evenly", unit_tests.laws, "partitioners"),
+                    unit_test("where senders begin", unit_tests.beginnings, "partitioners"),
+                    unit_test("numbers as keys", unit_tests.numbers_as_keys, "partitioners"),
+                    unit_test("several hot keys", unit_tests.by_load, "partitioners"),
+                    unit_test("several outputs", unit_tests.by_its_tag, "task"),
                 ),
             ),
             Promise(
@@ -63,9 +63,9 @@ PARTS = (
                 "credit",
                 judge=judges.credit_is_kept,
                 needs=(WITHOUT, SLOW),
-                exams=(
-                    exam("what makes room", exams.makes_no_room, "channels"),
-                    exam("one of several outputs is slow", exams.held_by_any, "task"),
+                unit_tests=(
+                    unit_test("what makes room", unit_tests.makes_no_room, "channels"),
+                    unit_test("one of several outputs is slow", unit_tests.held_by_any, "task"),
                 ),
             ),
             Promise(
@@ -75,9 +75,9 @@ PARTS = (
                 "to-the-end",
                 judge=judges.all_is_written_in_time,
                 needs=(WITHOUT,),
-                exams=(
-                    exam("what needs credit", exams.costs_nothing, "channels"),
-                    exam("the end of several outputs", exams.ends_everywhere, "task"),
+                unit_tests=(
+                    unit_test("what needs credit", unit_tests.costs_nothing, "channels"),
+                    unit_test("the end of several outputs", unit_tests.ends_everywhere, "task"),
                 ),
             ),
             Promise(
@@ -87,7 +87,11 @@ PARTS = (
                 "turns",
                 judge=judges.nobody_starves,
                 needs=(RIVALS,),
-                exams=(exam("two edges from the same tasks", exams.every_channel_in_turn, "task"),),
+                unit_tests=(
+                    unit_test(
+                        "two edges from the same tasks", unit_tests.every_channel_in_turn, "task"
+                    ),
+                ),
             ),
             Promise(
                 "CH-C1",
@@ -96,7 +100,9 @@ PARTS = (
                 "batches-stay-batches",
                 judge=judges.costs_little,
                 needs=(KEYED,),
-                exams=(exam("keys without number", exams.forgets_keys, "partitioners"),),
+                unit_tests=(
+                    unit_test("keys without number", unit_tests.forgets_keys, "partitioners"),
+                ),
             ),
         ),
     ),

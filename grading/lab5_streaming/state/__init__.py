@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from functools import partial
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import Trouble
+from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
-from grading.lab5_streaming.state import exams
+from grading.lab5_streaming.state import unit_tests
 from grading.lab5_streaming.state.cluster import cluster
 from grading.lab5_streaming.state.generate import generate, simpler
 from grading.lab5_streaming.state.judges import joins, visits
@@ -37,9 +37,9 @@ PART_C1 = Part(
     title="State",
     page=PAGE,
     modules=("state", "stateful"),
-    stage=cluster,
-    draw=partial(generate, jobs=("visits",)),
-    directed=STATE,
+    cluster=cluster,
+    generate=partial(generate, jobs=("visits",)),
+    schedules=STATE,
     runs=30,
     simpler=simpler,
     record=RECORD,
@@ -51,11 +51,11 @@ PART_C1 = Part(
             "state-goes-with-its-key",
             judge=visits.state_goes_with_its_key,
             needs=(MORE, FEWER, MOVED),
-            exams=(
-                exam("128 key groups and 3 subtasks", exams.three, "state"),
-                exam("who gets what in a rescale", exams.rescale, "state"),
-                exam("a snapshot, and what comes after it", exams.goes_on, "state"),
-                exam("two lists of one name", exams.two_kinds, "state"),
+            unit_tests=(
+                unit_test("128 key groups and 3 subtasks", unit_tests.three, "state"),
+                unit_test("who gets what in a rescale", unit_tests.rescale, "state"),
+                unit_test("a snapshot, and what comes after it", unit_tests.goes_on, "state"),
+                unit_test("two lists of one name", unit_tests.two_kinds, "state"),
             ),
         ),
         Promise(
@@ -81,7 +81,7 @@ PART_C1 = Part(
             "cleared-is-gone",
             judge=visits.nothing_stays,
             needs=(GONE,),
-            exams=(under_load("C1", cluster, load),),
+            unit_tests=(under_load("C1", cluster, load),),
         ),
     ),
 )
@@ -91,10 +91,10 @@ PART_C2 = Part(
     title="Joins",
     page=PAGE,
     modules=("joins",),
-    stage=cluster,
-    draw=partial(generate, jobs=("join", "serving")),
-    directed=JOINS,
-    trouble=frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK)),
+    cluster=cluster,
+    generate=partial(generate, jobs=("join", "serving")),
+    schedules=JOINS,
+    faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=40,
     simpler=simpler,
     record=RECORD,

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
-from distlab.grade.prices import under_load
 from distlab.grade.situations import died
-from distlab.grade.trouble import ALL_TROUBLE, Trouble
 from distlab.trace import Kind
 from grading.lab6_coordination.patterns import cluster, generate, schedules
 from grading.lab6_coordination.patterns.judges import electing, ending, gathering, queueing
 
 PAGE = "labs/lab6-patterns.md"
-TROUBLE = ALL_TROUBLE - {Trouble.DISK}
+FAULT_KINDS = ALL_FAULTS - {FaultKind.DISK}
 """Syncs do not fail here: lab 2 has taught that."""
 WITH_TIMERS = RECORD_MESSAGES | {Kind.TIMER}
 QUEUE_DIED = Situation("the queue crashed", died("queue"))
@@ -22,10 +22,10 @@ ELECTING = Part(
     title="Leader election as a sidecar",
     page=PAGE,
     modules=("elector",),
-    stage=cluster.electing,
-    draw=generate.electing,
-    directed=schedules.ELECTING,
-    trouble=TROUBLE,
+    cluster=cluster.electing,
+    generate=generate.electing,
+    schedules=schedules.ELECTING,
+    faults=FAULT_KINDS,
     runs=15,
     record=RECORD_MESSAGES,
     smaller={"leases": 1, "servers": 1, "wind_down": (None,)},
@@ -85,10 +85,10 @@ QUEUEING = Part(
     title="A work queue",
     page=PAGE,
     modules=("work_queue",),
-    stage=cluster.queueing,
-    draw=generate.queueing,
-    directed=schedules.QUEUEING,
-    trouble=TROUBLE,
+    cluster=cluster.queueing,
+    generate=generate.queueing,
+    schedules=schedules.QUEUEING,
+    faults=FAULT_KINDS,
     runs=30,
     record=WITH_TIMERS,
     smaller={"workers": 1, "attempts": 1, "lease": (None,)},
@@ -138,7 +138,7 @@ QUEUEING = Part(
             "an item costs the same however many came before it",
             1,
             "the-price-of-an-item",
-            exams=(under_load("E2", cluster.queueing, schedules.items),),
+            unit_tests=(under_load("E2", cluster.queueing, schedules.items),),
         ),
     ),
 )
@@ -148,10 +148,10 @@ GATHERING = Part(
     title="Scatter and gather",
     page=PAGE,
     modules=("gather",),
-    stage=cluster.gathering,
-    draw=generate.gathering,
-    directed=schedules.GATHERING,
-    trouble=TROUBLE,
+    cluster=cluster.gathering,
+    generate=generate.gathering,
+    schedules=schedules.GATHERING,
+    faults=FAULT_KINDS,
     runs=40,
     record=WITH_TIMERS,
     smaller={"shards": 1, "shards.*": 1, "hedge": (None,)},
@@ -186,7 +186,7 @@ GATHERING = Part(
             1,
             "the-price-of-a-search",
             judge=gathering.sparing,
-            exams=(under_load("E3", cluster.gathering, schedules.searches),),
+            unit_tests=(under_load("E3", cluster.gathering, schedules.searches),),
         ),
     ),
 )
@@ -196,10 +196,10 @@ ENDING = Part(
     title="A graceful end",
     page=PAGE,
     modules=("shutdown",),
-    stage=cluster.ending,
-    draw=generate.ending,
-    directed=schedules.ENDING,
-    trouble=frozenset({Trouble.CLOCK}),
+    cluster=cluster.ending,
+    generate=generate.ending,
+    schedules=schedules.ENDING,
+    faults=frozenset({FaultKind.CLOCK}),
     runs=60,
     smaller=dict.fromkeys(("grace", "sidecar_start", "app_stop", "sidecar_stop"), (None,)),
     promises=(

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from distlab.grade.exams import exam
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import ALL_TROUBLE, Trouble
-from grading.lab6_coordination.recipes import cluster, exams, generate
+from distlab.grade.unit_tests import unit_test
+from grading.lab6_coordination.recipes import cluster, generate, unit_tests
 from grading.lab6_coordination.recipes.facts import stories_of
 from grading.lab6_coordination.recipes.judges import lock, views
 from grading.lab6_coordination.recipes.schedules.children_watch import FOLDERS, changes
@@ -16,7 +16,7 @@ from labs.lab6_coordination.client import SUSPENDED, Became
 from labs.lab6_coordination.programs import Granted, Leads, Saw
 
 PAGE = "labs/lab6-recipes.md"
-TROUBLE = frozenset((Trouble.MESSAGES, Trouble.PAUSE, Trouble.CLOCK))
+FAULT_KINDS = frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK))
 """A reply that is late is lost with its connection: so each request of a schedule is lost once."""
 
 
@@ -43,10 +43,10 @@ CHILDREN_WATCH = Part(
     title="ChildrenWatch",
     page=PAGE,
     modules=("children_watch",),
-    stage=cluster.listeners,
-    draw=generate.folders,
-    directed=FOLDERS,
-    trouble=TROUBLE,
+    cluster=cluster.listeners,
+    generate=generate.folders,
+    schedules=FOLDERS,
+    faults=FAULT_KINDS,
     runs=50,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,
@@ -72,7 +72,7 @@ CHILDREN_WATCH = Part(
             3,
             "no-polling",
             judge=views.no_polling("c"),
-            exams=(under_load("C2", cluster.listeners, changes),),
+            unit_tests=(under_load("C2", cluster.listeners, changes),),
         ),
     ),
 )
@@ -82,10 +82,10 @@ LOCK = Part(
     title="Lock and fence",
     page=PAGE,
     modules=("lock", "fence"),
-    stage=cluster.contenders,
-    draw=generate.works,
-    directed=LOCKS,
-    trouble=ALL_TROUBLE,
+    cluster=cluster.contenders,
+    generate=generate.works,
+    schedules=LOCKS,
+    faults=ALL_FAULTS,
     runs=50,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,
@@ -112,8 +112,12 @@ LOCK = Part(
             4,
             "the-fence",
             judge=lock.fenced,
-            exams=(
-                exam("tokens, and a power cut after each answer", exams.answers_each_use, "fence"),
+            unit_tests=(
+                unit_test(
+                    "tokens, and a power cut after each answer",
+                    unit_tests.answers_each_use,
+                    "fence",
+                ),
             ),
         ),
         Promise(
@@ -129,7 +133,7 @@ LOCK = Part(
             3,
             "no-herd",
             judge=all_of(lock.no_herd, views.no_polling("c")),
-            exams=(under_load("D1", cluster.contenders, turns),),
+            unit_tests=(under_load("D1", cluster.contenders, turns),),
         ),
     ),
 )
@@ -139,10 +143,10 @@ ELECTION = Part(
     title="Election",
     page=PAGE,
     modules=("election",),
-    stage=cluster.contenders,
-    draw=generate.elections,
-    directed=ELECTIONS,
-    trouble=TROUBLE,
+    cluster=cluster.contenders,
+    generate=generate.elections,
+    schedules=ELECTIONS,
+    faults=FAULT_KINDS,
     runs=40,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,
@@ -168,7 +172,7 @@ ELECTION = Part(
             2,
             "quiet-observers",
             judge=all_of(views.woken_by_leaders_only, views.no_polling("o")),
-            exams=(under_load("D2", cluster.contenders, terms),),
+            unit_tests=(under_load("D2", cluster.contenders, terms),),
         ),
     ),
 )

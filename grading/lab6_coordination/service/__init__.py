@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import Trouble
 from grading.lab6_coordination.service import generate, schedules
 from grading.lab6_coordination.service.cluster import cluster
 from grading.lab6_coordination.service.judges import answers, sessions, situations
@@ -15,12 +15,12 @@ from grading.lab6_coordination.service.schedules.watches import WATCHES
 from labs.lab6_coordination.replica import Close, Expire, Write
 
 PAGE = "labs/lab6.md"
-TROUBLE = frozenset(Trouble) - {Trouble.DISK}
+FAULT_KINDS = frozenset(FaultKind) - {FaultKind.DISK}
 """Servers have no disk: the log is their memory."""
 
 
 def _price(code: str, part: str, title: str, section: str) -> Promise:
-    return Promise(code, title, 2, section, exams=(under_load(part, cluster, schedules.load),))
+    return Promise(code, title, 2, section, unit_tests=(under_load(part, cluster, schedules.load),))
 
 
 PART_A2 = Part(
@@ -28,10 +28,10 @@ PART_A2 = Part(
     title="Requests",
     page=PAGE,
     modules=("requests", "server"),
-    stage=cluster,
-    draw=generate.generator(watch=0.3, ephemeral=0.3, rest=400),
-    directed=REQUESTS,
-    trouble=TROUBLE,
+    cluster=cluster,
+    generate=generate.generator(watch=0.3, ephemeral=0.3, rest=400),
+    schedules=REQUESTS,
+    faults=FAULT_KINDS,
     runs=80,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,
@@ -77,10 +77,10 @@ PART_B = Part(
     title="Sessions",
     page=PAGE,
     modules=("sessions", "server"),
-    stage=cluster,
-    draw=generate.generator(watch=0.2, ephemeral=0.8, rest=1_400, timeouts=[600, 450, 600]),
-    directed=SESSIONS,
-    trouble=TROUBLE,
+    cluster=cluster,
+    generate=generate.generator(watch=0.2, ephemeral=0.8, rest=1_400, timeouts=[600, 450, 600]),
+    schedules=SESSIONS,
+    faults=FAULT_KINDS,
     runs=80,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,
@@ -135,10 +135,10 @@ PART_C1 = Part(
     title="Watches",
     page=PAGE,
     modules=("watches", "server"),
-    stage=cluster,
-    draw=generate.generator(watch=0.9, ephemeral=0.4, rest=400),
-    directed=WATCHES,
-    trouble=TROUBLE,
+    cluster=cluster,
+    generate=generate.generator(watch=0.9, ephemeral=0.4, rest=400),
+    schedules=WATCHES,
+    faults=FAULT_KINDS,
     runs=80,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from distlab.grade.lab import Part, Promise
-from grading.lab6_coordination.tree import exams
+from grading.lab6_coordination.tree import unit_tests
 
 TREE = Part(
     code="A1",
@@ -16,21 +16,21 @@ TREE = Part(
             "nodes form a tree, and a write that is refused changes nothing",
             5,
             "nodes",
-            exams=exams.NODES,
+            unit_tests=unit_tests.NODES,
         ),
         Promise(
             "ZK-S10",
             "a node's numbers count its changes, and a write with an old version is refused",
             4,
             "versions",
-            exams=exams.VERSIONS,
+            unit_tests=unit_tests.VERSIONS,
         ),
         Promise(
             "ZK-S6",
             "a sequential node gets a number that no child of its parent has had",
             3,
             "sequential-nodes",
-            exams=exams.SEQUENTIAL,
+            unit_tests=unit_tests.SEQUENTIAL,
         ),
     ),
 )

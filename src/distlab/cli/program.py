@@ -53,7 +53,7 @@ COMMANDS = {
     "update": "bring in a new release without losing work",
     "skeleton": "write labs/ anew from the reference solutions",
     "verify-graders": "every reference passes, every known bug is caught",
-    "class": "grade a folder of submissions, each sealed",
+    "class": "grade a folder of submissions, each in a sandbox",
     "release": "cut a student repository: labs, solutions packed",
     "gradescope": "make the autograder that Gradescope wants",
     "classroom50": "make the autograder that Classroom 50 wants",

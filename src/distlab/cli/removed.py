@@ -25,7 +25,7 @@ from distlab.grade.museum.difference import differences
 from distlab.grade.reports.result import Break
 from distlab.grade.runs.known_failures import listed
 from distlab.grade.runs.perform import Performance
-from distlab.grade.sealed.outside import Outside
+from distlab.grade.sandbox.outside import Outside
 from distlab.grade.selfcheck.verify import correct_solutions
 from distlab.grade.selfcheck.verify_mutant import Kill, verify_mutant
 from distlab.grade.solution import load_solution, root

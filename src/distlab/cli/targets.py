@@ -6,6 +6,7 @@ import re
 
 from distlab.cli.program import NotReady, usage
 from distlab.grade.engine.runner import Request
+from distlab.grade.reports.result import prior_name
 from distlab.grade.solution import (
     CHANGED,
     PRIORS,
@@ -49,6 +50,7 @@ def chosen(
         lab = _lab_that_promises(promise, names)
     if solution not in SOLUTIONS and not solution.startswith(CHANGED):
         raise NoSuchThing("solution", solution, [*SOLUTIONS, "mutant:NAME", "variant:NAME"])
+    prior = prior_name(prior)
     if prior not in PRIORS:
         raise NoSuchThing("prior", prior, PRIORS)
     return Request(

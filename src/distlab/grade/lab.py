@@ -1,8 +1,8 @@
-"""Definition of a lab for the grader: parts, promises, schedules, exams, mutants.
+"""Definition of a lab for the grader: parts, promises, schedules, unit tests, mutants.
 
-A :class:`Lab` has parts. A :class:`Part` has *promises*, each worth points; a *stage*, which makes a cluster of a
-scenario; a function that *draws* random scenarios; and *schedules*, written by hand. All promises of a part
-judge each of its runs. A promise may also have *exams*: tests of a function or a node, without a run.
+A :class:`Lab` has parts. A :class:`Part` has *promises*, each worth points; a function that builds the *cluster*
+of a scenario; a function that *generates* random scenarios; and *schedules*, written by hand. All promises of a part
+judge each of its runs. A promise may also have *unit tests*: tests of a function or a node, without a run.
 
 A promise is **kept** only if no run breaks it, and all situations that it needs have occurred: a safety property that
 was never in danger has proved nothing.
@@ -21,9 +21,10 @@ from distlab.check import History, Verdict, kept
 from distlab.core.cluster import Cluster
 from distlab.core.values import MS, SECOND, Address, Operation
 from distlab.explore import Scope
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller, smaller_shapes
-from distlab.grade.trouble import Trouble
+from distlab.old_names.fields import WithOldFields
 from distlab.trace import Kind, Trace
 
 if TYPE_CHECKING:
@@ -86,7 +87,7 @@ class Situation(Struct, frozen=True):
     seen: Callable[[Run], bool]
 
 
-class Exam(Struct, frozen=True):
+class UnitTest(Struct, frozen=True):
     """A test without a run: of a function (test vectors, Hypothesis properties), or of one node."""
 
     name: str
@@ -94,10 +95,10 @@ class Exam(Struct, frozen=True):
     module: str = ""
     """The part's module that it tests, shown with a failure; empty if it tests several."""
     is_timed: bool = False
-    """Whether it tests speed, by the time limit. It must make few calls: sealed, they get little more time."""
+    """Whether it tests speed, by the time limit. It must make few calls: the sandbox allows little more time."""
 
 
-class Promise(Struct, frozen=True):
+class Promise(Struct, frozen=True, metaclass=WithOldFields):
     """A property of the student's program, worth points.
 
     The first four fields are written without their names, the others with them::
@@ -114,7 +115,7 @@ class Promise(Struct, frozen=True):
     """Anchor of its section on the part's page: ``atomic-commit``. Empty for the whole page."""
     judge: Judge | None = None
     needs: Sequence[Situation] = ()
-    exams: Sequence[Exam] = ()
+    unit_tests: Sequence[UnitTest] = ()
 
     @property
     def is_liveness(self) -> bool:
@@ -133,10 +134,6 @@ class Schedule(Struct, frozen=True):
     """Whether it proves something only if nothing else goes wrong: then it is not run with one more fault."""
 
 
-Directed = Schedule
-"""Old name of :class:`Schedule`."""
-
-
 class Exhaustive(Struct, frozen=True, kw_only=True):
     """A small scope to model-check for one promise."""
 
@@ -146,13 +143,13 @@ class Exhaustive(Struct, frozen=True, kw_only=True):
     promise: str
     """Code of the promise from which the scope's invariants follow."""
     scope: Callable[[Cluster], Scope]
-    """Makes the scope, from the cluster that the part's stage makes of ``scenario``."""
+    """Makes the scope, from the cluster that ``Part.cluster`` builds for ``scenario``."""
     scenario: Scenario = Scenario()
-    """Parameters for the stage; the search chooses calls and faults itself."""
+    """Parameters for ``Part.cluster``; the search chooses calls and faults itself."""
     budget: int = 200_000
     """Most states to visit; if there are more, the promise is unknown."""
     is_apart: bool = False
-    """Whether all its nodes are the lab's, and use only pure functions of the solution: then it works sealed, too."""
+    """Whether all its nodes are the lab's, and use only pure functions of the solution: then it works sandboxed."""
 
 
 class Stage(Struct, frozen=True, kw_only=True):
@@ -170,7 +167,7 @@ class Stage(Struct, frozen=True, kw_only=True):
     notes: dict[str, Any] = {}
 
 
-class Part(Struct, frozen=True, kw_only=True):
+class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     """A part of a lab, such as ``1C``: about an evening's work."""
 
     code: str
@@ -181,13 +178,13 @@ class Part(Struct, frozen=True, kw_only=True):
     promises: Sequence[Promise]
     page: str = ""
     """The part's page: ``labs/lab1.md``."""
-    stage: Callable[[Solution, Scenario], Stage] | None = None
+    cluster: Callable[[Solution, Scenario], Stage] | None = None
     """Makes the cluster of a scenario: from the folder's ``cluster.py``."""
-    draw: Callable[[Random], Scenario] | None = None
+    generate: Callable[[Random], Scenario] | None = None
     """Makes a random scenario: from ``generate.py``."""
-    directed: Sequence[Schedule] = ()
+    schedules: Sequence[Schedule] = ()
     """The schedules: from ``schedules.py``."""
-    trouble: frozenset[Trouble] = frozenset()
+    faults: frozenset[FaultKind] = frozenset()
     """What may go wrong once more at each point of its schedules (:mod:`distlab.grade.runs.one_more_fault`)."""
     redelivers_across_restarts: bool = True
     """False if the handout lets the student's nodes reuse request IDs after a restart (:mod:`.redelivery`)."""

@@ -3,7 +3,7 @@
 Solution ``own`` is in ``labs/``; ``reference`` and ``alternative`` are in ``solutions/``. ``mutant:NAME`` is the
 reference with one bug, and ``variant:NAME`` is the reference with a correct change. Given files take precedence over
 all of them. ``prior`` selects the modules of the other parts: the student's (``own``, except for parts that are not
-written yet) or the reference's (``reference``, or its synonym ``oracle``).
+written yet) or the reference's (``reference``).
 """
 
 from __future__ import annotations
@@ -24,18 +24,18 @@ from distlab.core import log
 from distlab.core.errors import DistlabError, headline
 from distlab.core.node import Node
 from distlab.core.overlay import is_packed, is_there, overlay, text_of
-from distlab.grade.lab import Exam, Lab, Mutant, Part
+from distlab.grade.lab import Lab, Mutant, Part, UnitTest
 from distlab.grade.limits import meters
 from distlab.grade.limits.cpu_limit import RUN_LIMIT, processor_time
 from distlab.grade.lints.import_rule import ImportRule, enforce
-from distlab.grade.reports.result import Problem, State
+from distlab.grade.reports.result import Problem, State, prior_name
 from distlab.grade.required_modules import needed
 from distlab.sim.simulation import Calls
 
 SOLUTIONS = ("own", "reference", "alternative")
 CHANGED = ("mutant:", "variant:")
 """Beginnings of the names of solutions that are the reference with one change."""
-PRIORS = ("oracle", "reference", "own")
+PRIORS = ("reference", "own")
 _LOG_FILE = log.__file__
 
 
@@ -132,7 +132,7 @@ def load_lab(name: str) -> Lab:
 class Solution:
     """A solution whose modules can be imported: ``solution.module("worker").Worker``."""
 
-    is_sealed = False
+    is_sandboxed = False
     """Whether the program runs in another process, and its modules here are stand-ins."""
 
     def __init__(
@@ -193,7 +193,7 @@ class Solution:
         """Context manager: a run or an exam, which raises ``Stuck`` after this many processor seconds."""
         return processor_time(seconds, tuple(map(str, self.folders)))
 
-    def exam_limit(self, exam: Exam) -> float:
+    def unit_test_limit(self, unit_test: UnitTest) -> float:
         """Processor seconds for this exam."""
         return RUN_LIMIT
 
@@ -282,7 +282,7 @@ def _rooms(grading: Path, room: str) -> tuple[Path, ...]:
     return *grading.rglob(f"{room}.py"), *grading.rglob(room)
 
 
-def load_solution(lab: Lab, part: Part, name: str = "own", prior: str = "oracle") -> Solution:
+def load_solution(lab: Lab, part: Part, name: str = "own", prior: str = "reference") -> Solution:
     """Make the modules of solution ``name`` importable, for grading ``part``."""
     given, folders, pins = layers_of(lab, part, name, prior)
     # Keep loaded given modules: the lab's judges refer to their classes.
@@ -347,19 +347,14 @@ def load_whole(lab: Lab, name: str, is_prior: bool = False) -> tuple[Solution, l
 
 def _pins(lab: Lab, part: Part, prior: str) -> dict[str, Path]:
     """Module -> file, of modules that come from ``prior``: those of other parts that are not this part's, too."""
-    if prior not in PRIORS:
+    if prior_name(prior) not in PRIORS:
         raise NoSuchThing("prior", prior, PRIORS)
     solutions = solutions_folder(lab.name)
     others = {m for other in lab.parts for m in other.modules} - set(part.modules)
     if prior == "own":
         files = {m: solutions / "reference" / f"{m}.py" for m in sorted(others - written(lab))}
         return {module: file for module, file in files.items() if is_there(file)}
-    files = {}
-    for module in sorted(others):
-        layers = ["oracle", "reference"] if prior == "oracle" else ["reference"]
-        found = [solutions / layer / f"{module}.py" for layer in layers]
-        files[module] = next(file for file in found if is_there(file))
-    return files
+    return {module: solutions / "reference" / f"{module}.py" for module in sorted(others)}
 
 
 def find_mutant(lab: Lab, name: str) -> Mutant:

@@ -7,9 +7,9 @@ A message may leave long after it was decided: a pause can come between the two.
 from __future__ import annotations
 
 from distlab.faults import Pause
-from distlab.grade.exams import MOMENT
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 
 Life = tuple[str, int]

@@ -10,6 +10,13 @@ from msgspec import StructMeta
 _FIELDS: dict[str, dict[str, Callable[[Any], dict[str, Any]]]] = {
     "LiveReport": {"stuck": lambda text: {"given_up": text}},
     "LiveStage": {"plan": lambda plan: {"faults": plan.faults, "heal_at": plan.heal_at}},
+    "Part": {
+        "stage": lambda function: {"cluster": function},
+        "draw": lambda function: {"generate": function},
+        "directed": lambda schedules: {"schedules": schedules},
+        "trouble": lambda kinds: {"faults": kinds},
+    },
+    "Promise": {"exams": lambda tests: {"unit_tests": tests}},
     "Performance": {"lines": lambda lines: {"calls": lines}},
 }
 """For each class and old keyword: a function that converts its value to today's keyword arguments."""

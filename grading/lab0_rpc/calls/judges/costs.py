@@ -12,8 +12,8 @@ from typing import Any
 from distlab.check import Entry, Verdict, broken, kept
 from distlab.core import MS, SECOND, Address
 from distlab.faults import Pause, SlowNode
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab0_rpc.calls.facts import Requests, asked, role
 from grading.lab0_rpc.calls.judges.effects import each_effect_once

@@ -10,8 +10,8 @@ from collections import defaultdict
 from itertools import combinations
 
 from distlab.check import Entry, Verdict, broken, kept, unknown
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab0_rpc.calls.facts import Asked, Requests, asked, balances_of, by_account, role
 from labs.lab0_rpc.protocol import Add, Answer, Call, RequestId

@@ -6,8 +6,8 @@ from collections import Counter, defaultdict
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import Level
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab0_rpc.calls.facts import role
 from grading.lab0_rpc.tracing.facts import (

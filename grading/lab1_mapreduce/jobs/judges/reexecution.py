@@ -13,8 +13,8 @@ from itertools import pairwise
 from msgspec import Struct
 
 from distlab.check import Verdict, broken, kept
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab1_mapreduce.jobs.facts import name_of, orders, phase_of
 from labs.lab1_mapreduce import protocol as p

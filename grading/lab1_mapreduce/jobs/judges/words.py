@@ -6,8 +6,8 @@ from collections import Counter
 
 from distlab.check import Verdict, broken, kept
 from distlab.faults import Pause, SlowNode, Twin
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab1_mapreduce.jobs.cluster import LEASE
 from grading.lab1_mapreduce.jobs.facts import changes, executions, name_of, phase_of

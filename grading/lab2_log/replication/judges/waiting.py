@@ -8,8 +8,8 @@ from collections.abc import Iterator
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run, all_of
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab2_log.replication.facts import Answer, Facts, Life, facts, min_insync
 from grading.lab2_log.storage.fakes import codec

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import structs
 
-from distlab.grade.exams import Wrong
+from distlab.grade.unit_tests import Wrong
 from labs.lab3_scheduler import desk as p
 from labs.lab3_scheduler.scheduling import (
     ANY,

@@ -6,9 +6,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from distlab.check import Verdict, broken, kept
-from distlab.grade.exams import Wrong
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Judge, Run
+from distlab.grade.unit_tests import Wrong
 from distlab.trace import Kind
 from grading.lab3_scheduler.fair_shares.cluster import queues_of
 from grading.lab3_scheduler.fair_shares.judges.oracle import FairnessOracle

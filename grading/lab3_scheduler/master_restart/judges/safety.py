@@ -11,8 +11,8 @@ import msgspec
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, Fail
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import pauses
 from distlab.trace import Event, Kind
 from grading.lab3_scheduler.master_restart.cluster import workers

@@ -13,8 +13,8 @@ from msgspec import Struct
 
 from distlab.check import Verdict, broken
 from distlab.core import MS
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event
 from labs.lab3_scheduler.offers import AgentConfig, AgentReport, Launch, Reported, State
 from labs.lab3_scheduler.scheduling import Resources

@@ -16,9 +16,9 @@ from msgspec import Struct
 
 from distlab.check import Verdict, kept
 from distlab.core import MS, Finished
-from distlab.grade.exams import MOMENT
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Judge, Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab3_scheduler.offers.facts.attempts import EPOCH_BITS, AttemptFacts, total
 from labs.lab3_scheduler import offers as p

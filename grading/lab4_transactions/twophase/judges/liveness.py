@@ -5,8 +5,8 @@ from __future__ import annotations
 from distlab.check import Verdict, bounded_liveness, broken, kept
 from distlab.check.history import Entry
 from distlab.core import MS, Fail, Info
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.twophase.cluster import ANSWERED_IN, CLEAN_IN
 from grading.lab4_transactions.twophase.facts import is_quiet

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from distlab.check import Verdict, broken, kept, never
 from distlab.core import Fail, Ok
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Run, Situation
+from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import end_of
 from distlab.trace import Event, Kind
 from grading.lab6_coordination.patterns.facts import config, noted, operations

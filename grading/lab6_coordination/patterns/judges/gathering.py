@@ -9,9 +9,9 @@ import msgspec
 
 from distlab.check import Verdict, broken, kept, never
 from distlab.core import Ok
-from distlab.grade.exams import MOMENT
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run, Situation
+from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import after, end_of
 from distlab.trace import Event
 from grading.lab6_coordination.patterns.facts import by_id, config, life, operations

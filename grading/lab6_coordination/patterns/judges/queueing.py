@@ -8,9 +8,9 @@ from itertools import pairwise, product
 from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.faults import QUIET
-from distlab.grade.exams import MOMENT
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run, Situation
+from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import end_of, held_since
 from distlab.trace import Event, Kind
 from grading.lab6_coordination.patterns.facts import by_id, config, life, noted, operations

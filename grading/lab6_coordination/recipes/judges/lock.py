@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from itertools import combinations, pairwise
 
 from distlab.check import Verdict, broken
-from distlab.grade.exams import MOMENT
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import after
 from distlab.trace import Kind
 from grading.lab6_coordination.recipes.cluster import FOLDER

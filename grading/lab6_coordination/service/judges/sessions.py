@@ -7,8 +7,8 @@ from itertools import pairwise, zip_longest
 
 from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS, SECOND, SessionMessage
-from distlab.grade.exams import MOMENT
 from distlab.grade.lab import Judge, Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import after, end_of
 from distlab.trace import Event, Kind
 from grading.lab6_coordination.service.cluster import SERVER

@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from distlab.check import Verdict, broken, never
-from distlab.grade.exams import MOMENT
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Judge, Run
+from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import after
 from distlab.trace import Event
 from grading.lab6_coordination.service.facts import Facts, facts, ms

@@ -46,7 +46,7 @@ from distlab.grade.classroom.seeds import Seeds, WeakSecret
 from distlab.grade.classroom.similarity import MUCH_LIKE, with_copies_named
 from distlab.grade.classroom.submissions import Submission, known_labs, read_download
 from distlab.grade.limits.signals import uninterrupted
-from distlab.grade.sealed.confine import ARCHITECTURES, hindrance, level
+from distlab.grade.sandbox.confine import ARCHITECTURES, hindrance, level
 from distlab.grade.solution import NoSuchThing, lab_names
 
 
@@ -81,9 +81,7 @@ from distlab.grade.solution import NoSuchThing, lab_names
 @click.option("--anonymous", is_flag=True, help="no names in difficulties.html")
 @click.option("--lab", default="", help="only this lab")
 @click.option("--part", default="", help="only this part: c or 1c")
-@click.option(
-    "--prior", default="oracle", help="whose code stands under it: own, reference, oracle"
-)
+@click.option("--prior", default="reference", help="whose code stands under it: reference or own")
 @click.option(
     "--runs", type=click.IntRange(1), help="random schedules for each part, in place of its budget"
 )
@@ -104,7 +102,10 @@ from distlab.grade.solution import NoSuchThing, lab_names
     help="submissions at a time; 0: one for each processor",
 )
 @click.option(
-    "--partly-sealed", is_flag=True, help="grade also where this machine cannot put up every wall"
+    "--partial-sandbox",
+    "--partly-sealed",
+    is_flag=True,
+    help="grade also where this machine cannot put up every wall",
 )
 @click.option(
     "--time-limit", type=click.IntRange(0), default=0,
@@ -133,7 +134,7 @@ def class_(
     executor: str,
     address: str,
     jobs: int,
-    partly_sealed: bool,
+    partial_sandbox: bool,
     groups: Path | None = None,
     encoding: str = "",
     time_limit: int = 0,
@@ -146,7 +147,14 @@ def class_(
     except WeakSecret as error:
         usage(str(error))
     plan = Plan(
-        seeds, request.labs, request.part, prior, runs, own_tests, time_limit, memory_limit or 0
+        seeds,
+        request.labs,
+        request.part,
+        request.prior,
+        runs,
+        own_tests,
+        time_limit,
+        memory_limit or 0,
     )
     if (late is None) != (penalty is None) or (free_days and late is None):
         usage("say who was late, and what a day costs: --late late.csv --penalty 10")
@@ -159,7 +167,7 @@ def class_(
     except (LookupError, UnicodeError):
         usage(f"there is no encoding {encoding!r}: try cp1252, cp1250 or shift_jis")
     if out is not None and not dry_run:
-        _require_sandbox(partly_sealed)
+        _require_sandbox(partial_sandbox)
     screen = Screen()
     found = _found(submissions, out, plan, screen)
     names = [submission.name for submission in found]
@@ -226,15 +234,15 @@ def _warn(screen: Screen, warnings: list[str]) -> None:
         screen.say(f"  {readably(text)}", "odd")
 
 
-def _require_sandbox(partly_sealed: bool) -> None:
+def _require_sandbox(partial_sandbox: bool) -> None:
     """Raise ``NotReady`` if this machine cannot run submissions in the sandbox."""
     if reason := hindrance():
         raise NotReady(reason)
-    if "partial" in level() and not partly_sealed:
+    if "partial" in level() and not partial_sandbox:
         raise NotReady(
             f"this machine cannot seal submissions ({level()}): Linux 5.13 with Landlock and seccomp can, on "
             f"{' or '.join(ARCHITECTURES)}, and this is {platform.machine()}; "
-            "--partly-sealed grades all the same, and the report says so"
+            "--partial-sandbox grades all the same, and the report says so"
         )
 
 

@@ -69,7 +69,7 @@ Path("result.json").write_text(json.dumps(result))
 )  # fmt: skip
 def classroom50(lab: str, part: str, seed: int, out: Path) -> int:
     """Make the autograder that Classroom 50 wants."""
-    request = chosen(lab, part, "", seed, "own", "oracle")
+    request = chosen(lab, part, "", seed, "own", "reference")
     if not request.labs:
         usage("which lab? Say LAB=0")
     (name,) = request.labs

@@ -74,6 +74,7 @@ fi
     help="a file: the seed is made from it",
 )  # fmt: skip
 @click.option(
+    "--partial-sandbox",
     "--partly-sealed",
     is_flag=True,
     help="grade also where Gradescope's machine cannot put up every wall",
@@ -92,17 +93,17 @@ def gradescope(
     part: str,
     seed: int,
     secret: Path | None,
-    partly_sealed: bool,
+    partial_sandbox: bool,
     out: Path,
     timeout: int = 10,
     memory: int = 768,
 ) -> int:
     """Make the autograder that Gradescope wants."""
-    chosen(lab, part, "", seed, "own", "oracle")  # validates the options
+    chosen(lab, part, "", seed, "own", "reference")  # validates the options
     spared(out, b"run_autograder")
     options = [*(("--lab", lab) if lab else ()), *(("--part", part) if part else ())]
     options += ["--secret", "secret"] if secret else ["--seed", str(seed)]
-    options += ["--partly-sealed"] if partly_sealed else []
+    options += ["--partial-sandbox"] if partial_sandbox else []
     options += ["--time-limit", str(60 * timeout - RESERVE), "--memory-limit", str(memory)]
     run = RUN.format(options=" ".join(map(shlex.quote, options)))
     files = {"setup.sh": SETUP.encode(), "run_autograder": run.encode(), **_project()}

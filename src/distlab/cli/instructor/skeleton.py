@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 
 from distlab.cli.program import FAILED, PASSED, NotReady
-from distlab.grade.prices import write_prices
+from distlab.grade.costs import write_costs
 from distlab.grade.publish.handout_points import write_points
 from distlab.grade.publish.install import apply, changes
 from distlab.grade.publish.skeleton import Style, derived_tree
@@ -42,7 +42,7 @@ def skeleton(lab: str, style: str, check: bool, force: bool) -> int:
         for name in [find_lab_name(lab)] if lab else lab_names():
             known = load_lab(name)
             file_of(known).write_bytes(as_file(known_failures(known)))
-            write_prices(known, correct_solutions(known))
+            write_costs(known, correct_solutions(known))
         write_points(root() / "docs" / "labs")
     words = {
         "new": "new",
@@ -72,7 +72,7 @@ def skeleton(lab: str, style: str, check: bool, force: bool) -> int:
 
 def _derived_files() -> dict[Path, bytes]:
     """What is derived outside of labs/."""
-    places = ("docs/labs/*.md", "grading/*/known_failures.json", "grading/*/prices.json")
+    places = ("docs/labs/*.md", "grading/*/known_failures.json", "grading/*/costs.json")
     return {file: file.read_bytes() for place in places for file in sorted(root().glob(place))}
 
 

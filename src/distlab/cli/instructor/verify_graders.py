@@ -71,7 +71,10 @@ if TYPE_CHECKING:
     help="ask each bug's own promise only, and variants no random scenarios",
 )
 @click.option(
-    "--sealed", is_flag=True, help="grade solutions, variants and bugs as a class is graded"
+    "--sandbox",
+    "--sealed",
+    is_flag=True,
+    help="grade solutions, variants and bugs as a class is graded",
 )
 @click.option("--page", is_flag=True, help="write docs/labs/kill-matrix.md, or its part on --lab")
 def verify_graders(
@@ -89,7 +92,7 @@ def verify_graders(
     named: int | None,
     record: bool,
     quick: bool,
-    sealed: bool,
+    sandbox: bool,
     page: bool,
 ) -> int:
     """Prove the graders: every reference passes, every known bug is caught (the kill matrix)."""
@@ -97,14 +100,14 @@ def verify_graders(
     from distlab.grade.selfcheck.verify_mutant import Kill
     from distlab.grade.solution import load_lab
 
-    wanted = chosen(lab, part, "", seed, "reference", "oracle")
+    wanted = chosen(lab, part, "", seed, "reference", "reference")
     if page and (wanted.part or mutant):
         usage("the page shows whole labs: --page goes with neither --part nor --mutant")
     if mutant and len(wanted.labs) != 1:
         usage("say whose mutant it is: --lab 2 --mutant NAME")
     campaigns = (gradings, variants, search, slips, idle, named)
-    if sealed and (record or page or any(option is not None for option in campaigns)):
-        usage("--sealed goes with --lab, --part, --mutant, --runs, --seed and --quick only")
+    if sandbox and (record or page or any(option is not None for option in campaigns)):
+        usage("--sandbox goes with --lab, --part, --mutant, --runs, --seed and --quick only")
     names = list(wanted.labs) or lab_names()
     if gradings is not None:
         return _grade_with_seeds(names, wanted.part, range(seed, seed + gradings))
@@ -131,7 +134,7 @@ def verify_graders(
             seed=seed,
             record=record,
             quick=quick,
-            isolation="sealed" if sealed else "plain",
+            isolation="sealed" if sandbox else "plain",
         ):
             match done:
                 case SolutionResult():

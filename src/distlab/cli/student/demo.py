@@ -80,7 +80,9 @@ def _catch_bug(screen: Screen, lab: Lab) -> bool:
         "A Raft candidate becomes the leader when a majority votes for it in its current term. "
         "This candidate also counts delayed votes from earlier terms.",
     )
-    is_release = any(map(is_packed, layers_of(lab, lab.part(PART), "reference", "oracle").folders))
+    is_release = any(
+        map(is_packed, layers_of(lab, lab.part(PART), "reference", "reference").folders)
+    )
     if is_release:
         screen.say("The source is not shown, because it is part of the solution to lab 2.", "dim")
     else:

@@ -13,7 +13,7 @@ from distlab.grade.classroom.course import Origin, Record, Summary
 from distlab.grade.classroom.merging import apart, news
 from distlab.grade.classroom.rosters import NOTHING
 from distlab.grade.reports.exports import parts_of_all
-from distlab.grade.reports.result import Break, PartResult, State
+from distlab.grade.reports.result import Break, PartResult, State, prior_name
 from distlab.grade.runs.hidden_state import SHARED_MEMORY
 
 _TABLE = """
@@ -45,7 +45,7 @@ def class_page(records: Sequence[Record], total: Summary, how: Origin | None = N
         + _fact("Release", total.release)
         + _fact("Seeds", total.seeds)
         + _fact("Isolation", total.isolation)
-        + _fact("Under each part", _PRIOR.get(total.prior, total.prior))
+        + _fact("Under each part", _PRIOR.get(prior_name(total.prior), total.prior))
         + _fact("Budget", f"runs in a part at most: {budget}" if budget else "")
         + _fact(
             "Rate",
@@ -62,7 +62,6 @@ def class_page(records: Sequence[Record], total: Summary, how: Origin | None = N
 
 
 _PRIOR = {
-    "oracle": "our code (the lab's oracle where it has one): each part is graded by itself",
     "reference": "our code: each part is graded by itself",
     "own": "the student's own code",
 }
@@ -158,7 +157,7 @@ def student_page(record: Record) -> str:
         + _fact("Release", report.release)
         + _fact("Seeds", how.seeds.partition(" (")[0])
         + _fact("Isolation", report.isolation)
-        + _fact("Under each part", _PRIOR.get(report.prior, report.prior))
+        + _fact("Under each part", _PRIOR.get(prior_name(report.prior), report.prior))
         + "</dl>\n"
         + remarks
         + (f"<h2>Left out of what was handed in</h2><ul>{left_out}</ul>\n" if left_out else "")

@@ -22,6 +22,7 @@ from distlab.grade.reports.result import (
     Report,
     State,
     found_by,
+    prior_name,
 )
 from distlab.trace import Trace
 from distlab.trace.files import Head
@@ -227,9 +228,9 @@ class FailureScreen:
             if is_nobodys(self.promise):
                 which = f"PART={self.part.code.lower()}"
             again = f"make grade LAB={self.lab.number} {which}{as_asked(self.report)}"
-            exam = broken.found.startswith("exam")
+            unit_test = broken.found.startswith("exam")
             steps.append(
-                ("again", again, "an exam of pure functions: no run to replay" if exam else "")
+                ("again", again, "an exam of pure functions: no run to replay" if unit_test else "")
             )
         steps += self._help()
         return _steps(steps, width)
@@ -316,10 +317,10 @@ def as_asked(report: Report) -> str:
     asked = (
         ("SEED", report.seed, 1),
         ("SOLUTION", report.solution, "own"),
-        ("PRIOR", report.prior, "oracle"),
+        ("PRIOR", prior_name(report.prior), "reference"),
     )
     said = "".join(f" {name}={value}" for name, value, usual in asked if value != usual)
-    return said if report.isolation == "plain" else f"{said} SEALED=1"
+    return said if report.isolation == "plain" else f"{said} SANDBOX=1"
 
 
 def is_nobodys(promise: PromiseResult) -> bool:

@@ -78,8 +78,8 @@ class PartPage:
         start = first_step(self.part.promises[0])
         where = start[0] or ", ".join(self.part.modules)
         text = f"{plural(len(self.part.promises), 'promise')} to keep. "
-        passed = exams_passed(self.part)
-        text += f"{plural(passed, 'exam')} passed so far; go on in " if passed else "Begin in "
+        passed = unit_tests_passed(self.part)
+        text += f"{plural(passed, 'unit test')} passed so far; go on in " if passed else "Begin in "
         text += where
         lines = wrapped(
             text + (f": {start[1]}" if start[1] else ""),
@@ -115,8 +115,8 @@ class PartPage:
         if not self.part.refused:
             return []
         text = (
-            f"{'; '.join(self.part.refused)}. Classes are graded sealed, where this fails: see "
-            f"make grade LAB={self.lab.number} PART={self.part.code.lower()} SEALED=1"
+            f"{'; '.join(self.part.refused)}. Classes are graded in a sandbox, where this fails: see "
+            f"make grade LAB={self.lab.number} PART={self.part.code.lower()} SANDBOX=1"
         )
         return [styled(line, "bad") for line in wrapped(text, width, "          ", "  refused ")]
 
@@ -168,7 +168,7 @@ def how_looked(promise: PromiseResult) -> str:
         found = promise.broken.found.partition(":")[0] or promise.state.value
         known = {
             "directed": "by a schedule",
-            "exam": "by an exam",
+            "exam": "by a unit test",
             "not deterministic": "two runs differ",
             "when it was imported": "at its import",
         }
@@ -186,7 +186,7 @@ def why_unknown(promise: PromiseResult) -> str:
     return "no run came far enough to judge it"
 
 
-def exams_passed(part: PartResult) -> int:
+def unit_tests_passed(part: PartResult) -> int:
     """Number of exams passed, if the first run stopped at an unwritten function. 0 for a single exam.
 
     Exams come before runs. A single one may test code of an earlier part.

@@ -24,7 +24,7 @@ from distlab.grade.classroom.work import Graded, Task
 from distlab.grade.engine.runner import Request, grade
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.reports.result import Report
-from distlab.grade.sealed.confine import die_with_parent, level
+from distlab.grade.sandbox.confine import die_with_parent, level
 from distlab.grade.solution import root
 from distlab.live.system.rlimits import lower
 

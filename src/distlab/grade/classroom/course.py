@@ -27,7 +27,7 @@ from distlab.grade.classroom.work import Graded, GradingFailed, Work, carry_out,
 from distlab.grade.engine.runner import parts_of
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.reports.result import Report
-from distlab.grade.sealed.confine import level
+from distlab.grade.sandbox.confine import level
 from distlab.grade.solution import lab_names, load_lab, root
 
 FORMAT = 1
@@ -39,7 +39,7 @@ class Plan(Struct, frozen=True):
     seeds: Seeds
     labs: tuple[str, ...] = ()
     part: str = ""
-    prior: str = "oracle"
+    prior: str = "reference"
     runs: int | None = None
     """Number of random runs for each part; None for the normal budget, which students have."""
     own_tests: bool = False

@@ -12,7 +12,7 @@ from collections import defaultdict
 from msgspec.structs import replace
 
 from distlab.grade.classroom.course import Origin, Record
-from distlab.grade.reports.result import LabResult, PartResult, Report
+from distlab.grade.reports.result import LabResult, PartResult, Report, prior_name
 
 
 def merged(old: Record | None, new: Record, *, are_labs_whole: bool) -> Record:
@@ -108,7 +108,7 @@ def apart(record: Record, how: Origin) -> list[str]:
                 (f"release {origin.release}", f"release {how.release}"),
                 (origin.seeds, how.seeds),
                 (origin.isolation, how.isolation),
-                (f"prior {origin.prior}", f"prior {how.prior}"),
+                (f"prior {prior_name(origin.prior)}", f"prior {prior_name(how.prior)}"),
                 (origin.budget, how.budget),
             )
             if text and text != other

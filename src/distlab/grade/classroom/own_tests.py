@@ -19,7 +19,7 @@ from msgspec import Meta, Struct
 from distlab.grade.engine.student_tests import BONUS, score
 from distlab.grade.limits.cpu_limit import Silence
 from distlab.grade.limits.hang_detector import HangDetector
-from distlab.grade.sealed.confine import confine, die_with_parent
+from distlab.grade.sandbox.confine import confine, die_with_parent
 from distlab.grade.solution import lab_names, load_lab, root, solutions_folder
 
 LONGEST = 200

@@ -47,7 +47,7 @@ class Work(Struct, frozen=True):
     labs: tuple[str, ...] = ()
     """Names of the labs; empty for all."""
     part: str = ""
-    prior: str = "oracle"
+    prior: str = "reference"
     runs: int | None = None
     """Number of random runs for each part; None for the normal budget."""
     own_tests: bool = False

@@ -58,7 +58,7 @@ from distlab.grade.limits.garbage import uncollected
 from distlab.grade.limits.machine_speed import slowness
 from distlab.grade.lints.forbidden_calls import ForbiddenCalls
 from distlab.grade.runs.perform import perform
-from distlab.grade.sealed.solution import load_sealed
+from distlab.grade.sandbox.solution import load_sandboxed
 from distlab.grade.selfcheck.grade_slips import tried
 from distlab.grade.selfcheck.verify_mutant import Kill, verify_mutant
 from distlab.grade.selfcheck.verify_names import Naming, names_of
@@ -99,7 +99,7 @@ def begin(request: int, answers_to: int, last_words: int) -> None:
 
 def main() -> None:
     """``python -m distlab.grade.engine.child DESCRIPTOR``: answer the request on standard input."""
-    from distlab.grade.sealed.confine import die_with_parent
+    from distlab.grade.sandbox.confine import die_with_parent
 
     die_with_parent()
     answers = os.fdopen(int(sys.argv[1]), "wb")
@@ -153,9 +153,9 @@ def _answer(ask: Ask, tell: Callable[[Answer], None]) -> Answer:
             # One message for each mutant, which takes 1 to 10 s: a longer silence would count as a hang.
             return OwnScored(score(lab, lambda done, of: tell(Progressed(done, of))))
     part = lab.part(ask.part)
-    is_sealed = isinstance(ask, GradePart | TakeDigests) and ask.isolation == "sealed"
-    load = load_sealed if is_sealed else load_solution
-    prior = "oracle" if isinstance(ask, GradeSeeds | SearchDeeply) else ask.prior
+    is_sandboxed = isinstance(ask, GradePart | TakeDigests) and ask.isolation == "sealed"
+    load = load_sandboxed if is_sandboxed else load_solution
+    prior = "reference" if isinstance(ask, GradeSeeds | SearchDeeply) else ask.prior
     with contextlib.closing(load(lab, part, ask.solution, prior)) as solution:
         return _run(lab, part, solution, ask, progress, tell)
 
@@ -173,7 +173,7 @@ def _verified(ask: VerifyMutants, name: str) -> Kill:
     lab = load_lab(ask.lab)
     mutant = find_mutant(lab, name)
     solution = (
-        load_sealed(lab, lab.part(mutant.part), f"mutant:{name}")
+        load_sandboxed(lab, lab.part(mutant.part), f"mutant:{name}")
         if ask.isolation == "sealed"
         else load_mutant(lab, mutant)
     )
@@ -187,9 +187,11 @@ def _named(ask: NameMutants, bug: str) -> Naming:
 
 def only_schedules(part: Part, name: str) -> Part:
     """The part with no tests but the schedules that have this in their names. Raises ``NoSuchThing``."""
-    found = [n for n, schedule in enumerate(part.directed) if name.lower() in schedule.name.lower()]
+    found = [
+        n for n, schedule in enumerate(part.schedules) if name.lower() in schedule.name.lower()
+    ]
     if not found:
-        raise NoSuchThing("schedule", name, [schedule.name for schedule in part.directed])
+        raise NoSuchThing("schedule", name, [schedule.name for schedule in part.schedules])
     return with_schedules_only(part, found)
 
 
@@ -204,7 +206,7 @@ def _run(
     match ask:
         case GradePart():
             forbidden = None
-            if ask.solution == "own" and not solution.is_sealed:
+            if ask.solution == "own" and not solution.is_sandboxed:
                 readable = [root() / "grading", solutions_folder(solution.lab.name)]
                 forbidden = ForbiddenCalls(solution.folders, readable)
             if ask.schedule:

@@ -80,7 +80,7 @@ class DeepSearch:
         self._lab, self._part, self._solution, self._seed = lab, part, solution, seed
         self._progress = progress
         self._random = stream(seed, "deep search", lab.name, part.code)
-        self._schedules = [schedule for schedule in part.directed if not schedule.is_exact]
+        self._schedules = [schedule for schedule in part.schedules if not schedule.is_exact]
         self._corpus: list[_Candidate] = []
         self._tried = Counter[tuple[object, ...]]()
         """For each context that a run has reached: how often a fault was added there."""
@@ -94,7 +94,7 @@ class DeepSearch:
             self.extend_once()
         spent = time.process_time() - began
         explainer = Explainer(
-            self._lab, self._part, self._solution, self._seed, "oracle", self._report_progress
+            self._lab, self._part, self._solution, self._seed, "reference", self._report_progress
         )
         with closing(explainer):
             findings = [(code, explainer.smaller(one)) for (code, _), one in self._found.items()]
@@ -108,12 +108,12 @@ class DeepSearch:
             candidate = self._step(candidate)
 
     def _choose(self) -> _Candidate:
-        random, draw = self._random, self._part.draw
+        random, draw = self._random, self._part.generate
         source = random.random()
         if self._corpus and source < 0.4:
             return random.choice(self._corpus)
-        if draw is None or (self._part.trouble and self._schedules and source < 0.8):
-            schedule = random.choice(self._schedules or self._part.directed)
+        if draw is None or (self._part.faults and self._schedules and source < 0.8):
+            schedule = random.choice(self._schedules or self._part.schedules)
             return _Candidate(f"directed: {schedule.name}", schedule.scenario)
         return _Candidate("a random scenario", draw(random))
 
@@ -146,7 +146,7 @@ class DeepSearch:
     def _points(self, performance: Performance, run: Run) -> list[Point]:
         faults = OneMoreFault.of(self._lab, self._part)
         points = list(faults.points(performance))
-        if allows_redelivery(self._part.trouble):
+        if allows_redelivery(self._part.faults):
             points += redeliveries(run, faults.targets(run))
         return points
 

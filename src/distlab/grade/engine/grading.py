@@ -26,10 +26,9 @@ import msgspec
 
 from distlab.check.verdict import Finding as Answer
 from distlab.core.errors import HarnessBug, ScenarioError, headline
-from distlab.grade.exams import Bench, last_story
 from distlab.grade.failures.explain import Explainer, Found, as_break
 from distlab.grade.failures.known_bugs import likeness
-from distlab.grade.lab import Exam, Lab, Part, Promise, Run
+from distlab.grade.lab import Lab, Part, Promise, Run, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.limits.garbage import uncollected
 from distlab.grade.reports.result import Break, PartResult, Problem, PromiseResult, State
@@ -50,6 +49,7 @@ from distlab.grade.runs.perform import (
 from distlab.grade.runs.redelivery import Redelivery
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution, root
+from distlab.grade.unit_tests import Bench, last_story
 from distlab.sim import stream
 from distlab.trace import EVERYTHING, NOTICED
 
@@ -73,7 +73,7 @@ class Grading:
         solution: Solution,
         *,
         seed: int = 1,
-        prior: str = "oracle",
+        prior: str = "reference",
         runs: int | None = None,
         only: str | None = None,
         keep: bool = True,
@@ -102,7 +102,7 @@ class Grading:
         """Code of a broken promise -> its explained break."""
         self._like: dict[str, str] = {}
         """Code of a broken promise -> story and name of the known bug that the program behaves like."""
-        self._crashes = CrashedRuns(part, len(part.directed) + self.runs, tested_by_schedules(lab))
+        self._crashes = CrashedRuns(part, len(part.schedules) + self.runs, tested_by_schedules(lab))
         self._telling = telling_runs(lab, part) if self.runs else []
         self._judged: Counter[str] = Counter()
         self._unseen = {p.code: {s.name for s in p.needs} for p in self._promises}
@@ -154,15 +154,17 @@ class Grading:
                     break
             self.run_fixed_tests()
             self._look_at_random_runs()
-            if self.solution.is_sealed:
+            if self.solution.is_sandboxed:
                 self._compare_lives()
 
     def run_fixed_tests(self) -> None:
         """Run the tests that do not depend on the seed: exams, written schedules, exhaustive searches."""
-        self._sit_exams()
-        for schedule, (found, scenario) in zip(self.part.directed, self._directed(), strict=False):
+        self._run_unit_tests()
+        for schedule, (found, scenario) in zip(
+            self.part.schedules, self._schedules(), strict=False
+        ):
             if self._is_open():
-                finds_points = bool(self.part.trouble) and not schedule.is_exact
+                finds_points = bool(self.part.faults) and not schedule.is_exact
                 self._look(found, scenario, finds_points=finds_points)
         if self._is_open():
             self._search_scopes()
@@ -193,16 +195,16 @@ class Grading:
 
     def scenarios(self) -> Iterator[tuple[str, Scenario]]:
         """(name in reports, scenario): first the written schedules, then the random ones."""
-        yield from self._directed()
+        yield from self._schedules()
         yield from self._sweep()
 
-    def _directed(self) -> Iterator[tuple[str, Scenario]]:
-        if self.part.stage is not None:
-            for directed in self.part.directed:
-                yield f"directed: {directed.name}", directed.scenario
+    def _schedules(self) -> Iterator[tuple[str, Scenario]]:
+        if self.part.cluster is not None:
+            for schedule in self.part.schedules:
+                yield f"directed: {schedule.name}", schedule.scenario
 
     def _sweep(self) -> Iterator[tuple[str, Scenario]]:
-        if self.part.stage is not None and self.part.draw is not None:
+        if self.part.cluster is not None and self.part.generate is not None:
             for number in range(1, self.runs + 1):
                 yield f"run {number}", random_scenario(self.lab, self.part, self.seed, number)
             for number in self._of_seed_1():
@@ -236,57 +238,57 @@ class Grading:
                 return problem
         return None
 
-    def _sit_exams(self) -> None:
+    def _run_unit_tests(self) -> None:
         for promise in self._promises:
-            for exam in promise.exams:
+            for unit_test in promise.unit_tests:
                 if promise.code in self._broken:
                     break
                 self._judged[promise.code] += 1
-                found = f"exam: {exam.name}"
+                found = f"exam: {unit_test.name}"
                 # An exam without a node must not tell the story of the one before.
                 Bench.latest = None
                 try:
-                    with self.solution.limited(self.solution.exam_limit(exam)):
-                        verdict = exam.check(self.solution)
+                    with self.solution.limited(self.solution.unit_test_limit(unit_test)):
+                        verdict = unit_test.check(self.solution)
                 except (HarnessBug, ScenarioError):
                     raise
                 except (Exception, SystemExit, Stuck) as error:
-                    problem = problem_of(error, self.solution, again=exam.check)
+                    problem = problem_of(error, self.solution, again=unit_test.check)
                     if problem is None:
                         raise
-                    problem = with_last_answer(problem, self.solution, exam.check)
+                    problem = with_last_answer(problem, self.solution, unit_test.check)
                     self._broken[promise.code] = Found(
                         Break(
                             problem.text,
                             found,
                             problem=problem,
-                            module=self._file_of(exam),
+                            module=self._file_of(unit_test),
                             story=last_story(),
                         )
                     )
                 else:
                     if verdict.finding is Answer.UNKNOWN:  # never counted as kept
-                        self._unseen[promise.code].add(f"{exam.name} ({verdict.reason})")
+                        self._unseen[promise.code].add(f"{unit_test.name} ({verdict.reason})")
                     elif verdict.is_broken:
                         shown = msgspec.structs.replace(
                             as_break(verdict, found),
-                            module=self._file_of(exam),
+                            module=self._file_of(unit_test),
                             story=last_story(),
                         )
-                        self._broken[promise.code] = Found(self._with_last_call(shown, exam))
+                        self._broken[promise.code] = Found(self._with_last_call(shown, unit_test))
             self._tell_lost()
 
-    def _with_last_call(self, shown: Break, exam: Exam) -> Break:
+    def _with_last_call(self, shown: Break, unit_test: UnitTest) -> Break:
         """The break with the student's function that the exam called last; a node's own story tells more than that."""
-        asked = last_returned(self.solution, exam.check) if self.keep else None
+        asked = last_returned(self.solution, unit_test.check) if self.keep else None
         if asked is None:
             return shown
         known = () if shown.story else asked.account
         decisive = definition(asked.function, self.solution)
         return msgspec.structs.replace(shown, decisive=decisive, asked=known)
 
-    def _file_of(self, exam: Exam) -> str:
-        return _relative_source(self.solution, exam.module) if exam.module else ""
+    def _file_of(self, unit_test: UnitTest) -> str:
+        return _relative_source(self.solution, unit_test.module) if unit_test.module else ""
 
     def _search_scopes(self) -> None:
         """Run the exhaustive searches of promises that are not broken yet."""
@@ -340,7 +342,7 @@ class Grading:
 
     def _progressed(self) -> None:
         random_runs = self.runs + len(self._of_seed_1())
-        self._progress(self._performed, len(self.part.directed) + self._more + random_runs)
+        self._progress(self._performed, len(self.part.schedules) + self._more + random_runs)
         self._tell_lost()
 
     def _tell_lost(self) -> None:
@@ -372,7 +374,7 @@ class Grading:
         self._crashes.well += 1
         run = performance.run
         assert run is not None
-        if self.solution.is_sealed:
+        if self.solution.is_sandboxed:
             self._hidden_state.offer(found, scenario, performance)
         if finds_points:
             self._one_more_fault.note(found, performance)
@@ -455,8 +457,8 @@ class Grading:
         """Break the promises that crashed runs cost (:meth:`CrashedRuns.costs`)."""
         if self._crashes.are_most and (first := self._crashes.first()) is not None:
             self._decide_all(first.problem, first.found, first.scenario)
-        for trouble, codes in self._crashes.costs():
-            self._lose(codes, trouble.problem, trouble.found, trouble.scenario)
+        for crash, codes in self._crashes.costs():
+            self._lose(codes, crash.problem, crash.found, crash.scenario)
 
     def _lose(
         self, codes: Sequence[str], problem: Problem, found: str, scenario: Scenario | None
@@ -515,8 +517,8 @@ class Grading:
 
 def random_scenario(lab: Lab, part: Part, seed: int, number: int) -> Scenario:
     """Random scenario ``number`` of this seed: the same on every machine."""
-    assert part.draw is not None
-    return part.draw(stream(seed, "sweep", lab.name, part.code, number))
+    assert part.generate is not None
+    return part.generate(stream(seed, "sweep", lab.name, part.code, number))
 
 
 def _is_started(shown: Break) -> bool:

@@ -22,7 +22,7 @@ class GradePart(Struct, frozen=True, tag=True):
     lab: str
     part: str
     solution: str = "own"
-    prior: str = "oracle"
+    prior: str = "reference"
     seed: int = 1
     runs: int | None = None
     """Random scenarios; None for the part's normal budget."""
@@ -43,7 +43,7 @@ class TakeDigests(Struct, frozen=True, tag=True):
     lab: str
     part: str
     solution: str = "own"
-    prior: str = "oracle"
+    prior: str = "reference"
     seed: int = 1
     isolation: str = "plain"
 
@@ -96,7 +96,7 @@ class Replay(Struct, frozen=True, tag=True):
     part: str
     saved: Counterexample
     solution: str = "own"
-    prior: str = "oracle"
+    prior: str = "reference"
     neighbours: int = NEIGHBOURS
 
 

@@ -60,7 +60,7 @@ class Request(Struct, frozen=True, kw_only=True):
     promise: str = ""
     seed: int = 1
     solution: str = "own"
-    prior: str = "oracle"
+    prior: str = "reference"
     runs: int | None = None
     """Number of random runs for each part; None for the normal budget."""
     schedule: str = ""
@@ -249,7 +249,7 @@ def _grade_part(
     match answer:
         case Graded(result, sample):
             is_stuck = any(p.state is State.STUCK for p in result.promises)
-            if part.stage is not None and not result.is_not_started and not is_stuck:
+            if part.cluster is not None and not result.is_not_started and not is_stuck:
                 result = _with_hash_seeds_compared(children, lab, part, request, result, sample)
         case None if request.isolation == "sealed":  # the student's program runs in another process
             raise HarnessBug(

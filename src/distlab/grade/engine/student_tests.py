@@ -119,7 +119,7 @@ def _score(lab: Lab, progress: Callable[[int, int], None]) -> OwnResult:
             if objection := _first_objection(lab, part, solution, schedules, properties):
                 return OwnResult((), f"the correct solution {solution!r} fails it: {objection}")
     load_solution(lab, lab.parts[0], "reference")
-    mutants = [m for m in lab.mutants() if m.part in addressed and lab.part(m.part).stage]
+    mutants = [m for m in lab.mutants() if m.part in addressed and lab.part(m.part).cluster]
     caught: set[str] = set()
     for number, mutant in enumerate(mutants, start=1):
         objection = _first_objection(
@@ -180,10 +180,10 @@ def _scenarios(
     for schedule in schedules:
         if schedule.part.upper() == part.code:
             yield schedule.name, schedule.scenario, True
-    if with_ours and part.stage is not None:
-        for directed in part.directed:
-            yield directed.name, directed.scenario, False
-        if part.draw is not None:
+    if with_ours and part.cluster is not None:
+        for written in part.schedules:
+            yield written.name, written.scenario, False
+        if part.generate is not None:
             for number in range(1, _RANDOM_RUNS + 1):
                 yield f"run {number}", random_scenario(lab, part, 1, number), False
 

@@ -49,7 +49,7 @@ def choose_integration_tests(lab: Lab, part: Part, events: Mapping[str, int]) ->
     Short schedules come first, and those that are known to expose bugs.
     """
     tested = tested_by_schedules(lab)
-    names = [f"directed: {schedule.name}" for schedule in part.directed]
+    names = [f"directed: {schedule.name}" for schedule in part.schedules]
 
     def cost_per_promise(position: int) -> float:
         return events[names[position]] / (1 + len(tested.get(names[position], ())))
@@ -66,9 +66,9 @@ def with_schedules_only(part: Part, positions: Sequence[int]) -> Part:
     """The part with no tests but the schedules at these positions."""
     return replace(
         part,
-        promises=[replace(promise, exams=(), needs=()) for promise in part.promises],
-        directed=[part.directed[position] for position in positions],
-        trouble=frozenset(),
+        promises=[replace(promise, unit_tests=(), needs=()) for promise in part.promises],
+        schedules=[part.schedules[position] for position in positions],
+        faults=frozenset(),
         exhaustive=(),
         runs=0,
     )

@@ -34,7 +34,7 @@ class Counterexample(Struct, frozen=True):
     was: str = ""
     """The scenario's size before minimising."""
     solution: str = "own"
-    prior: str = "oracle"
+    prior: str = "reference"
     seed: int = 1
     digest: int = 0
     release: str = __version__

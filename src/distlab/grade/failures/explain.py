@@ -103,7 +103,7 @@ class Explainer:
         if problem.state is State.STUCK:
             # A handler that hangs has a line where it does; a program that keeps itself busy needs time to show it.
             budget, limit = 16, RETRY_LIMIT if problem.frames else BUSY_LIMIT
-            if self.solution.is_sealed:  # each such run costs a process
+            if self.solution.is_sandboxed:  # each such run costs a process
                 budget = 4
 
         wanted = _signature(problem)
@@ -190,10 +190,10 @@ class Explainer:
             return is_kept
 
         def nodes(candidate: Scenario) -> Collection[str]:
-            assert self.part.stage is not None
+            assert self.part.cluster is not None
             try:
                 with self.solution.limited(limit):
-                    return self.part.stage(self.solution, candidate).cluster.members
+                    return self.part.cluster(self.solution, candidate).cluster.members
             except (Exception, SystemExit, Stuck):  # there is no such cluster
                 return ()
 

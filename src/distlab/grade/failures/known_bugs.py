@@ -66,12 +66,12 @@ def likeness(lab: Lab, part: Part, solution: Solution) -> Likeness:
     if not known or not HAS_COPIES:
         return Likeness()
     try:
-        said = list(conduct(part, solution, part.directed))
+        said = list(conduct(part, solution, part.schedules))
     except Crashed:
         return Likeness()
     first = {
         code: f"directed: {schedule.name}"
-        for schedule, broken in reversed(list(zip(part.directed, said, strict=True)))
+        for schedule, broken in reversed(list(zip(part.schedules, said, strict=True)))
         for code in broken
     }
     candidates = [one for one in known if first.get(one.promise) == one.found]
@@ -92,7 +92,7 @@ def _comparison(lab: Lab, part: Part, said: Sequence[Said]) -> Callable[[str], b
         mutants = {mutant.name: mutant for mutant in lab.mutants() if mutant.part == part.code}
     except NoSuchThing:
         return lambda bug: False
-    telling = sorted(zip(part.directed, said, strict=True), key=lambda pair: not pair[1])
+    telling = sorted(zip(part.schedules, said, strict=True), key=lambda pair: not pair[1])
 
     def is_alike(bug: str) -> bool:
         solution = load_mutant(lab, mutants[bug])

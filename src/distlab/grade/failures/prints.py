@@ -8,7 +8,7 @@ import io
 from distlab.core.errors import DistlabError
 from distlab.core.log import check_printed
 from distlab.grade.failures.counterexample import trace_file
-from distlab.grade.lab import Exam, Part
+from distlab.grade.lab import Part, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.reports.result import PromiseResult, State
 from distlab.grade.solution import Solution
@@ -23,9 +23,15 @@ def printed(part: Part, solution: Solution, promise: PromiseResult) -> list[str]
     """The last lines that were printed where this promise broke."""
     if promise.broken is None or promise.state in (State.STUCK, State.NOT_STARTED):
         return []
-    exams = {f"exam: {exam.name}": exam for each in part.promises for exam in each.exams}
-    exam = exams.get(promise.broken.found)
-    lines = _of_exam(exam, solution) if exam else _of_run(promise.broken.counterexample)
+    unit_tests = {
+        f"exam: {unit_test.name}": unit_test
+        for each in part.promises
+        for unit_test in each.unit_tests
+    }
+    unit_test = unit_tests.get(promise.broken.found)
+    lines = (
+        _of_unit_test(unit_test, solution) if unit_test else _of_run(promise.broken.counterexample)
+    )
     return [line[:WIDTH] for line in lines[-LINES:]]
 
 
@@ -38,14 +44,14 @@ def _of_run(counterexample: str) -> list[str]:
     return [f"{event.time / 1000:.1f} ms, {event.node}: {event.what['text']}" for event in prints]
 
 
-def _of_exam(exam: Exam, solution: Solution) -> list[str]:
+def _of_unit_test(unit_test: UnitTest, solution: Solution) -> list[str]:
     text = _Limited()
     with (
         contextlib.redirect_stdout(text),
         contextlib.suppress(Exception, SystemExit, Stuck),
-        solution.limited(solution.exam_limit(exam)),
+        solution.limited(solution.unit_test_limit(unit_test)),
     ):
-        exam.check(solution)
+        unit_test.check(solution)
     return text.getvalue().splitlines()
 
 

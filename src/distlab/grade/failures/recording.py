@@ -71,7 +71,7 @@ def record(
 ) -> Recording:
     """Run the scenario, and record it."""
     states: _States = {}
-    if not solution.is_sealed:
+    if not solution.is_sandboxed:
         watched = _with_states(part, states)
         found = perform(watched, solution, scenario, record=EVERYTHING, limit=limit)
         if found.problem is None or found.problem.state is not State.STUCK:
@@ -90,7 +90,7 @@ def _place(line: tuple[str, int, str]) -> list[str]:
 
 def _with_states(part: Part, states: _States) -> Part:
     """The part with node classes that record their states."""
-    stage = part.stage
+    stage = part.cluster
     assert stage is not None
 
     def staged(solution: Solution, scenario: Scenario) -> Stage:
@@ -103,7 +103,7 @@ def _with_states(part: Part, states: _States) -> Part:
         }
         return msgspec.structs.replace(made, cluster=Cluster(members, made.cluster.store))
 
-    return msgspec.structs.replace(part, stage=staged)
+    return msgspec.structs.replace(part, cluster=staged)
 
 
 def _watched(program: type[Node], states: _States) -> type[Node]:

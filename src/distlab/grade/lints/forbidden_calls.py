@@ -17,7 +17,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Any
 
-from distlab.grade.sealed.confine import python_files
+from distlab.grade.sandbox.confine import python_files
 
 _EVENTS = {
     "socket.__new__": "uses the network",

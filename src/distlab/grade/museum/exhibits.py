@@ -19,7 +19,7 @@ from distlab.core.errors import HarnessBug, ScenarioError
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.failures.failure_location import shown_by, troubled_by
 from distlab.grade.failures.recording import Recording, record
-from distlab.grade.lab import Exam, Lab, Mutant, Part
+from distlab.grade.lab import Lab, Mutant, Part, UnitTest
 from distlab.grade.limits.copies import in_copy
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.museum.difference import ADDED, GONE, ORIGINAL, Change, differences
@@ -92,7 +92,7 @@ def page_of(
     part = lab.part(mutant.part)
     witness = load_witness(lab, mutant)
     if witness is None:
-        said = _said_by_an_exam(part, mutant, solution)
+        said = _said_by_a_unit_test(part, mutant, solution)
         runs: list[Run] = []
     else:
         said = [("The grader says", witness.reason), ("Found by", found_by(witness.found))]
@@ -179,21 +179,26 @@ def _evidence(part: Part, witness: Counterexample, recording: Recording) -> tupl
     return shown_by(performance, verdict)
 
 
-def _said_by_an_exam(part: Part, mutant: Mutant, solution: Solution) -> list[tuple[str, str]]:
+def _said_by_a_unit_test(part: Part, mutant: Mutant, solution: Solution) -> list[tuple[str, str]]:
     for promise in part.promises:
-        for exam in promise.exams if promise.code == mutant.breaks else ():
+        for unit_test in promise.unit_tests if promise.code == mutant.breaks else ():
             try:
                 with solution.limited():
-                    verdict = exam.check(solution)
+                    verdict = unit_test.check(solution)
             except (HarnessBug, ScenarioError):
                 raise
             except (Exception, Stuck) as error:
-                return [("The grader says", f"{type(error).__name__}: {error}"), _found(exam)]
+                return [("The grader says", f"{type(error).__name__}: {error}"), _found(unit_test)]
             if verdict.is_broken:
                 said = ("The grader says", verdict.reason)
-                return [said, ("Expected", verdict.expected), ("Got", verdict.got), _found(exam)]
+                return [
+                    said,
+                    ("Expected", verdict.expected),
+                    ("Got", verdict.got),
+                    _found(unit_test),
+                ]
     return []
 
 
-def _found(exam: Exam) -> tuple[str, str]:
-    return "Found by", f"exam: {exam.name}"
+def _found(unit_test: UnitTest) -> tuple[str, str]:
+    return "Found by", f"exam: {unit_test.name}"

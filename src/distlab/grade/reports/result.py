@@ -92,6 +92,11 @@ def found_by(found: str) -> str:
     return f"schedule{colon}{name}" if kind == "directed" else found
 
 
+def prior_name(prior: str) -> str:
+    """The current name of a prior. Release 0.1.0 stored and accepted ``oracle`` for ``reference``."""
+    return "reference" if prior == "oracle" else prior
+
+
 class PromiseResult(Struct, frozen=True):
     """One promise, graded."""
 
@@ -182,7 +187,7 @@ class Report(Struct, frozen=True):
     solution: str
     prior: str
     isolation: str = "plain"
-    """``plain``: a child process; ``sealed``: a sandbox."""
+    """``plain``: a child process; ``sealed``: a sandbox (stored files keep this word)."""
     format: int = FORMAT
     seconds: float = 0.0
 

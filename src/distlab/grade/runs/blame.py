@@ -73,7 +73,7 @@ def last_returned(solution: Solution, again: Again) -> LastCall | None:
 
     None if there is none, or if the program runs in another process.
     """
-    if solution.is_sealed:
+    if solution.is_sandboxed:
         return None
     places = tuple(map(str, solution.folders))
     last: tuple[CodeType, Any, dict[str, Any]] | None = None

@@ -73,7 +73,7 @@ class CrashedRuns:
     def copy(self) -> CrashedRuns:
         """An independent copy."""
         other = copy(self)
-        other._by_place = {place: list(troubles) for place, troubles in self._by_place.items()}
+        other._by_place = {place: list(crashes) for place, crashes in self._by_place.items()}
         return other
 
     def note(self, problem: Problem, found: str, scenario: Scenario, run: Run | None) -> None:
@@ -81,8 +81,8 @@ class CrashedRuns:
         tested = self._tested.get(found, frozenset())
         lost = {p.code for p in self._judged if p.code in tested or (run and _breaks(run, p))}
         at_stake = {p.code for p in self._judged if run is None or _reaches(run, p)}
-        trouble = CrashedRun(problem, found, scenario, frozenset(lost), frozenset(at_stake))
-        self._by_place.setdefault(_place(problem), []).append(trouble)
+        crash = CrashedRun(problem, found, scenario, frozenset(lost), frozenset(at_stake))
+        self._by_place.setdefault(_place(problem), []).append(crash)
         self._stuck += problem.state is State.STUCK
         self.bad += 1
 
@@ -102,21 +102,21 @@ class CrashedRuns:
     def costs(self) -> list[tuple[CrashedRun, list[str]]]:
         """(crashed run, codes of the promises that it costs), with the clearest run for each crash."""
         lost: dict[str, CrashedRun] = {}
-        for troubles in self._by_place.values():
-            sets = {trouble.at_stake for trouble in troubles}
+        for crashes in self._by_place.values():
+            sets = {crash.at_stake for crash in crashes}
             simplest = {one for one in sets if not any(other < one for other in sets)}
             costs = [
-                (code, trouble)
-                for trouble in troubles
+                (code, crash)
+                for crash in crashes
                 for code in sorted(
-                    trouble.lost | (trouble.at_stake if trouble.at_stake in simplest else set())
+                    crash.lost | (crash.at_stake if crash.at_stake in simplest else set())
                 )
             ]
-            for code, trouble in costs or [(self._dearest, troubles[0])]:
-                lost.setdefault(code, trouble)
-        codes_of = {id(trouble): (trouble, list[str]()) for trouble in lost.values()}
-        for code, trouble in lost.items():
-            codes_of[id(trouble)][1].append(code)
+            for code, crash in costs or [(self._dearest, crashes[0])]:
+                lost.setdefault(code, crash)
+        codes_of = {id(crash): (crash, list[str]()) for crash in lost.values()}
+        for code, crash in lost.items():
+            codes_of[id(crash)][1].append(code)
         return list(codes_of.values())
 
     def first(self) -> CrashedRun | None:
@@ -125,19 +125,19 @@ class CrashedRuns:
     def told(self) -> dict[str, tuple[str, ...]]:
         """Crash in a few words -> names of the runs that ended with it."""
         told: dict[str, tuple[str, ...]] = {}
-        for troubles in self._by_place.values():
-            words = _words(troubles[0].problem)
-            told[words] = (*told.get(words, ()), *(trouble.found for trouble in troubles))
+        for crashes in self._by_place.values():
+            words = _words(crashes[0].problem)
+            told[words] = (*told.get(words, ()), *(crash.found for crash in crashes))
         return told
 
     def _all(self) -> Iterator[CrashedRun]:
-        for troubles in self._by_place.values():
-            yield from troubles
+        for crashes in self._by_place.values():
+            yield from crashes
 
 
 def _reaches(run: Run, promise: Promise) -> bool:
     """Whether the run had reached a situation of the promise before the crash."""
-    if promise.is_liveness or not (promise.needs or promise.exams):
+    if promise.is_liveness or not (promise.needs or promise.unit_tests):
         return True
     for situation in promise.needs:
         try:

@@ -41,14 +41,14 @@ class Searched(Struct, frozen=True):
 
 def search(part: Part, solution: Solution, exhaustive: Exhaustive) -> Searched:
     """Search one scope with a solution. Exceptions of student code outside handlers are not caught."""
-    assert part.stage is not None
-    if solution.is_sealed and not exhaustive.is_apart:
+    assert part.cluster is not None
+    if solution.is_sandboxed and not exhaustive.is_apart:
         return Searched(
             Answer.UNKNOWN,
             "sealed, the program is in another process, and its states cannot be copied: grade it plain",
         )
     with solution.limited(GUARD):
-        stage = part.stage(solution, exhaustive.scenario)
+        stage = part.cluster(solution, exhaustive.scenario)
         scope = exhaustive.scope(stage.cluster)
         try:
             result = explore(scope, budget=exhaustive.budget)

@@ -1,8 +1,8 @@
 """One more fault: written schedules run again, each with a fault that they do not have, at each point where it matters.
 
 Theory of operation. A run of a schedule shows what the student's nodes do: what they send, write, sync and store, and
-which timers fire. Each of these is a *point* at which something can go wrong. A part names the :class:`Trouble` that
-its programs must stand. Thousands of points differ in nothing but names and numbers, so each trouble is tried once in
+which timers fire. Each of these is a *point* at which something can go wrong. A part names each :class:`FaultKind` that
+its programs must tolerate. Thousands of points differ in nothing but names and numbers, so each fault is tried once in
 each *context*: the event that the node handles, what it has done since, and the two events that it will handle next.
 These count because a fault shows in what comes after it: a fence that a crash has taken is missed when the late message
 comes.
@@ -41,10 +41,10 @@ from distlab.faults import (
     Survival,
     Trigger,
 )
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Lab, Part, Run
 from distlab.grade.runs.perform import Performance
 from distlab.grade.scenario import Scenario
-from distlab.grade.trouble import Trouble
 from distlab.trace import Event, Kind
 
 LATE = 400 * MS
@@ -120,11 +120,11 @@ class OneMoreFault:
 
     def __init__(
         self,
-        trouble: frozenset[Trouble],
+        faults: frozenset[FaultKind],
         programs: frozenset[str],
         callers: frozenset[str] = frozenset(),
     ) -> None:
-        self._trouble = trouble
+        self._faults = faults
         self._programs = programs
         """Modules with the student's nodes; faults strike only these, and messages from and to them."""
         self._callers = callers
@@ -141,7 +141,7 @@ class OneMoreFault:
             frozenset(f"{lab.package}.{module}" for each in parts for module in each.modules)
             for parts in ((part,), lab.parts)
         )
-        return OneMoreFault(part.trouble, own, all_parts)
+        return OneMoreFault(part.faults, own, all_parts)
 
     def note(self, found: str, performance: Performance) -> None:
         """Find the points of a run that ended well, with :data:`POINTS` in its trace."""
@@ -178,7 +178,7 @@ class OneMoreFault:
         """
         run, clocks_read = performance.run, performance.clocks_read
         assert run is not None
-        if self._trouble <= {Trouble.REDELIVERY}:
+        if self._faults <= {FaultKind.REDELIVERY}:
             return
         nodes = self.targets(run)
         times = defaultdict[tuple[str, ...], int](int)
@@ -211,46 +211,46 @@ class OneMoreFault:
             if self._fewest.get(has_all, performance.events + 1) <= performance.events:
                 continue
             self._fewest[has_all] = performance.events
-            for trouble, when, do, lasts in _points(event, times, full):
-                if trouble not in self._trouble:
+            for fault_kind, when, do, lasts in _points(event, times, full):
+                if fault_kind not in self._faults:
                     continue
-                if trouble is not Trouble.MESSAGES and not is_own:
+                if fault_kind is not FaultKind.MESSAGES and not is_own:
                     continue
-                if trouble is Trouble.CLOCK and not reads_clock:
+                if fault_kind is FaultKind.CLOCK and not reads_clock:
                     continue
                 yield Point((_kind(do), *context), Fault(when, do), event.time, event.time + lasts)
 
 
 def _points(
     event: Event, times: Mapping[tuple[str, ...], int], full: Trigger | None
-) -> Iterator[tuple[Trouble, Trigger, AnyAction, int]]:
-    """(kind of trouble, when, what, how long) for all that can go wrong at an event; ``full``: when the disk fills."""
+) -> Iterator[tuple[FaultKind, Trigger, AnyAction, int]]:
+    """(kind of fault, when, what, how long) for all that can go wrong at an event; ``full``: when the disk fills."""
     node, what = event.node, event.what
     no_power = Crash(node, BACK, Survival.NOTHING)
     match event.kind:
         case Kind.SEND:
             message = type(what).__name__
             this = Nth(node, event.peer, times[node, event.peer, message], message)
-            yield Trouble.MESSAGES, this, Drop(), 0
-            yield Trouble.MESSAGES, this, Delay(LATE), LATE
-            yield Trouble.MESSAGES, this, Duplicate(LATE // 2), LATE
+            yield FaultKind.MESSAGES, this, Drop(), 0
+            yield FaultKind.MESSAGES, this, Delay(LATE), LATE
+            yield FaultKind.MESSAGES, this, Duplicate(LATE // 2), LATE
             sends = Doing(node, "send", message, times[node, message])
-            yield Trouble.POWER, sends, no_power, BACK
+            yield FaultKind.POWER, sends, no_power, BACK
         case Kind.SYNC:
             for path in what:
                 syncs = Doing(node, "sync", path, times["sync", node, path])
-                yield Trouble.POWER, syncs, no_power, BACK
-                yield Trouble.DISK, syncs, FailSync(node), 0
+                yield FaultKind.POWER, syncs, no_power, BACK
+                yield FaultKind.DISK, syncs, FailSync(node), 0
         case Kind.WRITE if what[0] == "append" and full is not None:
-            yield Trouble.DISK, full, FillDisk(node, FULL), FULL
+            yield FaultKind.DISK, full, FillDisk(node, FULL), FULL
         case Kind.STORE if what[0] != "get":
             stores = Doing(node, "store", "", times["store", node])
-            yield Trouble.POWER, stores, no_power, BACK
+            yield FaultKind.POWER, stores, no_power, BACK
         case Kind.TIMER:
-            yield Trouble.PAUSE, At(max(0, event.time - 1)), Pause(node, LATE), LATE
+            yield FaultKind.PAUSE, At(max(0, event.time - 1)), Pause(node, LATE), LATE
     if event.kind in (Kind.TIMER, Kind.DELIVER):
         for by in (AN_HOUR, -AN_HOUR):
-            yield Trouble.CLOCK, At(max(0, event.time - 1)), JumpClock(node, by), 0
+            yield FaultKind.CLOCK, At(max(0, event.time - 1)), JumpClock(node, by), 0
 
 
 def _kind(action: AnyAction) -> str:

@@ -28,8 +28,8 @@ from distlab.grade.limits.cpu_limit import RUN_LIMIT, Stuck
 from distlab.grade.limits.garbage import uncollected
 from distlab.grade.reports.result import Frame, Problem, State
 from distlab.grade.runs.blame import Again, blamed, last_returned, start_of_unset
+from distlab.grade.sandbox.errors import Crossed, IsolationBroken
 from distlab.grade.scenario import Call, Scenario
-from distlab.grade.sealed.errors import Crossed, IsolationBroken
 from distlab.grade.solution import Solution, lab_names, root, solutions_folder
 from distlab.old_names.fields import WithOldFields
 from distlab.sim import ProgramError, Runaway, Simulation
@@ -75,11 +75,11 @@ def perform(
     limit: float = RUN_LIMIT,
 ) -> Performance:
     """Run the scenario. Errors of the student's code become ``problem``; those of distlab are raised."""
-    assert part.stage is not None
+    assert part.cluster is not None
     simulation = None
     try:
         with solution.limited(limit):
-            stage = part.stage(solution, scenario)
+            stage = part.cluster(solution, scenario)
             simulation = set_up(
                 stage, scenario, NOTICED | part.record if record is None else record
             )
@@ -87,7 +87,7 @@ def perform(
                 simulation.locate = solution.locator()
             simulation.run(stage.until, settle=stage.settle)
             run = as_run(simulation, stage, scenario, simulation.probes())
-            done = _performance(run, None if solution.is_sealed else _silent(run), simulation)
+            done = _performance(run, None if solution.is_sandboxed else _silent(run), simulation)
             return msgspec.structs.replace(done, job_failure=_job_failure(simulation, solution))
     except (HarnessBug, ScenarioError):
         raise

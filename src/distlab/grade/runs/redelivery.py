@@ -22,11 +22,11 @@ import msgspec
 
 from distlab.core.values import MS, Address, SessionMessage
 from distlab.faults import Crash, Duplicate, Fault, Nth
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Run
 from distlab.grade.runs.one_more_fault import Point, end_of_faults, role_of, with_added_faults
 from distlab.grade.runs.perform import Performance
 from distlab.grade.scenario import Scenario
-from distlab.grade.trouble import Trouble
 from distlab.trace import Event, Kind
 
 AFTER_TRANSITION = 5 * MS
@@ -44,16 +44,16 @@ EVENT_BUDGET = 6_000
 Context = tuple[object, ...]
 
 
-def allows_redelivery(trouble: frozenset[Trouble]) -> bool:
+def allows_redelivery(faults: frozenset[FaultKind]) -> bool:
     """Whether the links of a part with these faults can duplicate a message."""
-    return not trouble.isdisjoint((Trouble.MESSAGES, Trouble.REDELIVERY))
+    return not faults.isdisjoint((FaultKind.MESSAGES, FaultKind.REDELIVERY))
 
 
 class Redelivery:
     """Collects redeliveries from the runs of a part's schedules, and combines them into scenarios."""
 
     def __init__(self, part: Part) -> None:
-        self._is_enabled = allows_redelivery(part.trouble)
+        self._is_enabled = allows_redelivery(part.faults)
         self._across_restarts = part.redelivers_across_restarts
         self._shortest: dict[Context, tuple[int, str, Point]] = {}
         """For each context: the events and the name of the shortest run that has it, and the duplicate there."""

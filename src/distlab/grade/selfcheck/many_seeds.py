@@ -76,7 +76,7 @@ def search_deeply(
         SearchDeeply(lab.name, one.code, solution, seed, seconds)
         for lab in map(load_lab, lab_names)
         for one in parts_of(lab, part)
-        if one.stage is not None
+        if one.cluster is not None
         for solution in correct_solutions(lab)
     ]
     for ask, answer in answers(asks):

@@ -101,9 +101,9 @@ def verify_mutant(
 
 def passes_smoke_test(part: Part, solution: Solution) -> bool:
     """Whether the solution keeps all promises in the part's first written schedule."""
-    if part.stage is None or not part.directed:
+    if part.cluster is None or not part.schedules:
         return True
-    performance = perform(part, solution, part.directed[0].scenario)
+    performance = perform(part, solution, part.schedules[0].scenario)
     if performance.problem is not None:
         return False
     judged = [p for p in part.promises if p.judge is not None]

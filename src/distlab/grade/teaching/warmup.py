@@ -138,7 +138,7 @@ def _scenario(lab: Lab, question: Recorded) -> Scenario:
         if witness is None:
             raise ScenarioError(f"{mutant.name} has no witness")
         return witness.scenario
-    known = {directed.name: directed.scenario for directed in lab.part(question.part).directed}
+    known = {schedule.name: schedule.scenario for schedule in lab.part(question.part).schedules}
     if question.scenario not in known:
         raise ScenarioError(f"{question.scenario!r} is none of {', '.join(known)}")
     return known[question.scenario]

@@ -1,8 +1,8 @@
 """The part that grades the server, and what it promises."""
 
+from distlab.grade.costs import under_load
+from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise
-from distlab.grade.prices import under_load
-from distlab.grade.trouble import Trouble
 from grading.lab9_toy.storing import judges
 from grading.lab9_toy.storing.cluster import cluster
 from grading.lab9_toy.storing.generate import generate
@@ -13,11 +13,11 @@ PARTS = (
         code="A",
         title="Keeping",
         modules=("keeper",),
-        stage=cluster,
-        draw=generate,
+        cluster=cluster,
+        generate=generate,
         runs=100,
-        directed=SCHEDULES,
-        trouble=frozenset((Trouble.DISK,)),
+        schedules=SCHEDULES,
+        faults=frozenset((FaultKind.DISK,)),
         promises=(
             Promise(
                 "TOY-S1",
@@ -25,7 +25,7 @@ PARTS = (
                 10,
                 judge=judges.kept_once,
                 needs=(judges.A_CRASH,),
-                exams=(under_load("A", cluster, load),),
+                unit_tests=(under_load("A", cluster, load),),
             ),
         ),
     ),

@@ -1,0 +1,152 @@
+"""Exams of part 0D: laws of the pure functions of clocks, as Hypothesis properties."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from itertools import pairwise
+from random import Random
+from typing import Any
+
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Check, expect, require
+from labs.lab0_rpc.protocol import Stamp
+
+LAW = settings(max_examples=80, deadline=None, database=None, derandomize=True, print_blob=False)
+
+NODES = "abc"
+STEPS = st.lists(st.tuples(st.sampled_from(NODES), st.sampled_from(("", *NODES))), max_size=8)
+
+
+def _history(solution: Solution, steps: list[tuple[str, str]]) -> list[tuple[str, Any, set[int]]]:
+    """Events of a run, each with its node, stamp and causal past. A step is (node, node that it sends to, or "")."""
+    clocks = solution.module("clocks")
+    now: dict[str, tuple[Any, set[int]]] = {node: (Stamp(), set()) for node in NODES}
+    events: list[tuple[str, Any, set[int]]] = []
+    for node, to in steps:
+        clock, past = now[node]
+        clock = clocks.ticked(clock, node)
+        events.append((node, clock, past))
+        now[node] = sent = (clock, past | {len(events) - 1})
+        if to and to != node:
+            clock, past = now[to]
+            clock = clocks.received(clock, sent[0], to)
+            events.append((to, clock, past | sent[1]))
+            now[to] = (clock, events[-1][2] | {len(events) - 1})
+    return events
+
+
+def pairs(
+    check: Callable[[Any, list[tuple[str, Any, set[int]]], int, int], None],
+) -> Check:
+    def every_pair(solution: Solution) -> None:
+        clocks = solution.module("clocks")
+
+        @LAW
+        @given(STEPS)
+        def law(steps: list[tuple[str, str]]) -> None:
+            events = _history(solution, steps)
+            for i in range(len(events)):
+                for j in range(len(events)):
+                    check(clocks, events, i, j)
+
+        law()
+
+    return every_pair
+
+
+def lamport_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: int) -> None:
+    a, b = events[i][1], events[j][1]
+    if i in events[j][2]:
+        require(a.lamport < b.lamport, f"{a} happened before {b}", "a smaller number", a.lamport)
+
+
+def vector_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: int) -> None:
+    a, b = events[i][1], events[j][1]
+    before, after = i in events[j][2], j in events[i][2]
+    got = clocks.happened_before(a, b)
+    require(bool(got) == before, f"happened_before({a}, {b})", before, got)
+    got = clocks.concurrent(a, b)
+    expected = i != j and not before and not after
+    require(bool(got) == expected, f"concurrent({a}, {b})", expected, got)
+
+
+def order_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: int) -> None:
+    (node, a, _), (other, b, past) = events[i], events[j]
+    first, second = clocks.total_order(a, node), clocks.total_order(b, other)
+    if i != j:
+        require(first != second, "two events have the same place in the total order", got=first)
+    if i in past:
+        require(
+            first < second,
+            f"{a} happened before {b}, and comes after it",
+            "before",
+            (first, second),
+        )
+
+
+def ties_are_broken(solution: Solution) -> None:
+    """Twelve events on each node of a cluster, whose addresses begin or end alike."""
+    clocks = solution.module("clocks")
+    places = []
+    for node in (*(f"c{n}" for n in range(12)), "front", "s0", "s1"):
+        clock = Stamp()
+        for n in range(1, 13):
+            clock = clocks.ticked(clock, node)
+            places.append((clocks.total_order(clock, node), f"event {n} of {node}"))
+        for (first, a), (second, b) in pairwise(places[-12:]):
+            require(first < second, f"{a} does not come before {b}", "before", (first, second))
+    for (first, a), (second, b) in pairwise(sorted(places)):
+        require(first != second, f"{a} and {b} have the same place in the total order", got=first)
+
+
+def nothing_is_forgotten(solution: Solution) -> None:
+    clocks = solution.module("clocks")
+    draw = Random(1)
+    for _ in range(200):
+        mine = {node: draw.randint(1, 5) for node in draw.sample("abcd", 3)}
+        theirs = {node: draw.randint(1, 5) for node in draw.sample("abcd", 3)}
+        a = Stamp(sum(mine.values()), tuple(sorted(mine.items())))
+        b = Stamp(sum(theirs.values()), tuple(sorted(theirs.items())))
+        got = {node: count for node, count in clocks.received(a, b, "e").vector if node != "e"}
+        expected = {n: max(mine.get(n, 0), theirs.get(n, 0)) for n in sorted(mine | theirs)}
+        expect(got, expected, f"received({a}, {b}, 'e')")
+
+
+def not_listed_is_zero(solution: Solution) -> None:
+    clocks = solution.module("clocks")
+    nothing, zero = Stamp(), Stamp(0, (("a", 0), ("b", 0)))
+    one, other = Stamp(1, (("a", 1),)), Stamp(1, (("a", 0), ("b", 1)))
+    for a, b, before, apart in (
+        (nothing, zero, False, False),
+        (zero, nothing, False, False),
+        (zero, one, True, False),
+        (one, zero, False, False),
+        (one, other, False, True),
+        (other, one, False, True),
+    ):
+        got = clocks.happened_before(a, b)
+        require(bool(got) == before, f"happened_before({a}, {b})", before, got)
+        got = clocks.concurrent(a, b)
+        require(bool(got) == apart, f"concurrent({a}, {b})", apart, got)
+
+
+def clock_only_grows(solution: Solution) -> None:
+    clocks = solution.module("clocks")
+    clock, seen = Stamp(), []
+    for n in range(5):
+        seen.append(clock)
+        clock = (
+            clocks.received(clock, Stamp(3, (("b", 3),)), "a")
+            if n % 2
+            else clocks.ticked(clock, "a")
+        )
+    for earlier, later in pairwise([*seen, clock]):
+        require(
+            earlier.lamport < later.lamport,
+            f"a clock stood still or went back: from {earlier} to {later}",
+            f"a number greater than {earlier.lamport}",
+            later.lamport,
+        )

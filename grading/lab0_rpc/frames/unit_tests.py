@@ -1,0 +1,163 @@
+"""Exams of part 0A: values from RFCs, and laws of sealing and unsealing as Hypothesis properties."""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any
+
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import expect, require
+from labs.lab0_rpc import protocol, switch
+
+LAW = settings(max_examples=80, deadline=None, database=None, derandomize=True, print_blob=False)
+
+RFC_3720 = {
+    b"123456789": 0xE3069283,
+    bytes(32): 0x8A9136AA,
+    b"\xff" * 32: 0x62A8AB43,
+    bytes(range(32)): 0x46DD794E,
+    bytes(range(31, -1, -1)): 0x113FDB5C,
+    bytes.fromhex(
+        "01c00000000000000000000000000000"
+        "14000000000004000000001400000018"
+        "28000000000000000200000000000000"
+    ): 0xD9963A56,
+    b"": 0,
+}
+"""Bytes -> CRC-32C: the check value of CRC catalogues, the examples of RFC 3720, appendix B.4, and no bytes at all."""
+
+SWAPPED = (b"account=100;amt=900", b"account=900;amt=100")
+"""Two texts with the same 16-bit words in another order. The Internet checksum (RFC 1071) cannot tell them apart."""
+
+
+def crc_values(solution: Solution) -> None:
+    crc32c = solution.module("framing").crc32c
+    for data, checksum in RFC_3720.items():
+        got = crc32c(data)
+        require(got == checksum, f"crc32c({data!r})", f"{checksum:#010x}", f"{got:#010x}")
+    first, second = map(crc32c, SWAPPED)
+    require(first != second, "two texts whose words changed places have one checksum", got=first)
+
+
+def _by_field(frame: bytes) -> str:
+    """The frame in hex: checksum, length, id, body."""
+    return " ".join(field.hex() for field in (frame[:4], frame[4:8], frame[8:16], frame[16:]))
+
+
+def layout(solution: Solution) -> None:
+    framing = solution.module("framing")
+    got = framing.seal(protocol.Frame(0x0102030405060708, b"abc"))
+    expected = bytes.fromhex("7839b31d 03000000 0807060504030201 616263")
+    require(
+        got == expected,
+        "seal(Frame(0x0102030405060708, b'abc'))",
+        _by_field(expected),
+        _by_field(got),
+    )
+    require(framing.unseal(expected) == protocol.Frame(0x0102030405060708, b"abc"), "and back")
+
+
+def round_trip(solution: Solution) -> None:
+    framing = solution.module("framing")
+
+    @LAW
+    @given(st.integers(0, 2**64 - 1), st.binary(max_size=300))
+    def law(number: int, body: bytes) -> None:
+        frame = protocol.Frame(number, body)
+        expect(framing.unseal(framing.seal(frame)), frame, f"unseal(seal({frame}))")
+
+    law()
+    long = protocol.Frame(1, bytes(range(256)) * 257)
+    sealed = framing.seal(long)
+    expect(
+        _by_field(sealed[:16]).strip(),
+        "a381c81e 00010100 0100000000000000",
+        f"checksum, length and id of a frame with a body of {len(long.body):,} bytes",
+    )
+    require(
+        framing.unseal(sealed) == long,
+        f"a frame with a body of {len(long.body):,} bytes was sealed, and not unsealed",
+    )
+
+
+def damage(solution: Solution) -> None:
+    framing = solution.module("framing")
+
+    def must_show(data: bytes, damaged: bytes, what: str) -> None:
+        if damaged != data:
+            got = _unsealed(framing, damaged)
+            verb = "raised on" if isinstance(got, _Raised) else "believed"
+            require(got is None, f"unseal {verb} a frame with {what}", "None", got)
+
+    for number, body in (
+        (7, b"account=100;amt=900"),
+        (0, b""),
+        (1 << 40, bytes(30)),
+        (3, b"long " * 60),
+    ):
+        data = framing.seal(protocol.Frame(number, body))
+        for bit in range(8 * len(data)):
+            must_show(data, switch.harmed(data, (switch.FlipBits((bit,)),)), f"bit {bit} flipped")
+        for size in range(len(data)):
+            must_show(data, data[:size], f"only its first {size} bytes")
+        for count in range(1, 9):
+            must_show(data, data + bytes(count), f"{count} zeros added at its end")
+            must_show(data, data + data[:count], f"{count} bytes of another added at its end")
+        for first in range(min(20, len(data) // 2)):
+            for second in range(first):
+                swap = switch.SwapWords(first, second)
+                must_show(data, switch.harmed(data, (swap,)), f"words {second} and {first} swapped")
+        draw = Random(len(data))
+        for _ in range(200):
+            start, width = draw.randrange(8 * len(data)), draw.randint(2, 32)
+            bits = (start, *(start + at for at in range(1, width) if draw.random() < 0.5))
+            must_show(data, switch.harmed(data, (switch.FlipBits(bits),)), f"bits {bits} flipped")
+        for start in range(0, len(data), 4):
+            for count in (4, 8, 16):
+                zero = switch.Zero(start, count)
+                must_show(data, switch.harmed(data, (zero,)), f"{count} zeros from byte {start}")
+    for size in range(64):
+        must_show(b"", bytes(size) or b"\0", f"nothing in it but {size} zeros")
+
+
+class _Raised(str):
+    """What ``unseal`` raised."""
+
+
+def _unsealed(framing: Any, data: bytes) -> Any:
+    """What ``unseal`` returns; or what it raises, which it must not."""
+    try:
+        return framing.unseal(data)
+    except NotImplementedError:
+        raise
+    except Exception as error:
+        return _Raised(f"{type(error).__name__}: {error}")
+
+
+def wrong_length(solution: Solution) -> None:
+    """Frames with a false length and a correct checksum, which is computed here bit by bit."""
+    framing = solution.module("framing")
+    for length in (0, 1, 3, 5, 300, 4 + (1 << 16), 1 << 31):
+        checked = length.to_bytes(4, "little") + (7).to_bytes(8, "little") + b"body"
+        register = 0xFFFFFFFF
+        for byte in checked:
+            for place in range(8):
+                register = register >> 1 ^ (((register ^ byte >> place) & 1) * 0x82F63B78)
+        data = (register ^ 0xFFFFFFFF).to_bytes(4, "little") + checked
+        got = _unsealed(framing, data)
+        require(got is None, f"unseal of 4 bytes of body that claim to be {length}", "None", got)
+
+
+def hostile_bytes(solution: Solution) -> None:
+    framing = solution.module("framing")
+
+    @LAW
+    @given(st.binary(max_size=60))
+    def law(data: bytes) -> None:
+        got = _unsealed(framing, data)
+        require(got is None, f"unseal({data!r})", "None", got)
+
+    law()

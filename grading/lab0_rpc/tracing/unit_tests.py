@@ -1,0 +1,86 @@
+"""Exams of part 0C: the layer of a client, without a cluster."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from distlab.core import MS, Address
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, require, sent
+from labs.lab0_rpc import protocol
+from labs.lab0_rpc.examined import CALL, Beats, WaitsAnew, entries_at
+
+
+def nothing_is_kept(solution: Solution) -> None:
+    """A traced client whose operations are all answered does not remember ever more."""
+    traced = solution.module("traced")
+    node = Bench(traced.TracedClient, protocol.ClientConfig(Address("front")), "c0")
+    sizes = []
+    for n in range(60):
+        _, effects = node.call(protocol.Add("a", 1))
+        for said in sent(effects):
+            call: Any = getattr(said, "message", said)
+            request = said.span.request if hasattr(said, "span") else "nobody's"
+            span = protocol.Span(request, f"s0.{n}")
+            node.deliver(protocol.Traced(span, protocol.Answer(call.id, n + 1)), "front")
+        sizes.append(solution.beside(entries_at)(node.node))
+    require(
+        sizes[-1] <= sizes[19] + 20,
+        "a traced client remembers more after 60 operations, all of them answered, than after 20",
+        f"about {sizes[19]} things",
+        sizes[-1],
+    )
+
+
+def nothing_is_kept_of_the_unanswered(solution: Solution) -> None:
+    """Nor does one whose operations all meet their deadlines: their timers fire, where others' are cancelled."""
+    config = protocol.ClientConfig(Address("front"), deadline=200 * MS)
+    node = Bench(solution.module("traced").TracedClient, config, "c0")
+    sizes = []
+    for _ in range(40):
+        node.call(protocol.Add("a", 1))
+        node.advance(2 * config.deadline)
+        sizes.append(solution.beside(entries_at)(node.node))
+    require(
+        min(sizes[30:]) <= max(sizes[:10]) + 20,
+        "a traced client remembers more after 40 operations, all past their deadlines, than after 10",
+        f"about {sizes[9]} things",
+        sizes[-1],
+    )
+
+
+def a_timer_is_moved(solution: Solution) -> None:
+    """A front that waits anew at each call: its timer is set by one request, and moved by another."""
+    front = solution.extended(solution.module("traced").TracedFront, WaitsAnew)
+    node = Bench(front, protocol.FrontConfig((Address("s0"),)), "front")
+    for request in ("first", "second"):
+        node.deliver(protocol.Traced(protocol.Span(request, f"{request}.1"), CALL), "c0")
+        node.advance(10 * MS)
+    node.advance(200 * MS)
+    requests = [said.span.request for said in node.said(protocol.Traced)]
+    require(
+        requests[-1:] == ["second"],
+        "one request set a timer, a second one set it again, and its handler does not run for the second",
+        "a message for the second request",
+        f"a message for the {requests[-1]} request" if requests else "none for any request",
+    )
+
+
+def a_timer_of_nobody(solution: Solution) -> None:
+    """A front that sets a timer when it starts, for no request. It serves one before the timer fires."""
+    front = solution.extended(solution.module("traced").TracedFront, Beats)
+    node = Bench(front, protocol.FrontConfig((Address("s0"),)), "front")
+    node.deliver(protocol.Traced(protocol.Span("first", "first.1"), CALL), "c0")
+    node.advance(200 * MS)
+    require(
+        node.said(protocol.Call) or node.said(protocol.Traced),
+        "a timer was set for no request, and its handler does not run",
+        "the message that the handler sends",
+        "none",
+    )
+    require(
+        all(said.span.request != "first" for said in node.said(protocol.Traced)),
+        "a timer was set for no request, and its handler runs for the one that was served last",
+        "a message for no request",
+        "a message for the first request",
+    )

@@ -1,0 +1,103 @@
+"""Exams of the price in memory (MR-C1)."""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any
+
+from msgspec import structs
+
+from distlab.core import Node
+from distlab.core.solo import Solo
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Wrong, require
+from grading.lab1_mapreduce.jobs.unit_tests.alone import Meter, finish
+from labs.lab1_mapreduce.attempts import MapAttempt, ReduceAttempt
+from labs.lab1_mapreduce.blocks import write_run
+from labs.lab1_mapreduce.protocol import Attempt, JobSpec, Limits, RunMap, Split
+
+_LIMITS = Limits(batch=8_192, memory=32_768, ways=8)
+_MOST = 8 * _LIMITS.memory
+"""Bytes that an attempt may hold: room for programs that buffer more than they must."""
+
+
+def mapped_in_little_memory(solution: Solution) -> None:
+    """Map 1 MB of distinct lines with 32 kB of memory. ``Sort`` cannot combine them; ``WordCount`` saves nothing.
+
+    Careful attempts and rows that are spread take other paths, and the weight of ``Chronicle`` is in the values of a
+    hundred keys. These get just more than may be held.
+    """
+    distinct = _distinct_lines()
+    few_keys = [b"%02d %b" % (n % 100, line) for n, line in enumerate(distinct[:3_000])]
+    for app, lines, careful in (
+        ("Sort", distinct, False),
+        ("WordCount", distinct, False),
+        ("Repartition", distinct[:3_000], True),
+        ("Chronicle", few_keys, False),
+    ):
+        text = b"\n".join(lines)
+        solo = Solo(Node)
+        solo.objects.put_if_absent("in/0", text)
+        spec = JobSpec("job", app, ("in/0",), 1, 10_000_000)
+        attempt = Attempt("job", "map", 0, "master-1", 1, 1)
+        order = RunMap((1, 1), attempt, spec, Split("in/0", 0, len(text)), careful)
+        what = f"a {'careful ' if careful else ''}map attempt of {app}"
+        _run_metered(MapAttempt(order, _LIMITS), solo, what, len(text))
+
+
+def reduced_in_little_memory(solution: Solution) -> None:
+    """Reduce the same 1 MB, from a hundred sorted runs, with 32 kB of memory."""
+    lines = _distinct_lines()
+    solo = Solo(Node)
+    files = tuple(f"job/map-{number}" for number in range(100))
+    for number, path in enumerate(files):
+        groups = [(line, [1]) for line in sorted(lines[number::100])]
+        for _ in write_run(solo.disk, path, groups, _LIMITS.block):
+            pass
+    spec = JobSpec("job", "Sort", ("in/0",), 1, 10_000_000)
+    attempt = Attempt("job", "reduce", 0, "master-1", 1, 1)
+    weight = sum(map(solo.disk.size, files))
+    _run_metered(
+        ReduceAttempt(attempt, spec, files, _LIMITS), solo, "a reduce attempt of Sort", weight
+    )
+
+
+def _distinct_lines() -> list[bytes]:
+    random = Random(3)
+    return [b"%0100d" % random.getrandbits(200) for _ in range(10_000)]
+
+
+def _run_metered(job: Any, solo: Solo, what: str, weight: int) -> None:
+    """Run the attempt. Raises ``Wrong`` where it held more than ``_MOST`` bytes, or had too many files open."""
+    meter = Meter(solo)
+    finish(job, meter)
+    if meter.widest > _LIMITS.ways:
+        raise Wrong(
+            f"{what} had {meter.widest} files open at once",
+            f"at most {_LIMITS.ways}, as limits.ways says",
+            meter.widest,
+        )
+    if meter.most > _MOST:
+        raise Wrong(
+            f"{what} that may hold {_LIMITS.memory:,} bytes held {meter.most:,}",
+            f"at most {_MOST:,}: what does not fit is written away, or has been",
+            f"{meter.most:,} of {weight:,} bytes at once",
+        )
+
+
+def few_words_are_combined(solution: Solution) -> None:
+    """A text of five words leaves little to shuffle. It is read line by line: ``WordCount`` adds up each batch."""
+    text = b"a b c d e\n" * 8_000
+    solo = Solo(Node)
+    solo.objects.put_if_absent("in/0", text)
+    spec = JobSpec("job", "WordCount", ("in/0",), 1, len(text))
+    attempt = Attempt("job", "map", 0, "master-1", 1, 1)
+    order = RunMap((1, 1), attempt, spec, Split("in/0", 0, len(text)))
+    finish(MapAttempt(order, structs.replace(_LIMITS, batch=10)), solo)
+    size = solo.disk.size(f"{attempt.path}/0")
+    require(
+        size <= len(text) // 4,
+        f"a map attempt of WordCount reads {len(text):,} bytes with five distinct words",
+        f"an output of at most {len(text) // 4:,} bytes: the program has a combiner",
+        f"{size:,}",
+    )

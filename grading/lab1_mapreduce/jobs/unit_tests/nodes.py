@@ -1,0 +1,353 @@
+"""Exams of one master or one worker: rules of parts 1B and 1C whose breach the other nodes of a cluster would hide.
+
+Neighbours speak once in a tick, and repeat themselves as real ones do: no node has to answer at once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from distlab.core import MS, Message
+from distlab.core.objects import Objects
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, require
+from grading.lab1_mapreduce.jobs.cluster import LEASE
+from grading.lab1_mapreduce.jobs.judges.liveness import BOUND
+from labs.lab1_mapreduce import protocol as p
+from labs.lab1_mapreduce.attempts import MapAttempt
+
+TICK = 20 * MS
+TICKS = 50
+"""Ticks that a node gets for anything: a second, or five leases."""
+
+_LINE = b"a b\n"
+_COUNTERS = (("records", 1), ("skipped", 0))
+_MASTER = "master-1"
+
+EXPIRIES = 15
+"""How often a worker's lease expires in one test; more than the default ``max_failures``."""
+
+MAX_CHECKPOINT_BYTES = 250_000
+"""Limit for the master's disk in a job of 100 map tasks. The reference needs less than a tenth of it."""
+
+
+def _job(maps: int) -> tuple[p.JobSpec, Objects]:
+    """A job of so many map tasks and one reduce task, and a store with its input."""
+    store = Objects()
+    store.put_if_absent("in/0", _LINE * maps)
+    return p.JobSpec("job", "WordCount", ("in/0",), 1, len(_LINE)), store
+
+
+class _Master(Bench):
+    """A master that has been handed a job, and workers that we play."""
+
+    def __init__(self, solution: Solution, maps: int, lease: int | None = LEASE) -> None:
+        self.spec, store = _job(maps)
+        self.saying: dict[str, Message] = {}
+        """Worker -> what it says in each tick."""
+        self.requests = 0
+        config = p.MasterConfig(lease=lease, backups=False)
+        super().__init__(solution.module("master").Master, config, _MASTER, store=store)
+        self.deliver(p.Submit(self.spec), "client")
+
+    def tick(self) -> None:
+        for worker, message in self.saying.items():
+            self.deliver(message, worker)
+        self.advance(TICK)
+
+    def answer(self, worker: str) -> Any:
+        """The answer to a new request of the worker; None if there is none in a few ticks."""
+        self.requests += 1
+        request = (1, self.requests)
+        self.saying[worker] = p.Ask(request)
+        for _ in range(5):
+            self.tick()
+            for answer in self.said(p.RunMap, p.RunReduce, p.Idle, to=worker):
+                if answer.request == request:
+                    self.beats(worker, None if isinstance(answer, p.Idle) else answer.attempt)
+                    return answer
+        return None
+
+    def attempt(self, worker: str, kind: type[p.RunMap | p.RunReduce]) -> p.Attempt:
+        """The attempt that the worker is given, where a task of that kind is idle."""
+        for _ in range(10):
+            if isinstance(answer := self.answer(worker), kind):
+                attempt: p.Attempt = answer.attempt
+                return attempt
+        raise Wrong(f"a task is idle, and {worker} asks in vain", kind.__name__, answer)
+
+    def report(self, worker: str, report: p.MapDone | p.ReduceDone | p.OutputLost) -> None:
+        """The worker reports until that is noted."""
+        self.saying[worker] = report
+        for _ in range(TICKS):
+            self.tick()
+            if any(noted.attempt == report.attempt for noted in self.said(p.Noted, to=worker)):
+                break
+        self.beats(worker, None)
+
+    def beats(self, worker: str, attempt: p.Attempt | None) -> None:
+        """From now on the worker sends heartbeats; without leases, nothing."""
+        self.saying[worker] = p.Heartbeat(attempt)
+        if self.config.lease is None:
+            del self.saying[worker]
+
+    def expire_lease(self, worker: str) -> None:
+        """The worker sends nothing for two leases."""
+        del self.saying[worker]
+        for _ in range(2 * LEASE // TICK):
+            self.tick()
+
+    def mapped(self, worker: str) -> p.Attempt:
+        """The worker completes a map task."""
+        attempt = self.attempt(worker, p.RunMap)
+        self.report(worker, p.MapDone(attempt, (20,), _COUNTERS))
+        return attempt
+
+
+def missed_output_is_made_again(solution: Solution) -> None:
+    """The holder lives, and reducers cannot get its output. A master may wait for several of them to say so."""
+    master = _Master(solution, maps=1)
+    output = master.mapped("worker-1")
+    for turn in range(TICKS):
+        worker = f"worker-{2 + turn % 3}"
+        answer = master.answer(worker)
+        if isinstance(answer, p.RunMap):
+            return
+        if isinstance(answer, p.RunReduce):
+            master.report(worker, p.OutputLost(answer.attempt, output))
+    raise Wrong(
+        "reducers report again and again that they cannot fetch an output, whose holder sends heartbeats",
+        "RunMap: the output is made again",
+        "no such order",
+    )
+
+
+def any_message_renews_the_lease(solution: Solution) -> None:
+    """All that is heard of a holder for two leases is one report, again and again: its output is not lost."""
+    for is_reducer in (False, True):
+        master = _Master(solution, maps=2)
+        held = master.mapped("worker-1")
+        report: Message
+        if is_reducer:
+            other = master.mapped("worker-2")
+            report = p.OutputLost(master.attempt("worker-1", p.RunReduce), other)
+        else:
+            report = p.AttemptFailed(master.attempt("worker-1", p.RunMap), "killed", None)
+        master.saying["worker-1"] = report
+        for _ in range(2 * LEASE // TICK):
+            master.tick()
+        for worker in ("worker-3", "worker-4"):
+            answer = master.answer(worker)
+            require(
+                not isinstance(answer, p.RunMap) or answer.attempt.task != held.task,
+                f"worker-1 holds the output of map task {held.task}, and keeps sending {type(report).__name__}",
+                "the output counts: any message renews a worker's lease",
+                f"the task is ordered again, from {worker}",
+            )
+
+
+def returning_worker_gets_work(solution: Solution) -> None:
+    """The only worker gets a task however often its lease has expired."""
+    master = _Master(solution, maps=1)
+    master.attempt("worker-1", p.RunMap)
+    for expiries in range(1, EXPIRIES + 1):
+        master.expire_lease("worker-1")
+        deadline = master.time + BOUND
+        while not isinstance(answer := master.answer("worker-1"), p.RunMap):
+            require(
+                master.time < deadline,
+                f"The only worker is back after lease expiry number {expiries}, but gets no task",
+                f"RunMap within {BOUND // MS} ms",
+                answer,
+            )
+
+
+def rejected_counters_are_ignored(solution: Solution) -> None:
+    """Two attempts of a map task report different counters, in either order. Only the accepted report counts."""
+    for order in (("worker-1", "worker-2"), ("worker-2", "worker-1")):
+        master = _Master(solution, maps=1)
+        attempts = {"worker-1": master.attempt("worker-1", p.RunMap)}
+        master.expire_lease("worker-1")
+        attempts["worker-2"] = master.attempt("worker-2", p.RunMap)
+        counts = {attempts["worker-1"]: 10, attempts["worker-2"]: 200}
+        for worker in order:
+            counters = (("matches", counts[attempts[worker]]), *_COUNTERS)
+            master.report(worker, p.MapDone(attempts[worker], (20,), counters))
+        accepted = {counts[noted.attempt] for noted in master.said(p.Noted) if noted.accepted}
+        reduced = master.attempt("worker-3", p.RunReduce)
+        master.objects.put_if_absent(p.part_key("job", 0), b"a\t1\nb\t1\n")
+        master.report("worker-3", p.ReduceDone(reduced))
+        master.deliver(p.Submit(master.spec), "client")
+        master.tick()
+        for over in master.said(p.JobOver):
+            total = dict(over.record.counters).get("matches")
+            require(
+                total in accepted,
+                f"Two attempts of one map task completed, first on {order[0]} and then on {order[1]}. "
+                "The job's counter 'matches' is not that of the accepted attempt",
+                " or ".join(map(str, sorted(accepted))),
+                total,
+            )
+
+
+def checkpoints_stay_small(solution: Solution) -> None:
+    """The master's disk grows with its state, not with the number of checkpoints that it has written."""
+    master = _Master(solution, maps=100, lease=None)
+    for completed in range(1, 101):
+        master.mapped("worker-1")
+        size = sum(map(master.files.size, master.files.files()))
+        require(
+            size <= MAX_CHECKPOINT_BYTES,
+            f"The master's files are too large after {completed} of 100 map tasks",
+            f"at most {MAX_CHECKPOINT_BYTES:,} bytes",
+            f"{size:,} bytes",
+        )
+
+
+def _after_a_job(solution: Solution) -> tuple[_Master, p.Attempt, p.Attempt]:
+    """A master whose job is complete, with the attempts of its map task and its reduce task."""
+    master = _Master(solution, maps=1, lease=None)
+    mapped = master.mapped("worker-1")
+    reduced = master.attempt("worker-1", p.RunReduce)
+    master.objects.put_if_absent(p.part_key("job", 0), b"a\t1\nb\t1\n")
+    master.report("worker-1", p.ReduceDone(reduced))
+    return master, mapped, reduced
+
+
+def late_reports_are_noted(solution: Solution) -> None:
+    """A worker whose ``Noted`` is lost asks for no work until it has one: also when its job is over."""
+    master, mapped, reduced = _after_a_job(solution)
+    for _ in range(TICKS):
+        master.tick()
+    for report in (p.ReduceDone(reduced), p.MapDone(mapped, (20,), _COUNTERS)):
+        before = len(master.said(p.Noted))
+        master.saying["worker-1"] = report
+        for _ in range(TICKS):
+            master.tick()
+        require(
+            any(noted.attempt == report.attempt for noted in master.said(p.Noted)[before:]),
+            f"a job is over, and a worker repeats its {type(report).__name__} for a second",
+            "Noted",
+            "none",
+        )
+
+
+def ended_job_is_not_listed(solution: Solution) -> None:
+    """Once the client has been told that a job is over, workers are told that its files may go."""
+    master, _, _ = _after_a_job(solution)
+    for _ in range(TICKS):
+        if not master.said(p.JobOver):
+            master.deliver(p.Submit(master.spec), "client")
+        answer = master.answer("worker-1")
+        if isinstance(answer, p.Idle) and not answer.jobs:
+            return
+    raise Wrong("the only job has been over for a second", "Idle, which lists no job", answer)
+
+
+class _Worker(Bench):
+    """A worker, and a master that we play: it notes every report, and orders what it is told to."""
+
+    def __init__(self, solution: Solution, config: p.WorkerConfig) -> None:
+        self.spec, store = _job(maps=2)
+        self.listed: tuple[str, ...] = ("job",)
+        """The jobs that ``Idle`` lists."""
+        self.waiting: list[p.Attempt] = []
+        """Map attempts for the next requests."""
+        self.orders: dict[p.Request, p.RunMap] = {}
+        self.answered = 0
+        """Number of the worker's messages that the master has seen."""
+        super().__init__(solution.module("worker").Worker, config, "worker-1", store=store)
+
+    def tick(self) -> None:
+        messages = self.said(to=_MASTER)[self.answered :]
+        self.answered += len(messages)
+        for message in messages:
+            match message:
+                case p.Ask(request) if request == max(ask.request for ask in self.said(p.Ask)):
+                    if self.waiting and request not in self.orders:
+                        attempt = self.waiting.pop()
+                        split = p.Split("in/0", attempt.task * len(_LINE), len(_LINE))
+                        self.orders[request] = p.RunMap(request, attempt, self.spec, split)
+                    self.deliver(self.orders.get(request) or p.Idle(request, self.listed), _MASTER)
+                case p.MapDone(attempt) | p.AttemptFailed(attempt):
+                    self.deliver(p.Noted(attempt, isinstance(message, p.MapDone)), _MASTER)
+        self.advance(TICK)
+
+    def comes_to(self, holds: Callable[[], object]) -> bool:
+        """Let time pass until that holds; whether it does in the end."""
+        for _ in range(TICKS):
+            if holds():
+                return True
+            self.tick()
+        return bool(holds())
+
+    def begins(self, task: int, situation: str = "a worker has nothing to do") -> p.Attempt:
+        """The attempt of that map task, once the worker has asked for it and runs its job."""
+        attempt = p.Attempt("job", "map", task, _MASTER, 1, task + 1)
+        self.waiting.append(attempt)
+        require(
+            self.comes_to(lambda: self.job_of(attempt)),
+            f"{situation}, and the master has a map task for it",
+            "an Ask, and then a job",
+            "no Ask in a second" if self.waiting else "no job in a second",
+        )
+        return attempt
+
+    def job_of(self, attempt: p.Attempt) -> Any:
+        """The running job of the attempt; None if there is none."""
+        maps = (job for job in self.jobs if isinstance(job, MapAttempt))
+        return next((job for job in maps if job.order.attempt == attempt), None)
+
+    def completes(self, attempt: p.Attempt) -> bool:
+        """Let the attempt's job end, if it runs; whether the worker reports that."""
+        if (job := self.job_of(attempt)) is not None:
+            self.finish_job(job)
+        return self.comes_to(lambda: any(done.attempt == attempt for done in self.said(p.MapDone)))
+
+
+def files_of_ended_jobs_are_deleted(solution: Solution) -> None:
+    """A map output goes when ``Idle`` no longer lists its job."""
+    worker = _Worker(solution, p.WorkerConfig((_MASTER,), heartbeat=None, fetch_patience=None))
+    attempt = worker.begins(0)
+    worker.completes(attempt)
+    worker.listed = ()
+    require(
+        worker.comes_to(lambda: not worker.disk.files(f"{attempt.path}/")),
+        "a worker has completed a map task, and for a second no Idle has listed the job",
+        "no file of the job",
+        worker.disk.files(f"{attempt.path}/"),
+    )
+
+
+def late_abandon_stops_nothing(solution: Solution) -> None:
+    """``Abandon`` answers a late heartbeat, and comes when the worker is at its next attempt."""
+    worker = _Worker(solution, p.WorkerConfig((_MASTER,)))
+    first = worker.begins(0)
+    worker.completes(first)
+    second = worker.begins(1)
+    worker.deliver(p.Abandon(first), _MASTER)
+    for _ in range(LEASE // TICK + 1):  # a worker may take so long to stop an attempt
+        worker.tick()
+    before = len(worker.said(p.Heartbeat))
+    situation = "a worker is at its second attempt, and is told to abandon the first one"
+    require(
+        worker.comes_to(lambda: p.Heartbeat(second) in worker.said(p.Heartbeat)[before:]),
+        situation,
+        "heartbeats that go on naming the second one",
+        "none",
+    )
+    require(worker.completes(second), situation, "MapDone of the second one", "none")
+
+
+def works_again_after_abandon(solution: Solution) -> None:
+    """A worker that has abandoned an attempt may be the only one that is left."""
+    worker = _Worker(solution, p.WorkerConfig((_MASTER,)))
+    first = worker.begins(0)
+    for _ in range(2 * LEASE // TICK):  # no timer of its idle time is left
+        worker.tick()
+    worker.deliver(p.Abandon(first), _MASTER)
+    worker.comes_to(lambda: not worker.job_of(first))
+    if (job := worker.job_of(first)) is not None:  # that it goes on is for MR-S5 to say
+        worker.finish_job(job)
+    worker.begins(1, "a worker was told to abandon its attempt")

@@ -1,0 +1,284 @@
+"""Exams of what attempts make: published check values, and laws."""
+
+from __future__ import annotations
+
+import zlib
+from random import Random
+from typing import Any
+
+from distlab.check import equal_outputs
+from distlab.core import Node
+from distlab.core.solo import Solo
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Wrong, expect, require
+from grading.lab1_mapreduce.jobs.cluster import ODD, documents
+from grading.lab1_mapreduce.jobs.unit_tests.alone import Meter, finish, run_alone
+from labs.lab1_mapreduce.attempts import MapAttempt, ReduceAttempt
+from labs.lab1_mapreduce.blocks import write_run
+from labs.lab1_mapreduce.protocol import Attempt, JobSpec, Limits, RunMap, Split, part_key
+from labs.lab1_mapreduce.sequential import lines_of, run_sequentially
+
+CRC_CHECK = 0xCBF43926
+"""CRC-32 of ``123456789``: the check value of the polynomial in Ethernet, gzip and PNG (Williams, 1993)."""
+
+
+def partition_values(solution: Solution) -> None:
+    """Known values of the hash, and its range."""
+    partition_of = solution.module("partition").partition_of
+    cases = [(b"123456789", 1 << 20, CRC_CHECK % (1 << 20)), (b"", 7, 0)]
+    cases += [(b"key %d" % n, parts, -1) for n in range(200) for parts in (1, 3, 16)]
+    for key, parts, expected in cases:
+        expected = zlib.crc32(key) % parts if expected < 0 else expected
+        expect(
+            partition_of(key, parts),
+            expected,
+            f"partition_of({key!r}, {parts}) is not CRC-32 of the key, modulo {parts}",
+        )
+
+
+def mean_of_means(solution: Solution) -> None:
+    """The mean of unequal groups, however they are combined."""
+    mean = solution.module("my_app").Mean((), Random(0))
+    pairs = [pair for tenths in (10, 20, 90) for pair in mean.map(b"x;%d" % tenths, "in/0")]
+    values = [value for _, value in pairs]
+    ways = {
+        "none": values,
+        "all at once": mean.combine(b"x", list(values)),
+        "two and one": [*mean.combine(b"x", values[:2]), *values[2:]],
+        "twice": mean.combine(b"x", [*mean.combine(b"x", values[:2]), *values[2:]]),
+    }
+    for how, combined in ways.items():
+        expect(
+            list(mean.reduce(b"x", list(combined))),
+            [b"x\t40"],
+            f"the mean of 10, 20 and 90 comes out wrong when they are combined like this: {how}",
+        )
+
+
+def every_line_in_one_split(solution: Solution) -> None:
+    """Each line belongs to one map task, however a text is cut into splits: down to single bytes."""
+    random = Random(1)
+    found: list[tuple[int, Wrong]] = []
+    for _ in range(60):
+        lines = [random.choice([*_ODD, b"a", b"bb"]) for _ in range(random.randrange(1, 12))]
+        text = b"\n".join(lines) + random.choice([b"", b"\n"])
+        spec = JobSpec("job", "Sort", ("in/0",), 1, random.choice([1, 2, 3, 7, 20, 64]))
+        limits = Limits(batch=random.choice([1, 3, 16, 1000]), memory=100_000, ways=8)
+        (got,), _ = run_alone(spec, {"in/0": text}, limits)
+        expected = sorted(lines_of(text))
+        if got != b"".join(line + b"\n" for line in expected):
+            how = f"cut every {spec.split_size} bytes and read {limits.batch} at a time"
+            found.append((len(text), Wrong(f"{text!r}, {how}", expected, lines_of(got))))
+    if found:
+        raise min(found, key=lambda each: each[0])[1]
+
+
+def lines_go_by_their_first_byte(solution: Solution) -> None:
+    """A map task has the lines that begin in its split. Its output is reduced by itself, to see which it had."""
+    text, begins = b"aa\nbbbbbb\nc\ndd\n", {0: b"aa", 3: b"bbbbbb", 10: b"c", 12: b"dd"}
+    spec, limits = JobSpec("job", "Sort", ("in/0",), 1, 3), Limits(100, 100_000, 4)
+    for task, start in enumerate(range(0, len(text), 3)):
+        solo = Solo(Node)
+        solo.objects.put_if_absent("in/0", text)
+        mapper = Attempt("job", "map", task, "master-1", 1, 1)
+        finish(MapAttempt(RunMap((1, 1), mapper, spec, Split("in/0", start, 3)), limits), solo)
+        reducer = Attempt("job", "reduce", 0, "master-1", 1, 2)
+        finish(ReduceAttempt(reducer, spec, (f"{mapper.path}/0",), limits), solo)
+        key = part_key("job", 0)  # a schedule finds out whether empty outputs are there
+        expect(
+            lines_of(solo.objects.get(key)) if solo.objects.exists(key) else [],
+            [line for at, line in begins.items() if start <= at < start + 3],
+            f"bytes {start} to {start + 2} of {text!r}: a line belongs to the split with its first byte",
+        )
+
+
+def lines_longer_than_a_read(solution: Solution) -> None:
+    """Lines may be longer than a split, and than a block that is read to find their end."""
+    lines = [b"short", b"x" * 150_000, b"", b"y" * 70_000, b"last"]
+    spec = JobSpec("job", "Sort", ("in/0",), 1, 20_000)
+    limits = Limits(batch=5_000, memory=1_000_000, ways=8)
+    (got,), _ = run_alone(spec, {"in/0": b"\n".join(lines)}, limits)
+    sizes = sorted(map(len, lines_of(got)))
+    expect(sizes, sorted(map(len, lines)), "lines of up to 150,000 bytes, cut every 20,000")
+
+
+_ODD = [line if len(line) < 20 else line[:12] for line in ODD]
+
+
+def merge_of_many_runs(solution: Solution) -> None:
+    """Outputs are those of the sequential run with any size of memory, also in the order of a key's values.
+
+    A map task spills more than ten times, and a job has more than ten map tasks: as text, 10 comes before 2.
+    """
+    random = Random(2)
+    for app in ("WordCount", "InvertedIndex", "Sort", "Chronicle"):
+        for memory, ways, split_size in ((100, 2, 1000), (700, 3, 300), (5000, 2, 100)):
+            texts = documents({"docs": [80, 15, 25], "text": random.randrange(100)})
+            spec = JobSpec("job", app, tuple(texts), 2, split_size)
+            got, solo = run_alone(spec, texts, Limits(batch=50, memory=memory, ways=ways))
+            answer, _ = run_sequentially(solo.objects, spec)
+            keys = [part_key("job", part) for part in range(2)]
+            verdict = equal_outputs(
+                dict(zip(keys, answer, strict=True)), dict(zip(keys, got, strict=True))
+            )
+            if verdict.is_broken:
+                how = f"{app} with {memory} bytes of memory, {ways} runs at a time"
+                raise Wrong(f"{how}: {verdict.reason}", verdict.expected, verdict.got)
+
+
+def reported_is_durable(solution: Solution) -> None:
+    """The files of a map attempt that has ended survive a power cut."""
+    texts = documents({"docs": [60], "text": 3})
+    for memory in (300, 100_000):
+        solo = Solo(Node)
+        solo.objects.put_if_absent("in/0", texts["in/0"])
+        spec = JobSpec("job", "WordCount", ("in/0",), 3, 100_000)
+        attempt = Attempt("job", "map", 0, "master-1", 1, 1)
+        order = RunMap((1, 1), attempt, spec, Split("in/0", 0, len(texts["in/0"])))
+        finish(MapAttempt(order, Limits(100, memory, 4)), solo)
+        paths = [f"{attempt.path}/{part}" for part in range(3)]
+        made = [solo.disk.read(path) if solo.disk.exists(path) else None for path in paths]
+        solo.crash()
+        for path, text in zip(paths, made, strict=True):
+            left = solo.disk.read(path) if solo.disk.exists(path) else None
+            if text is None or left != text:
+                raise Wrong(
+                    f"a map attempt had ended, then the power was cut, and {path} is not what it was",
+                    f"{len(text or b'')} bytes: the file synced, and the folder that holds its name",
+                    "no such file" if left is None else f"{len(left)} bytes",
+                )
+
+
+def reduced_more_than_once(solution: Solution) -> None:
+    """An attempt that is cut short and two that end leave the output of one."""
+    lines = [b"line %03d" % number for number in range(200)]
+    spec, limits = JobSpec("job", "Sort", ("in/0",), 1, 100_000), Limits(100, 2_000, 4)
+    solo = Solo(Node)
+    for number in (1, 2, 3):
+        attempt = Attempt("job", "reduce", 0, "master-1", 1, number)
+        path = f"{attempt.path}/0"
+        for _ in write_run(solo.disk, path, [(line, [1]) for line in lines], limits.block):
+            pass
+        job: Any = ReduceAttempt(attempt, spec, (path,), limits)
+        if number == 1:
+            any(solo.objects.keys("") for _ in job.run(solo))  # until it has written something
+        else:
+            finish(job, solo)
+    got = lines_of(solo.objects.get(part_key("job", 0)))
+    require(
+        got == lines,
+        "a reduce task was attempted three times, and the first attempt was cut short",
+        f"{len(lines)} lines, each once: written with commit.write, made visible by commit.commit",
+        f"{len(got)} lines",
+    )
+
+
+def mapped_more_than_once(solution: Solution) -> None:
+    """What a map attempt that was cut short has left on the disk is in no output of the next one."""
+    lines = [b"line %03d" % (number * 37 % 200) for number in range(200)]
+    text = b"\n".join(lines)
+    spec, limits = JobSpec("job", "Sort", ("in/0",), 1, len(text)), Limits(100, 2_000, 4)
+    solo = Solo(Node)
+    solo.objects.put_if_absent("in/0", text)
+    for number in (1, 2):
+        attempt = Attempt("job", "map", 0, "master-1", 1, number)
+        order = RunMap((1, number), attempt, spec, Split("in/0", 0, len(text)))
+        job: Any = MapAttempt(order, limits)
+        if number == 1:
+            any(len(solo.disk.files()) > 1 for _ in job.run(solo))  # until it has spilled
+        else:
+            finish(job, solo)
+    reducer = Attempt("job", "reduce", 0, "master-1", 1, 3)
+    finish(ReduceAttempt(reducer, spec, (f"{attempt.path}/0",), limits), solo)
+    got = lines_of(solo.objects.get(part_key("job", 0)))
+    require(
+        got == sorted(lines),
+        "a map task was attempted twice on one worker, and the first attempt was cut short",
+        f"{len(lines)} lines, each once: all files of an attempt lie below attempt.path",
+        f"{len(got)} lines",
+    )
+
+
+def no_record_is_blamed_for_the_disk(solution: Solution) -> None:
+    """A careful attempt that dies while it syncs has not died of its last record, even where it wrote nothing."""
+    for app, params in (("WordCount", ()), ("Grep", (b"absent",))):
+        solo: Any = Solo(Node)
+        solo.objects.put_if_absent("in/0", b"a\nb\nc\n")
+        spec = JobSpec("job", app, ("in/0",), 1, 100, params)
+        attempt = Attempt("job", "map", 0, "master-1", 1, 1)
+        order = RunMap((1, 1), attempt, spec, Split("in/0", 0, 6), careful=True)
+        io: Any = Meter(solo)
+        progress = None
+        for reported in MapAttempt(order, Limits(100, 100_000, 4)).run(io):
+            if io.has_synced:
+                break
+            progress = progress if reported is None else reported
+        require(
+            progress != 2 or not io.has_synced,
+            f"a careful map attempt of {app} syncs its output: if it dies now, its last record is taken for poison",
+            "NO_RECORD, yielded when the last record has been mapped",
+            f"{progress} is the last number that it has yielded",
+        )
+
+
+def rows_dealt_twice(solution: Solution) -> None:
+    """Outputs fetched from two executions of a map task hold every row once: SPARK-23207 with 10,000 rows."""
+    rows = [b"%d" % n for n in range(10_000)]
+    spec = JobSpec("job", "Repartition", ("in/0",), 5, 1_000_000)
+    solo = Solo(Node)
+    solo.objects.put_if_absent("in/0", b"\n".join(rows))
+    executions = []
+    for number, batch in ((1, 4_000), (2, 10_000)):
+        attempt = Attempt("job", "map", 0, "master-1", 1, number)
+        order = RunMap((1, number), attempt, spec, Split("in/0", 0, 1_000_000))
+        finish(MapAttempt(order, Limits(batch, 65_536, 8)), solo)
+        executions.append(attempt)
+    got: list[bytes] = []
+    for part in range(5):
+        source = executions[part % 2]
+        attempt = Attempt("job", "reduce", part, "master-1", 1, 10 + part)
+        finish(
+            ReduceAttempt(attempt, spec, (f"{source.path}/{part}",), Limits(10_000, 65_536, 8)),
+            solo,
+        )
+        got += lines_of(solo.objects.get(part_key("job", part)))
+    if sorted(got) != sorted(rows):
+        raise Wrong(
+            "half of the outputs came from one execution of the map task, half from another",
+            f"{len(rows):,} distinct rows",
+            f"{len(set(got)):,}",
+        )
+
+
+def rows_are_dealt(solution: Solution) -> None:
+    """Rows without keys go to each output in turn, copies too."""
+    rows = [b"same"] * 30 + [b"%d" % n for n in range(30)]
+    spec = JobSpec("job", "Repartition", ("in/0",), 3, 100_000)
+    for memory in (300, 100_000):
+        outputs, _ = run_alone(spec, {"in/0": b"\n".join(rows)}, Limits(50, memory, 4))
+        dealt = [lines_of(output) for output in outputs]
+        how = f"Repartition of 60 rows, half of them equal, with {memory} bytes of memory"
+        expect([len(hand) for hand in dealt], [20, 20, 20], f"{how}: rows in each output")
+        expect(sorted(row for hand in dealt for row in hand), sorted(rows), how)
+    spec = JobSpec("job", "Repartition", ("in/0",), 1, 4)
+    outputs, _ = run_alone(spec, {"in/0": b"one row\n"}, Limits(50, 100_000, 4))
+    expect(b"".join(outputs), b"one row\n", "Repartition in two splits, one of them without a row")
+
+
+def few_rows_of_many_tasks(solution: Solution) -> None:
+    """Rows are spread also where each map task has fewer rows than there are outputs.
+
+    Any first partition will do that changes from task to task: by steps (11 is prime), or by a hash, which leaves an
+    output empty less than once in a million jobs.
+    """
+    tasks, parts = 88, 11
+    text = b"".join(b"%03d\n" % row for row in range(2 * tasks))
+    spec = JobSpec("job", "Repartition", ("in/0",), parts, len(text) // tasks)
+    outputs, _ = run_alone(spec, {"in/0": text}, Limits(100, 100_000, tasks))
+    sizes = [len(lines_of(output)) for output in outputs]
+    require(
+        all(sizes),
+        f"{tasks} map tasks deal two rows each to {parts} outputs, and not evenly",
+        "rows in every output: not all tasks begin with the same partition",
+        sizes,
+    )

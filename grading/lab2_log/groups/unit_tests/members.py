@@ -1,0 +1,152 @@
+"""Unit tests of one member, with a mock coordinator and a mock broker."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from distlab.core import MS, Message
+from distlab.core.effects import Began
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, expect, require
+from grading.lab2_log.groups.unit_tests import assignors
+from grading.lab2_log.groups.unit_tests.scripted import P0
+from labs.lab2_log import groups as g
+
+LOG_END = 40
+SIZES = {"orders": 6}
+
+
+class MockGroup(Bench):
+    """A member whose coordinator replies immediately, and whose broker holds fetches until they are released."""
+
+    def __init__(
+        self, solution: Solution, assignor: str = g.RANGE, others: tuple[g.Subscription, ...] = ()
+    ) -> None:
+        self.others = others
+        """The other members. If there are any, the member under test is the leader."""
+        self.subscriptions: tuple[g.Subscription, ...] = ()
+        self.generation = 1
+        self.share: g.Owned = ()
+        self.committed = 0
+        self.old_generation_error = g.REBALANCE_IN_PROGRESS
+        self.held: list[g.FetchRecords] | None = []
+        """Fetches without a reply; None once the broker replies immediately."""
+        self.log_start = 0
+        super().__init__(solution.module("member").Member, g.MemberConfig(assignor=assignor), "m1")
+
+    def reply(self, to: str, message: Message) -> Message | None:
+        match message:
+            case g.FindCoordinator():
+                return g.CoordinatorFound(message.id, "k1")
+            case g.Metadata():
+                return g.MetadataIs(message.id, (g.TopicSize("orders", SIZES["orders"]),))
+            case g.JoinGroup(member=name) if self.others:
+                self.subscriptions = (g.Subscription(name, message.topics), *self.others)
+                return g.Joined(message.id, g.NONE, self.generation, name, name, self.subscriptions)
+            case g.JoinGroup():
+                return g.Joined(message.id, g.NONE, self.generation, message.member, "m2")
+            case g.SyncGroup():
+                return g.Synced(message.id, g.NONE, self.generation, self.share)
+            case g.Heartbeat():
+                is_current = message.generation == self.generation
+                return g.HeartbeatAnswer(
+                    message.id, g.NONE if is_current else self.old_generation_error
+                )
+            case g.OffsetFetch():
+                return g.OffsetsFetched(message.id, g.NONE, (g.Position(P0, self.committed),))
+            case g.OffsetCommit():
+                return g.OffsetCommitted(message.id)
+            case g.FetchRecords() if self.held is not None:
+                self.held.append(message)
+            case g.FetchRecords() if any(want.offset < LOG_END for want in message.wants):
+                found = (self._read(want, message.max_records) for want in message.wants)
+                return g.RecordsFetched(message.id, tuple(found))
+        return None
+
+    def _read(self, want: g.Want, count: int) -> g.Found:
+        error = g.OUT_OF_RANGE if 0 <= want.offset < self.log_start else g.NONE
+        offsets = (
+            range(want.offset, min(want.offset + count, LOG_END))
+            if want.offset >= self.log_start
+            else ()
+        )
+        records = tuple(g.Record(want.partition, n, f"record-{n}") for n in offsets)
+        return g.Found(want.partition, error, records, self.log_start, LOG_END)
+
+    def rebalance(self, share: g.Owned, committed: int) -> None:
+        """Start a generation with this share and committed offset, and give the member time to join it."""
+        self.generation += 1
+        self.share, self.committed = share, committed
+        self.advance(400 * MS)
+
+    def release_fetches(self) -> None:
+        """Reply to the held fetches, oldest first, and to all later ones immediately."""
+        held, self.held = self.held or [], None
+        for fetch in held:
+            if (answer := self.reply("broker", fetch)) is not None:
+                self.deliver(answer, "broker")
+
+    def handed_out(self) -> list[int]:
+        """Offsets of the records that the application has received."""
+        operations = (effect.operation for effect in self.effects if isinstance(effect, Began))
+        return [want.offset for op in operations if isinstance(op, g.Handle) for want in op.records]
+
+
+def ignores_stale_fetch(solution: Solution) -> None:
+    """A fetch reply arrives after the member has lost the partition and regained it at another offset."""
+    for error, old, new, log_start in (
+        (g.REBALANCE_IN_PROGRESS, 10, 25, 0),
+        (g.REBALANCE_IN_PROGRESS, 10, 25, 15),  # the stale reply is OFFSET_OUT_OF_RANGE
+        (g.UNKNOWN_MEMBER, 25, 10, 0),  # a tool rewinds the group while it is empty
+    ):
+        group = MockGroup(solution)
+        group.rebalance((P0,), old)
+        group.old_generation_error = error
+        if error == g.REBALANCE_IN_PROGRESS:
+            group.rebalance((), old)
+        group.rebalance((P0,), new)
+        group.log_start = log_start
+        group.release_fetches()
+        group.advance(400 * MS)
+        offsets = group.handed_out()
+        require(
+            offsets == list(range(new, new + len(offsets))),
+            f"m1 fetched {P0} at offset {old}, lost the partition, and regained it at committed offset {new}. "
+            "Then the reply to the old fetch arrived, and m1 handed out the wrong records",
+            f"consecutive offsets from {new}",
+            offsets,
+        )
+
+
+def uses_configured_assignor(solution: Solution) -> None:
+    """The leader's assignment is what ``assign`` returns for the configured assignor and the members' claims."""
+    others = (
+        assignors.member("m2", "orders", assignors.parts("ordersp0 ordersp1 ordersp5"), 1),
+        assignors.member("m3", "orders", assignors.parts("ordersp2 ordersp3 ordersp4"), 1),
+    )
+    for name in assignors.ALL:
+        group = MockGroup(solution, name, others)
+        group.rebalance((), 0)
+        expected = assignors.ask(solution, name, group.subscriptions, SIZES)
+        for sync in group.said(g.SyncGroup)[-1:]:
+            shares = {each.member: tuple(sorted(each.partitions)) for each in sync.assignment}
+            require(
+                all(shares.get(member, ()) == share for member, share in expected.items()),
+                f"m1 leads a group that uses assignor '{name}', but its SyncGroup has another assignment",
+                assignors.shown(expected),
+                assignors.shown(shares),
+            )
+
+
+def lags(solution: Solution) -> None:
+    """The high watermark minus what is committed; nobody can say where nothing is; never negative."""
+    lag = solution.module("places").lag
+    for high, committed, expected in (
+        (10, 7, 3),
+        (10, 10, 0),
+        (0, 0, 0),
+        (10, None, None),
+        (8, 9, 0),
+    ):
+        got: Any = lag(high, committed)
+        expect(got, expected, f"lag({high}, {committed})")

@@ -1,0 +1,320 @@
+"""Exams of a coordinator's rebalances: whom it waits for, how long, and what it makes of echoes."""
+
+from __future__ import annotations
+
+from distlab.core import MS
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import expect, require
+from grading.lab2_log.groups.judges.coordinators import SLACK
+from grading.lab2_log.groups.unit_tests.scripted import P0, P1, SOON, Coordinator
+from labs.lab2_log.groups import (
+    COOPERATIVE,
+    INCONSISTENT_PROTOCOL,
+    REBALANCE_IN_PROGRESS,
+    ROUND_ROBIN,
+    Joined,
+    LeaveGroup,
+    Synced,
+)
+
+
+def speaks_by_commits(solution: Solution) -> None:
+    """Who commits is not silent."""
+    group = Coordinator(solution)
+    generation = group.gather("a-1")
+    for n in range(8):
+        group.advance(40 * MS)
+        errors = [c.error for c in group.commit("a-1", generation, n)]
+        require(
+            errors == [""],
+            f"a-1 has committed every 40 ms, and is out after {40 * (n + 1)}",
+            "no error",
+            errors,
+        )
+
+
+def each_its_own_time(solution: Solution) -> None:
+    """b-1 needs 100 ms to join again, a-1 may need 600: it is at work, and heartbeats."""
+    group = Coordinator(solution)
+    group.join("a-1", rebalance_timeout=600 * MS)
+    group.join("b-1", rebalance_timeout=100 * MS)
+    group.advance(60 * MS)
+    first = group.joined("a-1")
+    group.sync(first.leader, first.generation, {"a-1": [P0], "b-1": [P1]})
+    group.join("b-1", rebalance_timeout=100 * MS)
+    for n in range(10):
+        group.advance(40 * MS)
+        expect(
+            group.beat("a-1", first.generation),
+            REBALANCE_IN_PROGRESS,
+            f"a-1 has 600 ms to join again, heartbeats, and is out after {40 * (n + 1)}",
+        )
+
+
+def each_its_own_silence(solution: Solution) -> None:
+    """b-1 may be silent for 600 ms, a-1 for 200: it heartbeats."""
+    group = Coordinator(solution)
+    group.join("a-1")
+    group.join("b-1", session_timeout=600 * MS)
+    group.advance(60 * MS)
+    generation = group.joined("a-1").generation
+    group.sync(group.joined("a-1").leader, generation, {"a-1": [P0], "b-1": [P1]})
+    for n in range(10):
+        group.advance(40 * MS)
+        error = group.beat("a-1", generation)
+        require(
+            not error,
+            f"b-1 may be silent for 600 ms, and is out after {40 * (n + 1)}",
+            "no error for a-1, which heartbeats",
+            error,
+        )
+
+
+def echo_while_it_works(solution: Solution) -> None:
+    """The group rebalances. a-1's program is at work; its JoinGroup of the last time arrives once more."""
+    for said in ("a heartbeat", "a SyncGroup"):
+        group = Coordinator(solution)
+        generation = group.gather("a-1", "b-1")
+        if said == "a heartbeat":
+            group.beat("a-1", generation)
+        group.join("c-1")
+        group.join("b-1")
+        group.ids["a-1"] = 0
+        group.join("a-1")
+        group.ids["a-1"] = 10
+        group.advance(SOON)
+        error = group.beat("a-1", generation)
+        require(
+            error == REBALANCE_IN_PROGRESS,
+            f"a-1 has sent {said} and has not joined again, an echo of its last JoinGroup comes, and nobody "
+            "waits for it",
+            f"it is waited for, and told {REBALANCE_IN_PROGRESS}",
+            error,
+        )
+
+
+def echo_of_a_farewell(solution: Solution) -> None:
+    """A member leaves, and comes back; then its LeaveGroup arrives once more."""
+    group = Coordinator(solution)
+    group.gather("a-1", "b-1")
+    farewell = LeaveGroup(group.id("a-1"), "g", "a-1")
+    group.tell("a-1", farewell)
+    group.join("a-1")
+    group.join("b-1")
+    group.advance(60 * MS)
+    new = group.joined("a-1").generation
+    group.tell("a-1", farewell)
+    error = group.beat("a-1", new)
+    require(not error, "an echo of a-1's LeaveGroup throws it out again", "no error", error)
+
+
+def leaves_in_a_rebalance(solution: Solution) -> None:
+    """b-1 and c-1 have joined, and wait for a-1. It leaves."""
+    group = Coordinator(solution)
+    old = group.gather("a-1", "b-1")
+    group.join("c-1")
+    group.join("b-1")
+    group.tell("a-1", LeaveGroup(group.id("a-1"), "g", "a-1"))
+    group.advance(SLACK)
+    require(
+        group.joined("b-1").generation > old,
+        "all have joined again but a-1, which leaves, and the others wait for it",
+        "a new generation",
+        f"none after {SLACK // MS} ms",
+    )
+
+
+def leader_dies(solution: Solution) -> None:
+    """The leader is silent between Join and Sync; the others get on without it."""
+    group = Coordinator(solution)
+    group.join("a-1")
+    group.join("b-1")
+    group.advance(60 * MS)
+    answer = group.joined("a-1")
+    other = "b-1" if answer.leader == "a-1" else "a-1"
+    group.sync(other, answer.generation)
+    group.goes_on_alone(other, answer.generation)
+    got = [s for s in group.heard(other, Synced) if not s.error]
+    require(got, "the leader is gone, and nobody gets a share", "Synced", "nothing")
+
+
+def dies_with_its_coordinator(solution: Solution) -> None:
+    """a-1 and the coordinator die together. The next coordinator knows a-1 from the log, and never hears of it."""
+    before = Coordinator(solution)
+    old = before.gather("a-1", "b-1")
+    group = before.restarted(solution)
+    group.ids = dict(before.ids)
+    group.goes_on_alone("b-1", old)
+
+
+def does_not_come(solution: Solution) -> None:
+    """A member heartbeats, and does not join again: it is out after its rebalance timeout."""
+    group = Coordinator(solution)
+    old = group.gather("a-1", "b-1")
+    group.join("b-1")
+    begun, before = group.time, len(group.heard("b-1", Joined))
+    while (waited := group.time - begun) < 400 * MS - SLACK:
+        require(
+            len(group.heard("b-1", Joined)) == before,
+            f"a-1 has a rebalance timeout of 400 ms, heartbeats, and is out after {waited // MS}",
+            "it is waited for",
+            "a new generation",
+        )
+        group.advance(40 * MS)
+        group.beat("a-1", old)
+    while group.time - begun < 400 * MS + SLACK + 40 * MS:
+        group.advance(40 * MS)
+        group.beat("a-1", old)
+    require(
+        group.joined("b-1").generation > old,
+        "a member does not join again, and everybody waits for it for ever",
+        "a new generation after 400 ms",
+        "none after 540 ms",
+    )
+    new = group.joined("b-1")
+    expect(
+        (new.leader, [m.member for m in new.members]),
+        ("b-1", ["b-1"]),
+        "a-1 has not joined again in time: who leads the new generation, and who is in it",
+    )
+
+
+def waits_patiently(solution: Solution) -> None:
+    """A member that waits for the answer to its JoinGroup says nothing; it is not silent."""
+    group = Coordinator(solution)
+    old = group.gather("a-1", "b-1", "c-1")
+    group.join("a-1")
+    for _ in range(7):
+        group.advance(40 * MS)
+        group.beat("b-1", old)
+        group.beat("c-1", old)
+    group.join("b-1")
+    group.join("c-1")
+    group.advance(SOON)
+    answers = [group.joined(n) for n in ("a-1", "b-1", "c-1")]
+    names = {m.member for a in answers if a.generation > old for m in a.members}
+    require(
+        "a-1" in names,
+        "a-1 waited for the others to join for 280 ms, with a session timeout of 200, and is out",
+        "a member of the new generation",
+        sorted(names),
+    )
+
+
+def the_answer_is_lost(solution: Solution) -> None:
+    """A member's JoinGroup is answered, and the answer is lost; the next rebalance begins, and it asks again."""
+    group = Coordinator(solution)
+    first = group.join("a-1")
+    group.join("b-1")
+    group.advance(60 * MS)
+    old = group.joined("b-1").generation
+    group.join("c-1")
+    group.join("b-1")
+    group.tell("a-1", first)
+    group.advance(SOON)
+    require(
+        group.joined("c-1").generation > old if group.heard("c-1", Joined) else False,
+        "a-1 has not heard that its JoinGroup was answered, asks again in the next rebalance, and does not count "
+        "as having joined",
+        "a new generation, with a-1",
+        "the others wait for it",
+    )
+
+
+def answers_again(solution: Solution) -> None:
+    """A member's JoinGroup is answered, and the answer is lost; it asks again, before and after the leader's sync."""
+    group = Coordinator(solution)
+    joins = {name: group.join(name) for name in ("a-1", "b-1")}
+    group.advance(60 * MS)
+    first = group.joined("a-1")
+    other = "b-1" if first.leader == "a-1" else "a-1"
+    for when in ("before", "after"):
+        answers = group.ask(other, joins[other], Joined)
+        require(
+            [a for a in answers if (a.error, a.generation) == ("", first.generation)],
+            f"{other} has not heard that its JoinGroup was answered, and asks again {when} the leader's assignment",
+            f"Joined, with generation {first.generation}",
+            answers or "nothing",
+        )
+        if when == "before":
+            group.sync(first.leader, first.generation, {"a-1": [P0], "b-1": [P1]})
+            group.advance(SOON)
+
+
+def echo_of_a_join(solution: Solution) -> None:
+    """A JoinGroup comes again when it has been answered."""
+    group = Coordinator(solution)
+    generation = group.gather("a-1", "b-1")
+    group.ids["a-1"] = 30
+    group.join("a-1")
+    group.join("b-1")
+    group.advance(SOON)
+    new = group.joined("a-1").generation
+    require(new > generation, "both have joined again, and nothing happens")
+    for before in (30, 0):  # of the last one, and of the first
+        group.ids["a-1"] = before
+        group.join("a-1")
+        group.advance(SOON)
+        require(
+            group.joined("b-1").generation == new
+            and group.beat("b-1", new) != REBALANCE_IN_PROGRESS,
+            "an echo of a JoinGroup makes the group rebalance",
+            f"generation {new}, as before",
+        )
+
+
+def waits_for_others(solution: Solution) -> None:
+    """All have left. Two others come, one right after the other."""
+    group = Coordinator(solution)
+    group.gather("a-1")
+    group.tell("a-1", LeaveGroup(group.id("a-1"), "g", "a-1"))
+    group.advance(SLACK)
+    group.join("b-1")
+    group.join("c-1")
+    group.advance(SLACK)
+    told = [[a.generation for a in group.heard(m, Joined) if not a.error] for m in ("b-1", "c-1")]
+    require(
+        all(told) and told[0][0] == told[1][0],
+        "all have left, b-1 comes and then c-1, and the first does not wait initial_delay for the second",
+        "one generation with both",
+        f"b-1 is told of {told[0]}, c-1 of {told[1]}",
+    )
+
+
+def says_what_it_was_told(solution: Solution) -> None:
+    """A member joins again, with other topics and other claims: the leader goes by what it says now."""
+    group = Coordinator(solution)
+    group.gather("a-1", "b-1")
+    now = {"topics": ("orders", "visits"), "owned": (P1,), "owned_generation": 1}
+    for name in ("a-1", "b-1"):
+        group.join(name, **now)
+    group.advance(SOON)
+    members = next((a.members for a in map(group.joined, ("a-1", "b-1")) if a.members), ())
+    expect(
+        {m.member: (m.topics, m.owned, m.generation) for m in members},
+        dict.fromkeys(("a-1", "b-1"), tuple(now.values())),
+        "both have joined again, and the leader is not told what they say of themselves now",
+    )
+
+
+def rejects_another_assignor(solution: Solution) -> None:
+    """A member whose assignor differs from the group's is rejected, also in a rebalance and after a failover."""
+    for assignor in (ROUND_ROBIN, COOPERATIVE):
+        forming, stable = Coordinator(solution), Coordinator(solution)
+        forming.join("a-1")
+        stable.gather("a-1")
+        for state, group in (
+            ("is forming", forming),
+            ("is stable", stable),
+            ("has a new coordinator", stable.restarted(solution)),
+        ):
+            group.advance(SOON)
+            group.join("b-1", assignor=assignor)
+            group.advance(SLACK)
+            errors = [answer.error for answer in group.heard("b-1", Joined)]
+            require(
+                set(errors) == {INCONSISTENT_PROTOCOL},
+                f"A group that uses assignor 'range' {state}, and b-1 joins with '{assignor}'",
+                f"Joined with error {INCONSISTENT_PROTOCOL}",
+                ", ".join(error or "Joined without an error" for error in errors) or "no reply",
+            )

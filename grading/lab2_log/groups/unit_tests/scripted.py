@@ -1,0 +1,172 @@
+"""A coordinator under exam: we speak for its members, and are its log, which answers at once or when we like.
+
+``Coordinator.gather`` makes a stable group; ``join``, ``sync``, ``beat`` and ``commit`` speak for a member.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from distlab.core import MS, Message
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, require
+from labs.lab2_log.group_log import Append, Appended, Entry, Lead, Load, Loaded
+from labs.lab2_log.groups import (
+    REBALANCE_IN_PROGRESS,
+    Assigned,
+    CoordinatorConfig,
+    Heartbeat,
+    HeartbeatAnswer,
+    Joined,
+    JoinGroup,
+    OffsetCommit,
+    OffsetCommitted,
+    OffsetFetch,
+    OffsetsFetched,
+    Position,
+    Synced,
+    SyncGroup,
+    TopicPartition,
+)
+
+P0, P1 = TopicPartition("orders", 0), TopicPartition("orders", 1)
+
+
+SOON = 20 * MS
+"""What we grant a coordinator that looks at its groups only now and then."""
+
+
+class Coordinator(Bench):
+    """A coordinator, and its log."""
+
+    def __init__(
+        self, solution: Solution, records: list[Entry] | None = None, *, is_quiet: bool = False
+    ) -> None:
+        self.entries: list[Entry] = list(records or ())
+        self.is_quiet = is_quiet
+        """Whether the log answers nothing."""
+        self.ids: dict[str, int] = {}
+        program = solution.module("coordinator").Coordinator
+        super().__init__(program, CoordinatorConfig(), "k1")
+        self.deliver(Lead(1, "k1"), "log")
+
+    def reply(self, to: str, message: Message) -> Message | None:
+        match message:
+            case Load(epoch, at) if not self.is_quiet:
+                return Loaded(epoch, at, tuple(self.entries[at:]), len(self.entries))
+            case Append(epoch, at, records) if not self.is_quiet:
+                if at == len(self.entries):
+                    self.entries += records
+                return Appended(epoch, at)
+        return None
+
+    def tell(self, member: str, message: Message) -> None:
+        self.deliver(message, member.partition("-")[0])
+
+    def id(self, member: str) -> int:
+        self.ids[member] = self.ids.get(member, 0) + 1
+        return self.ids[member]
+
+    def heard(self, member: str, kind: type[Message], number: int = -1) -> list[Any]:
+        """What it has said to that member, of that kind."""
+        said = self.said(kind, to=member.partition("-")[0])
+        return [message for message in said if number in (-1, getattr(message, "id", -1))]
+
+    def ask(self, member: str, question: Any, kind: type[Message]) -> list[Any]:
+        """The answers that come soon. They may wait for a timer that was running before the question came."""
+        before, until = len(self.heard(member, kind, question.id)), self.time + SOON
+        self.tell(member, question)
+        while not (answers := self.heard(member, kind, question.id)[before:]) and self.time < until:
+            self.advance(MS)
+        return answers
+
+    # -- members ----------------------------------------------------------------------------------------------------
+
+    def join(self, member: str, **more: Any) -> JoinGroup:
+        fields: dict[str, Any] = {
+            "session_timeout": 200 * MS,
+            "rebalance_timeout": 400 * MS,
+            "assignor": "range",
+            "topics": ("orders",),
+        } | more
+        message = JoinGroup(self.id(member), "g", member, **fields)
+        self.tell(member, message)
+        return message
+
+    def joined(self, member: str) -> Joined:
+        answers = self.heard(member, Joined)
+        require(answers, f"{member} joined, and is not answered", "Joined", "nothing")
+        last: Joined = answers[-1]
+        return last
+
+    def sync(self, member: str, generation: int, shares: dict[str, Any] | None = None) -> SyncGroup:
+        assignment = tuple(Assigned(m, tuple(parts)) for m, parts in (shares or {}).items())
+        message = SyncGroup(self.id(member), "g", generation, member, assignment)
+        self.tell(member, message)
+        return message
+
+    def beat(self, member: str, generation: int) -> str:
+        beat = Heartbeat(self.id(member), "g", generation, member)
+        answers = self.ask(member, beat, HeartbeatAnswer)
+        require(answers, f"a heartbeat of {member} is not answered", "an answer", "nothing")
+        error: str = answers[-1].error
+        return error
+
+    def commit(
+        self, member: str, generation: int, offset: int, number: int = 0, part: Any = P0
+    ) -> list[OffsetCommitted]:
+        position = (Position(part, offset),)
+        commit = OffsetCommit(number or self.id(member), "g", generation, member, position)
+        return self.ask(member, commit, OffsetCommitted)
+
+    def committed(self, part: Any = P0, who: str = "tool") -> int | None:
+        answers = self.ask(who, OffsetFetch(self.id(who), "g", (part,)), OffsetsFetched)
+        require(answers, "OffsetFetch is not answered", "OffsetsFetched", "nothing")
+        require(not answers[-1].error, "OffsetFetch is refused", "the offset", answers[-1].error)
+        offset: int | None = answers[-1].positions[0].offset
+        return offset
+
+    def gather(self, *members: str) -> int:
+        """These members, and no others, in a stable group; its generation."""
+        for member in members:
+            self.join(member)
+        self.advance(60 * MS)
+        answer = self.joined(members[0])
+        parts = [P0, P1]
+        shares = {m: parts[n :: len(members)] for n, m in enumerate(members)}
+        for member in sorted(members, key=lambda m: m != answer.leader):
+            self.sync(member, answer.generation, shares if member == answer.leader else None)
+        self.advance(SOON)
+        for member in members:
+            got = [s for s in self.heard(member, Synced) if not s.error]
+            require(got, f"{member} does not get its share", "Synced", "nothing")
+        return answer.generation
+
+    def goes_on_alone(self, name: str, old: int) -> int:
+        """The other members are silent; this one joins again, and gets everything. The new generation."""
+        for _ in range(12):
+            self.advance(40 * MS)
+            if self.beat(name, old) == REBALANCE_IN_PROGRESS:
+                break
+        else:
+            raise Wrong(
+                "a member is silent, and the others are not told to join again",
+                REBALANCE_IN_PROGRESS,
+                "no error",
+            )
+        self.join(name)
+        self.advance(SOON)
+        answer = self.joined(name)
+        require(
+            answer.generation > old,
+            "a new generation begins",
+            f"more than {old}",
+            answer.generation,
+        )
+        self.sync(name, answer.generation, {name: [P0, P1]})
+        self.advance(SOON)
+        return answer.generation
+
+    def restarted(self, solution: Solution) -> Coordinator:
+        """Another coordinator that finds this log."""
+        return Coordinator(solution, self.entries)

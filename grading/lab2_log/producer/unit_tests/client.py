@@ -1,0 +1,471 @@
+"""Exams of the producer: we are its brokers, and answer as we like, or not at all."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from distlab.core import MS, Fail, Info, Message, Ok, Ticket
+from distlab.core.effects import Done, Sent
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, expect, require
+from grading.lab2_log.producer.judges import hashing
+from grading.lab2_log.storage.fakes import codec
+from labs.lab2_log.brokers import (
+    CORRUPT_MESSAGE,
+    NONE,
+    NOT_ENOUGH_REPLICAS,
+    NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+    NOT_LEADER,
+    REQUEST_TIMED_OUT,
+    STORAGE_ERROR,
+    PartitionState,
+    Produce,
+    Produced,
+)
+from labs.lab2_log.producing import (
+    MAX_EPOCH,
+    OUT_OF_ORDER_SEQUENCE,
+    UNKNOWN_PRODUCER_ID,
+    Flush,
+    InitProducerId,
+    Metadata,
+    MetadataIs,
+    Origin,
+    ProducerConfig,
+    ProducerIdIs,
+    Send,
+    origin_of,
+)
+
+NAMES = ("orders-0", "orders-1", "orders-2")
+TOO_LARGE = "MESSAGE_TOO_LARGE"
+
+MURMUR = {
+    b"21": -973932308,
+    b"foobar": -790332482,
+    b"a-little-bit-long-string": -985981536,
+    b"abc": 479470107,
+    b"": 275646681,
+    b"kafka": -798503068,
+}
+"""Kafka's own (UtilsTest.java), and three more, computed."""
+
+
+class Producer(Bench):
+    """A producer that has an id, and knows that b1 leads everything; unless we say otherwise."""
+
+    patience = 0
+    """A record may wait for others, and they must have come before time passes."""
+
+    def __init__(
+        self,
+        solution: Solution,
+        leaders: tuple[str, ...] = ("b1",) * 3,
+        epoch: int = 0,
+        seed: int = 0,
+        **told: Any,
+    ):
+        self.leaders, self.version = leaders, 0
+        self.versions = set[int]()
+        """Those that it was told of."""
+        self.epoch = epoch
+        """In which its ids begin."""
+        self.ids = 6
+        """The last one that it got."""
+        self.batches: list[Produce] = []
+        """What it has sent, and we have not looked at yet."""
+        self.sent_at = list[int]()
+        """When it sent each batch, again or for the first time."""
+        config = ProducerConfig(("b1", "b2"), NAMES, **told)
+        super().__init__(solution.module("producer").Producer, config, "p1", seed=seed)
+        self.advance(200 * MS)
+
+    def reply(self, to: str, message: Message) -> Message | None:
+        match message:
+            case Produce():
+                self.batches.append(message)
+                self.sent_at.append(self.time)
+            case InitProducerId(number):
+                self.ids += 1
+                return ProducerIdIs(number, self.ids, self.epoch)
+            case Metadata(number):
+                self.versions.add(self.version)
+                states = tuple(
+                    PartitionState(
+                        name, ("b1", "b2"), leader, self.version, ("b1", "b2"), self.version
+                    )
+                    for name, leader in zip(NAMES, self.leaders, strict=True)
+                )
+                return MetadataIs(number, states)
+        return None
+
+    def take(self, value: str, key: str | None = None, partition: int = -1) -> Ticket:
+        """Give it a record to send."""
+        return self.call(Send(value, key, partition))[0]
+
+    def next(self, code: str, what: str, within: int = 400 * MS) -> Produce:
+        """The next batch that it sends, which must come in time."""
+        until = self.time + within
+        while not self.batches and self.time < until:
+            self.advance(5 * MS)
+        require(self.batches, what, f"a batch within {within // MS} ms", "none", code)
+        return self.batches.pop(0)
+
+    def told(self, request: Produce, error: str = NONE, base: int = -1) -> None:
+        """What b1 answers to a batch."""
+        self.deliver(Produced(request.id, request.partition, error, base), "b1")
+
+
+def named(request: Produce) -> Origin:
+    found = origin_of(request.records)
+    if found is None:
+        raise Wrong(
+            "an idempotent producer sent a batch without a number", "an origin", code="PR-S1"
+        )
+    return found
+
+
+def values(request: Produce) -> list[str]:
+    return [(record.value or b"").decode() for record in codec.opened(request.records).records]
+
+
+# -- partitions -------------------------------------------------------------------------------------------------------
+
+
+def murmur_values(solution: Solution) -> None:
+    """Values that everybody's MurmurHash2 has."""
+    murmur2 = solution.module("partitioner").murmur2
+    for data, wanted in MURMUR.items():
+        expect(murmur2(data), wanted, f"murmur2({data!r})", "PR-S3")
+    for length in range(40):
+        data = bytes((length * 7 + n * 31) % 256 for n in range(length))
+        number = hashing.murmur2(data)
+        wanted = number - (1 << 32) if number >> 31 else number
+        expect(murmur2(data), wanted, f"murmur2({data!r})", "PR-S3")
+
+
+def places_of_keys(solution: Solution) -> None:
+    """Where keys go. ``foobar`` of 50 is Kafka's own example."""
+    partition_for = solution.module("partitioner").partition_for
+    keys = [*MURMUR, *(f"user-{n}".encode() for n in range(60))]
+    for key, count in [(b"foobar", 50), *((key, n) for key in keys for n in (1, 2, 3, 10))]:
+        wanted = hashing.partition_of(key, count)
+        expect(partition_for(key, count), wanted, f"partition_for({key!r}, {count})", "PR-S3")
+
+
+def only_where_somebody_leads(solution: Solution) -> None:
+    """Records without a key do not wait for a partition that nobody leads; records with a key do."""
+    for partitioner in ("sticky", "round-robin"):
+        producer = Producer(solution, ("b1", "", "b2"), partitioner=partitioner, batch_size=150)
+        for n in range(30):
+            producer.take(f"v{n}")
+        answered = 0
+        while producer.batches or answered < 40:
+            answered += 1
+            if producer.batches:
+                producer.told(producer.batches.pop(0), NONE, 10 * answered)
+            producer.advance(5 * MS)
+        left = 30 - sum(isinstance(e, Done) and isinstance(e.outcome, Ok) for e in producer.effects)
+        if left:
+            raise Wrong(
+                f"nobody leads partition 1, and {partitioner} gave it records without a key",
+                "0 records wait",
+                f"{left} of 30 wait",
+                "PR-C2",
+            )
+    producer = Producer(solution, ("b1", "", "b2"))
+    key = next(f"k{n}" for n in range(99) if hashing.partition_of(f"k{n}".encode(), 3) == 1)
+    producer.take("a", key)
+    producer.advance(300 * MS)
+    if producer.batches:
+        raise Wrong(f"nobody leads partition 1, where {key} belongs", "it waits", "sent", "PR-S3")
+
+
+def dealt_out(solution: Solution) -> None:
+    """Round-robin: one each."""
+    producer = Producer(solution, partitioner="round-robin")
+    for n in range(12):
+        producer.take(f"v{n}")
+    producer.advance(50 * MS)
+    counts = dict.fromkeys(NAMES, 0)
+    for request in producer.batches:
+        counts[request.partition] += len(values(request))
+    if set(counts.values()) != {4}:
+        raise Wrong("12 records in turn to 3 partitions", "4 each", counts, "PR-C2")
+
+
+def newest_state(solution: Solution) -> None:
+    """A broker that is behind says who led before; the producer has heard of a newer state."""
+    producer = Producer(
+        solution, ("b1", "b1", "")
+    )  # somebody has to lead the third one, so it goes on asking
+    producer.leaders, producer.version = ("b2", "b2", ""), 3
+    producer.advance(300 * MS)
+    producer.leaders, producer.version = ("b1", "b1", ""), 1
+    producer.advance(300 * MS)
+    producer.take("a", partition=0)
+    request = producer.next("PR-L1", "a record was sent")
+    to = next(e.to for e in producer.effects if isinstance(e, Sent) and e.message == request)
+    if to != "b2" and 3 in producer.versions:
+        raise Wrong(
+            "b2 leads in version 3; then came version 1, in which b1 led", "to b2", to, "PR-L1"
+        )
+
+
+# -- trying again -----------------------------------------------------------------------------------------------------
+
+
+def passing_errors(solution: Solution) -> None:
+    """What may pass is tried again, with the same bytes."""
+    for error in (
+        NOT_LEADER,
+        NOT_ENOUGH_REPLICAS,
+        NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+        REQUEST_TIMED_OUT,
+        STORAGE_ERROR,
+        CORRUPT_MESSAGE,
+        OUT_OF_ORDER_SEQUENCE,
+        "",
+    ):
+        producer = Producer(solution)
+        ticket = producer.take("a", partition=0)
+        first = producer.next("PR-L1", "a record was sent")
+        if error:
+            producer.told(first, error)
+        what = f"the first attempt was answered {error or 'by nobody'}"
+        second = producer.next("PR-L1", what, 600 * MS)
+        if (second.partition, second.records) != (first.partition, first.records):
+            raise Wrong(
+                f"{what}, and the second one is another batch", "the same bytes", code="PR-S1"
+            )
+        producer.told(second, NONE, 41)
+        got = producer.outcome(ticket)
+        if not isinstance(got, Ok) or list(got.value) != [0, 41]:
+            raise Wrong(f"{what}, the second: it is at 41", "Ok([0, 41])", got, "PR-L1")
+
+
+def final_errors(solution: Solution) -> None:
+    """What cannot pass is reported, and not tried again; the next record goes on."""
+    producer = Producer(solution)
+    ticket = producer.take("a", partition=0)
+    producer.told(producer.next("PR-L1", "a record was sent"), TOO_LARGE)
+    producer.advance(300 * MS)
+    if producer.batches or not isinstance(producer.outcome(ticket), Fail | Info):
+        got = "another attempt" if producer.batches else producer.outcome(ticket)
+        raise Wrong(f"a batch was refused with {TOO_LARGE}", "Fail", got, "PR-L1")
+    after = producer.take("b", partition=0)
+    request = producer.next("PR-L1", f"one batch was refused with {TOO_LARGE}; another was sent")
+    producer.told(request, NONE, 0)
+    if not isinstance(producer.outcome(after), Ok):
+        raise Wrong("the next batch is in the log", "Ok", producer.outcome(after), "PR-L1")
+
+
+def doubt_stays(solution: Solution) -> None:
+    """The first attempt may have been appended. Whatever becomes of the second, that stays so."""
+    for error in VAGUE:
+        producer = Producer(solution)
+        ticket = producer.take("a", partition=0)
+        second = in_doubt(producer, error)
+        producer.told(second, TOO_LARGE)
+        producer.advance(2_500 * MS)
+        if isinstance(producer.outcome(ticket), Fail):
+            raise Wrong(
+                f"one attempt was answered {error or 'by nobody'}, the next one was refused",
+                "Info: the first may be in the log",
+                producer.outcome(ticket),
+                "PR-S2",
+            )
+
+
+VAGUE = ("", REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND, STORAGE_ERROR)
+"""Answers that do not say whether it was appended; the first is none at all."""
+
+
+def in_doubt(producer: Producer, error: str) -> Produce:
+    """The second attempt; the first was answered so."""
+    first = producer.next("PR-L1", "a record was sent")
+    if error:
+        producer.told(first, error)
+    return producer.next(
+        "PR-L1", f"the first attempt was answered {error or 'by nobody'}", 600 * MS
+    )
+
+
+# -- forgotten --------------------------------------------------------------------------------------------------------
+
+
+def delivered_one(producer: Producer, partition: int = 0) -> Produce:
+    producer.take(f"first {partition}", partition=partition)
+    request = producer.next("PR-L1", "a record was sent")
+    producer.told(request, NONE, 0)
+    return request
+
+
+def forgotten(solution: Solution) -> None:
+    """The broker has forgotten the producer, and the only attempt was refused: begin anew (KIP-360)."""
+    producer = Producer(solution)
+    delivered_one(producer)
+    _begins_anew(producer)
+
+
+def no_epoch_is_left(solution: Solution) -> None:
+    """Behind the greatest epoch there is none: who needs one more needs another id."""
+    producer = Producer(solution, epoch=MAX_EPOCH)
+    if named(delivered_one(producer)).epoch == MAX_EPOCH:  # or it begins at 0, whatever it is told
+        _begins_anew(producer)
+        _leaves_a_hole(Producer(solution, epoch=MAX_EPOCH, delivery_timeout=600 * MS))
+
+
+def _begins_anew(producer: Producer) -> None:
+    ticket = producer.take("a", partition=0)
+    first = producer.next("PR-L1", "a record was sent")
+    producer.told(first, UNKNOWN_PRODUCER_ID)
+    second = producer.next("PR-L1", f"the only attempt was answered {UNKNOWN_PRODUCER_ID}")
+    old, new = named(first), named(second)
+    is_newer = new.producer_id != old.producer_id or new.epoch > old.epoch
+    if new.sequence != 0 or not is_newer:
+        raise Wrong(
+            f"the only attempt, of epoch {old.epoch}, was answered {UNKNOWN_PRODUCER_ID}",
+            "sequence 0 of a newer epoch, or of another producer id",
+            f"sequence {new.sequence} of epoch {new.epoch} of the same id"
+            if new.producer_id == old.producer_id
+            else f"sequence {new.sequence}",
+            "PR-L1",
+        )
+    producer.told(second, NONE, 9)
+    if not isinstance(producer.outcome(ticket), Ok):
+        raise Wrong("it is in the log", "Ok([0, 9])", producer.outcome(ticket), "PR-L1")
+
+
+def forgotten_in_doubt(solution: Solution) -> None:
+    """It says that it does not know us; and an attempt of before may be in the log."""
+    for error in VAGUE:
+        producer = Producer(solution)
+        delivered_one(producer)
+        producer.take("a", partition=0)
+        second = in_doubt(producer, error)
+        producer.told(second, UNKNOWN_PRODUCER_ID)
+        producer.advance(2_500 * MS)
+        for request in producer.batches:
+            if values(request) == values(second) and named(request) != named(second):
+                raise Wrong(
+                    f"the first attempt was answered {error or 'by nobody'}, the second {UNKNOWN_PRODUCER_ID}; a "
+                    "broker that leads no more may say so, and the batch may be in the log",
+                    "the same number, or no attempt at all",
+                    f"epoch {named(request).epoch}, sequence {named(request).sequence}",
+                    "PR-S1",
+                )
+
+
+def others_stay(solution: Solution) -> None:
+    """Partition 0 begins a new epoch. What is under way to partition 1 keeps its number (librdkafka #4953)."""
+    for how in ("forgotten", "given up"):
+        producer = Producer(solution, delivery_timeout=900 * MS)
+        for partition in (0, 1):
+            delivered_one(producer, partition)
+        producer.take("a", partition=0)
+        zero = producer.next("PR-L1", "a record was sent")
+        if how == "given up":
+            producer.advance(700 * MS)
+            producer.batches.clear()
+        other = producer.take("b", partition=1)
+        one = producer.next("PR-L1", "a record was sent")
+        while one.partition != "orders-1":
+            one = producer.next("PR-L1", "a record was sent to partition 1")
+        if how == "forgotten":
+            producer.told(zero, UNKNOWN_PRODUCER_ID)
+        producer.advance(600 * MS)
+        for request in producer.batches:
+            if request.partition == "orders-1" and request.records != one.records:
+                raise Wrong(
+                    f"a batch of partition 0 was {how}; one of partition 1 was not answered yet, and was sent again",
+                    f"the same: epoch {named(one).epoch}, sequence {named(one).sequence}",
+                    f"epoch {named(request).epoch}, sequence {named(request).sequence}",
+                    "PR-S1",
+                )
+        if producer.outcome(other) is not None:
+            raise Wrong(
+                f"a batch of partition 0 was {how}; one of partition 1 has waited for 600 ms of 900",
+                "it goes on",
+                producer.outcome(other),
+                "PR-L1",
+            )
+
+
+def over_a_hole(solution: Solution) -> None:
+    """After a batch that was given up comes a new epoch: the old one may still be under way."""
+    _leaves_a_hole(Producer(solution, delivery_timeout=600 * MS))
+
+
+def _leaves_a_hole(producer: Producer) -> None:
+    delivered_one(producer)
+    lost = producer.take("lost", partition=0)
+    old = named(producer.next("PR-L1", "a record was sent"))
+    producer.advance(800 * MS)
+    if not isinstance(producer.outcome(lost), Info):
+        raise Wrong("nobody answered for 800 ms of 600", "Info", producer.outcome(lost), "PR-S2")
+    producer.batches.clear()
+    producer.take("next", partition=0)
+    new = named(producer.next("PR-L1", "one batch was given up, another record was sent"))
+    is_new = (new.producer_id, new.epoch) != (old.producer_id, old.epoch)
+    if not is_new or new.sequence != 0:
+        raise Wrong(
+            "one batch was given up, and may still be in the network",
+            "sequence 0 of a new epoch",
+            f"sequence {new.sequence} of epoch {new.epoch}",
+            "PR-S4",
+        )
+
+
+# -- batches ---------------------------------------------------------------------------------------------------------
+
+
+def fills_and_lingers(solution: Solution) -> None:
+    """A full batch leaves at once; one that is not full when it has lingered; any at a flush."""
+    producer = Producer(solution, batch_size=200, linger=100 * MS)
+    producer.take("a" * 30, partition=0)
+    producer.advance(80 * MS)
+    if producer.batches:
+        raise Wrong("a batch with room, after 80 ms of 100", "it waits", "sent", "PR-C1")
+    producer.advance(40 * MS)
+    if not producer.batches:
+        raise Wrong("a batch, after 120 ms of 100", "sent", "it waits", "PR-C1")
+    producer.told(producer.batches.pop(), NONE, 0)
+    for _ in range(5):
+        producer.take("b" * 30, partition=0)
+    producer.advance(10 * MS)
+    if not producer.batches:
+        raise Wrong("5 records of 51 bytes, for batches of 200", "one leaves", "they wait", "PR-C1")
+    producer.advance(300 * MS)
+    producer.batches.clear()
+    producer = Producer(solution, linger=10_000 * MS, delivery_timeout=60_000 * MS)
+    producer.take("c", partition=0)
+    producer.take("d", partition=2)
+    ticket = producer.call(Flush())[0]
+    producer.advance(10 * MS)
+    has_returned = producer.outcome(ticket) is not None
+    if len(producer.batches) < 2 or has_returned:
+        got = "it has returned" if has_returned else f"{len(producer.batches)} are sent"
+        raise Wrong(
+            "a flush, and records linger in two partitions",
+            "both are sent, and waited for",
+            got,
+            "PR-L1",
+        )
+    while producer.batches:
+        producer.told(producer.batches.pop(), NONE, 0)
+    if not isinstance(producer.outcome(ticket), Ok):
+        raise Wrong("all that was flushed is in the log", "Ok", producer.outcome(ticket), "PR-L1")
+
+
+def lingers_once(solution: Solution) -> None:
+    """New records do not make the first one wait longer."""
+    producer = Producer(solution, batch_size=10_000, linger=100 * MS)
+    for n in range(12):
+        producer.take(f"v{n}", partition=0)
+        producer.advance(10 * MS)
+    producer.advance(10 * MS)
+    if not producer.batches:
+        raise Wrong(
+            "a record each 10 ms, for 130 ms of 100", "a batch is sent", "all wait", "PR-C1"
+        )

@@ -1,0 +1,57 @@
+"""Exams of the producer: how long it waits before it tries again."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+
+from distlab.core import MS
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Wrong
+from grading.lab2_log.producer.unit_tests.client import Producer
+from labs.lab2_log.brokers import NOT_ENOUGH_REPLICAS
+
+
+def _refused(solution: Solution, times: int, seed: int = 0) -> Producer:
+    """A producer whose only batch was refused so often; it waits for 160 ms at most, and has sent it once more."""
+    producer = Producer(solution, seed=seed, delivery_timeout=60_000 * MS)
+    producer.take("a", partition=0)
+    for n in range(times):
+        request = producer.next("PR-L1", f"a batch was refused {n} times, 160 ms ago")
+        producer.told(request, NOT_ENOUGH_REPLICAS)
+    producer.next("PR-L1", f"a batch was refused {times} times, 160 ms ago")
+    return producer
+
+
+def has_an_end(solution: Solution) -> None:
+    """Refused ten times, it waits for ``retry_backoff_max`` before the next attempt, and no longer."""
+    _refused(solution, 10)
+
+
+def grows(solution: Solution) -> None:
+    """In the long run it waits for half of ``retry_backoff_max`` at least."""
+    times = 20
+    producer = _refused(solution, times)
+    took, least = producer.sent_at[-1] - producer.sent_at[0], (times - 8) * 80 * MS
+    if took < least:
+        raise Wrong(
+            f"a batch was refused {times} times",
+            f"{least // MS} ms or more: at most 160 between two attempts, and in the long run half of that at least",
+            f"{took // MS} ms",
+            "PR-C1",
+        )
+
+
+def differs(solution: Solution) -> None:
+    """Producers that failed together do not come back together."""
+    waits = {
+        later - earlier
+        for seed in (1, 2)
+        for earlier, later in pairwise(_refused(solution, 10, seed).sent_at[-5:])
+    }
+    if len(waits) == 1:
+        raise Wrong(
+            "two producers were refused ten times; the time that they waited for between the last attempts",
+            "never quite the same",
+            f"{waits.pop() / MS:g} ms each time",
+            "PR-C1",
+        )

@@ -1,0 +1,60 @@
+"""Exams of the producer: what leaves is what it was given."""
+
+from __future__ import annotations
+
+from distlab.core import MS, Ok
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Wrong
+from grading.lab2_log.producer.judges import hashing
+from grading.lab2_log.producer.unit_tests.client import NAMES, Producer
+from grading.lab2_log.storage.fakes import codec
+
+
+def to_the_one_named(solution: Solution) -> None:
+    """A record that must go to a partition goes there, whatever its key says."""
+    for number, name in enumerate(NAMES):
+        producer = Producer(solution)
+        producer.take("a", "k1", number)
+        to = producer.next("PR-L1", "a record was sent").partition
+        if to != name:
+            home = NAMES[hashing.partition_of(b"k1", len(NAMES))]
+            raise Wrong(f"it must go to {name}, and its key belongs to {home}", name, to, "PR-S3")
+
+
+def empty_is_not_none(solution: Solution) -> None:
+    """An empty key is a key, and an empty value no tombstone."""
+    for key in (None, "", "k"):
+        producer = Producer(solution)
+        producer.take("", key, 0)
+        request = producer.next("PR-L1", "a record was sent")
+        record = codec.opened(request.records).records[0]
+        wanted = None if key is None else key.encode()
+        if (record.key, record.value) != (wanted, b""):
+            raise Wrong(
+                f"key {key!r} and value ''", (wanted, b""), (record.key, record.value), "PR-S2"
+            )
+
+
+def larger_than_a_batch(solution: Solution) -> None:
+    """A batch with a single record may be larger than ``batch_size``."""
+    producer = Producer(solution, batch_size=100)
+    ticket = producer.take("a" * 300, partition=0)
+    producer.told(producer.next("PR-L1", "a record of 300 bytes, for batches of 100"), base=0)
+    if not isinstance(producer.outcome(ticket), Ok):
+        raise Wrong("it is in the log", "Ok([0, 0])", producer.outcome(ticket), "PR-L1")
+
+
+def without_answers(solution: Solution) -> None:
+    """With ``acks`` of 0 no broker answers: what was sent once is settled, and nobody knows its offset."""
+    producer = Producer(solution, acks=0, idempotent=False)
+    ticket = producer.take("a", partition=0)
+    producer.next("PR-L1", "a record was sent")
+    producer.advance(600 * MS)
+    got = producer.outcome(ticket)
+    if not isinstance(got, Ok) or list(got.value) != [0, -1] or producer.batches:
+        raise Wrong(
+            "with acks of 0 a record was sent to partition 0, 600 ms ago",
+            "Ok([0, -1]), and no other attempt",
+            f"{got}, and {len(producer.batches)} other attempts",
+            "PR-L1",
+        )

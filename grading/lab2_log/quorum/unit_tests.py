@@ -1,0 +1,178 @@
+"""Exams of one server: how large its files grow, and how much it keeps in memory."""
+
+from __future__ import annotations
+
+from distlab.core import MS, Address, Message
+from distlab.core.effects import Effect
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, expect, sent
+from grading.lab2_log.quorum.fakes.scripted_peers import Follower
+from labs.lab2_log.quorum import (
+    AddServer,
+    AppendEntries,
+    AppendReply,
+    Command,
+    Entry,
+    Get,
+    NotLeader,
+    Put,
+    RemoveServer,
+    Reply,
+    Request,
+    RequestVote,
+    ServerConfig,
+    Status,
+    VoteReply,
+)
+
+MEMBERS = (Address("s1"), Address("s2"), Address("s3"))
+ROUNDS, SNAPSHOT_AFTER = 400, 20
+ROOM = 64_000
+"""Bytes: some thousand entries would need more, and the state has less than two thousand."""
+
+
+def files_stay_small(solution: Solution) -> None:
+    """Four hundred entries on ten keys, with a snapshot after every twenty; and it starts again from its files."""
+    config = ServerConfig(MEMBERS, snapshot_after=SNAPSHOT_AFTER)
+    server = Bench(solution.module("raft").Raft, config, "s1")
+    prev = 0
+    for index in range(1, ROUNDS + 1):
+        command = Command("c1/1", index, Put(f"k{index % 10}", f"{index:0100}"))
+        message = AppendEntries(1, prev, 1 if prev else 0, (Entry(1, command),), index)
+        effects = server.deliver(message, "s2")
+        if not _agreed(effects, index):
+            raise Wrong(f"entry {index} of a leader's log was not taken", got=effects[-1:])
+        prev = index
+    files = server.files
+    size = sum(files.size(name) for name in files.files())
+    if size > ROOM:
+        raise Wrong(
+            f"after {ROUNDS} entries and a snapshot after every {SNAPSHOT_AFTER}, the files hold {size:,} bytes",
+            f"at most {ROOM:,}",
+            f"{size:,}",
+        )
+    server.crash()
+    server.start()
+    status: Status = server.node.probe()
+    expect(status.last_index, ROUNDS, "after a restart from a snapshot the log ends elsewhere")
+
+
+def _agreed(effects: list[Effect], index: int) -> bool:
+    return any(reply.success and reply.match == index for reply in sent(effects, AppendReply))
+
+
+TERMS = 130
+"""Enough for a file of ballots to be written anew once or twice."""
+
+
+def votes_of_many_terms(solution: Solution) -> None:
+    """s2 gets the vote term after term, and then s3 asks: with a crash in each term, and with one in the last only."""
+    for first_crash in (2, TERMS):
+        server = Bench(solution.module("raft").Raft, ServerConfig(MEMBERS), "s1")
+        for term in range(1, TERMS + 1):
+            given = sent(server.deliver(RequestVote(term, 0, 0), "s2"), VoteReply)
+            if term < first_crash or not any(reply.granted for reply in given):
+                continue
+            server.crash()
+            server.start()
+            again = sent(server.deliver(RequestVote(term, 0, 0), "s3"), VoteReply)
+            if any(reply.granted for reply in again):
+                raise Wrong(
+                    f"a server voted for s2 in term {term}, crashed, and votes for s3 in that term",
+                    "granted=False",
+                    again[0],
+                )
+
+
+class Leader(Bench):
+    """A server that leads, and honest followers."""
+
+    def __init__(self, solution: Solution, members: tuple[Address, ...]) -> None:
+        self.followers = {name: Follower() for name in MEMBERS if name != "s1"}
+        self.entries: dict[int, Entry] = {}
+        """What it has sent: index -> entry."""
+        self.seq = 0
+        super().__init__(solution.module("raft").Raft, ServerConfig(members), "s1")
+        self.advance(1_000 * MS)
+
+    def reply(self, to: str, message: Message) -> Message | None:
+        if isinstance(message, AppendEntries):
+            self.entries |= dict(enumerate(message.entries, message.prev_index + 1))
+        follower = self.followers.get(Address(to))
+        return None if follower is None else follower(message)
+
+    def ask(self, operation: AddServer | RemoveServer | Get) -> list[Message]:
+        """A client asks once, and hears this within three heartbeats."""
+        self.seq += 1
+        effects = self.deliver(Request(Command("c1/1", self.seq, operation)), "c1")
+        return sent(effects + self.advance(150 * MS), to="c1")
+
+
+def a_follower_names_its_leader(solution: Solution) -> None:
+    """A client asks a server that follows s2. It need not wait until it has lost patience."""
+    server = Bench(solution.module("raft").Raft, ServerConfig(MEMBERS), "s1")
+    server.deliver(AppendEntries(1, 0, 0, (), 0), "s2")
+    request = Request(Command("c1/1", 1, Put("k", "v")))
+    told = sent(server.deliver(request, "c1"), NotLeader)
+    if not told or told[0].leader != "s2":
+        raise Wrong(
+            "a server follows s2, and does not tell a client so",
+            "NotLeader, with leader s2",
+            told or "nothing",
+        )
+
+
+def a_change_is_answered(solution: Solution) -> None:
+    """Asked for once, and executed: the client is told, and need not ask again."""
+    leader = Leader(solution, MEMBERS)
+    for operation in (RemoveServer(MEMBERS[2]), AddServer(MEMBERS[2])):
+        heard = leader.ask(operation)
+        if not any(isinstance(m, Reply) and m.seq == leader.seq for m in heard):
+            raise Wrong(
+                f"all servers have {operation}, and the client that asked for it is not told",
+                "a Reply",
+                heard or "nothing",
+            )
+
+
+def changes_nothing(solution: Solution) -> None:
+    """A member is to be added, or a stranger removed: that goes through the log, and changes no members."""
+    leader = Leader(solution, MEMBERS)
+    for operation in (RemoveServer(Address("s9")), AddServer(MEMBERS[1])):
+        leader.ask(operation)
+        for index, entry in leader.entries.items():
+            if entry.members is not None:
+                raise Wrong(
+                    f"{operation} changes nothing, and entry {index} says who the members are",
+                    "an entry without members",
+                    ", ".join(entry.members) or "nobody",
+                )
+
+
+def somebody_is_left(solution: Solution) -> None:
+    """Of two servers one is removed, and then the other one: it stays, or nobody would be left."""
+    leader = Leader(solution, MEMBERS[:2])
+    leader.ask(RemoveServer(MEMBERS[1]))
+    heard = leader.ask(RemoveServer(MEMBERS[0]))
+    status: Status = leader.node.probe()
+    if status.members != MEMBERS[:1] or status.role != "leader":
+        raise Wrong(
+            "s1 is the only member, and was told to remove itself",
+            "s1 leads, and is the only member",
+            f"s1 is a {status.role}; members: {', '.join(status.members) or 'nobody'}",
+        )
+    if not any(isinstance(m, Reply) for m in heard):
+        raise Wrong(
+            "a change that would leave nobody is not answered", "a Reply", heard or "nothing"
+        )
+
+
+def read_once(solution: Solution) -> None:
+    """A client reads, and is answered. That was it."""
+    heard = Leader(solution, MEMBERS).ask(Get("k"))
+    if len(heard) != 1 or not isinstance(heard[0], Reply):
+        raise Wrong(
+            "a client asked once for what a key holds",
+            "one Reply",
+            f"{len(heard)} answers in 150 ms" if heard else "none in 150 ms",
+        )

@@ -1,0 +1,386 @@
+"""Exams of parts 2B and 2C: one broker and our questions, one rule of the handout at a time.
+
+The other brokers and the controller are ourselves: we say who leads, who is in sync and how far a follower has come,
+and look at what the broker answers, and when.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from distlab.core import MS, Message
+from distlab.core.effects import Effect, Stopped
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, require
+from grading.lab2_log.replication.judges.waiting import PROMPT
+from grading.lab2_log.storage.fakes import codec
+from labs.lab2_log.brokers import (
+    ALL,
+    FENCED_LEADER_EPOCH,
+    NO_EPOCH,
+    NONE,
+    NOT_ENOUGH_REPLICAS,
+    NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+    REQUEST_TIMED_OUT,
+    UNKNOWN_LEADER_EPOCH,
+    AlterPartition,
+    BrokerConfig,
+    EpochEnd,
+    EpochOffset,
+    Fetch,
+    Fetched,
+    LeaderAndIsr,
+    OffsetForEpoch,
+    PartitionState,
+    Produce,
+    Produced,
+    Replica,
+)
+
+PARTITION = "orders-0"
+NEVER = 10_000_000 * MS
+
+
+class Broker(Bench):
+    """A broker, and what was done before, for who must find out what is wrong."""
+
+    def __init__(self, solution: Solution, name: str = "b1", **config: Any) -> None:
+        self.steps: list[str] = []
+        self.version = self.requests = 0
+        super().__init__(solution.module("broker").Broker, BrokerConfig(**config), name)
+
+    def require(self, holds: object, why: str, wanted: object = "", got: object = "") -> None:
+        require(holds, why, wanted, got, steps=self.steps)
+
+    def hears(self, step: str, message: Message, sender: str) -> None:
+        self.after(step, self.deliver(message, sender))
+
+    def after(self, step: str, effects: list[Effect]) -> None:
+        """That was done, and the broker goes on."""
+        self.steps.append(step)
+        for effect in effects:
+            if isinstance(effect, Stopped):
+                self.require(False, f"{self.address} stopped itself: {effect.reason}")
+
+    def leads(self, leader: str, epoch: int, *isr: str) -> None:
+        """The controller has decided."""
+        self.version += 1
+        state = PartitionState(PARTITION, ("b1", "b2", "b3"), leader, epoch, isr, self.version)
+        step = f"{leader} leads in epoch {epoch}, ISR {', '.join(isr)}"
+        self.hears(step, LeaderAndIsr(1, state), "controller")
+
+    def produce(self, acks: int, timeout: int = 400 * MS) -> int:
+        """A batch of one record; returns the id of the request."""
+        self.requests += 1
+        blob = codec.seal(codec.batch_of([f"value {self.requests}"], [], self.requests))
+        request = Produce(self.requests, PARTITION, acks, blob, timeout)
+        step = f"Produce {self.requests}, acks {'ALL' if acks == ALL else acks}"
+        self.hears(step, request, "client")
+        return self.requests
+
+    def fetch(self, follower: str, offset: int, epoch: int, last_epoch: int = NO_EPOCH) -> int:
+        """The follower's log ends at ``offset``, with a batch of ``last_epoch``."""
+        self.requests += 1
+        request = Fetch(
+            self.requests,
+            PARTITION,
+            offset,
+            max_bytes=10_000,
+            replica=follower,
+            leader_epoch=epoch,
+            last_epoch=last_epoch,
+        )
+        step = f"{follower} fetches at {offset}, its last epoch is {last_epoch}"
+        self.hears(step, request, follower)
+        return self.requests
+
+    def poll(self, consumer: str, offset: int, max_wait: int) -> int:
+        """A consumer waits for so long until there is something."""
+        self.requests += 1
+        request = Fetch(self.requests, PARTITION, offset, min_bytes=1, max_wait=max_wait)
+        step = f"{consumer} fetches at {offset}, and waits for {max_wait // MS} ms"
+        self.hears(step, request, consumer)
+        return self.requests
+
+    def ask(self, follower: str, epoch: int, about: int) -> int:
+        """The follower is in ``epoch``, and wants to know where the epoch ``about`` ends."""
+        self.requests += 1
+        request = OffsetForEpoch(self.requests, PARTITION, epoch, about)
+        step = f"{follower}, in epoch {epoch}, asks where epoch {about} ends"
+        self.hears(step, request, follower)
+        return self.requests
+
+    def wait(self, duration: int) -> None:
+        self.after(f"{duration // MS} ms pass", self.advance(duration))
+
+    def answer(self, request: int) -> Any:
+        """What was answered to it so far; None: nothing."""
+        answers = self.said(Produced, Fetched, EpochOffset)
+        return next((m for m in answers if m.id == request), None)
+
+    def view(self) -> Replica:
+        found = self.node.probe().of(PARTITION)
+        return Replica(PARTITION) if found is None else found
+
+    def ends(self, request: int, error: str, why: str) -> None:
+        """That produce has been answered so."""
+        given = self.answer(request)
+        got = "no answer" if given is None else given.error or "no error"
+        is_so = given is not None and given.error == error
+        self.require(is_so, f"Produce {request}: {why}", error or "no error", got)
+
+
+def the_table_of_acks(solution: Solution) -> None:
+    """Each line of the handout's table, with two of three brokers in sync, and with one."""
+    broker = Broker(solution, min_insync=2, lag_time=NEVER)
+    broker.leads("b1", 0, "b1")
+    refused = broker.produce(ALL)
+    broker.wait(PROMPT)
+    broker.ends(refused, NOT_ENOUGH_REPLICAS, "the ISR is too small to begin with")
+    broker.require(
+        broker.view().end == 0, "a batch was refused, and appended", "end 0", broker.view().end
+    )
+    one = broker.produce(1)
+    broker.wait(PROMPT)
+    broker.ends(one, NONE, "the leader has appended it, and who wants 1 wants no more")
+    none = broker.produce(0)
+    broker.wait(PROMPT)
+    broker.require(
+        broker.answer(none) is None, "acks 0 was answered", "no answer", broker.answer(none)
+    )
+    end = broker.view().end
+    broker.require(
+        end == 2, "acks of 0 and 1 are appended, whoever is in sync", "end 2", f"end {end}"
+    )
+    broker.leads("b1", 0, "b1", "b2")
+    waits = broker.produce(ALL)
+    broker.require(
+        broker.answer(waits) is None, "acks ALL was answered before b2 had it", "no answer"
+    )
+    broker.leads("b1", 0, "b1")
+    broker.wait(PROMPT)
+    broker.ends(waits, NOT_ENOUGH_REPLICAS_AFTER_APPEND, "the ISR has become too small")
+    broker.leads("b1", 0, "b1", "b2")
+    late = broker.produce(ALL, 100 * MS)
+    broker.wait(100 * MS + PROMPT)
+    broker.ends(late, REQUEST_TIMED_OUT, "b2 has not fetched it in 100 ms")
+    good = broker.produce(ALL)
+    broker.fetch("b2", broker.view().end, 0, 0)
+    broker.wait(PROMPT)
+    broker.ends(good, NONE, "b2 has it, and two are enough")
+
+
+def asked_for_is_not_in(solution: Solution) -> None:
+    """b1 has asked for b2, and has no answer: b2 may be in the ISR, and two are not certain."""
+    broker = Broker(solution, min_insync=2, lag_time=NEVER)
+    broker.leads("b1", 0, "b1")
+    broker.fetch("b2", 0, 0)
+    broker.wait(100 * MS)
+    if not any("b2" in m.isr for m in broker.said(AlterPartition)):
+        return  # it has not asked yet
+    refused = broker.produce(ALL)
+    broker.wait(PROMPT)
+    broker.ends(refused, NOT_ENOUGH_REPLICAS, "b2 was asked for, and nobody has said that it is in")
+    broker.require(broker.view().end == 0, "a batch was refused, and appended", "end 0")
+
+
+def has_time(solution: Solution) -> None:
+    """A new leader has heard of no follower yet. They have ``lag_time`` to come, from when it began to lead."""
+    broker = Broker(solution, min_insync=1)
+    broker.wait(2_000 * MS)
+    broker.leads("b1", 1, "b1", "b2", "b3")
+    broker.wait(200 * MS)
+    asked = [m.isr for m in broker.said(AlterPartition)]
+    broker.require(
+        all(len(isr) == 3 for isr in asked),
+        "b1 has led for less than lag_time, and takes out followers that it has not heard yet",
+        "an ISR of three",
+        asked,
+    )
+
+
+def where_the_epoch_began(solution: Solution) -> None:
+    """b1 leads again, and has heard of nothing committed. b3 has less than b1 began with: more may be committed."""
+    broker = Broker(solution, min_insync=1, lag_time=NEVER)
+    broker.leads("b1", 0, "b1", "b2")
+    for _ in range(3):
+        broker.produce(1)
+    broker.leads("b1", 1, "b1", "b2")
+    for offset, may_come in ((2, False), (3, True)):
+        broker.fetch("b3", offset, 1, 0)
+        broker.wait(100 * MS)
+        asked = any("b3" in m.isr for m in broker.said(AlterPartition))
+        broker.require(
+            asked == may_come,
+            f"b1's epoch began at offset 3, and b3 has come to {offset}",
+            "it is asked for" if may_come else "it is not asked for",
+            "it is" if asked else "it is not",
+        )
+
+
+def answer_of_yesterday(solution: Solution) -> None:
+    """b2 has asked its leader, and leads itself when the answer comes: it takes nothing from anybody now."""
+    broker = Broker(solution, "b2", min_insync=1, lag_time=NEVER)
+    broker.leads("b1", 0, "b1", "b2")
+    asked = broker.said(Fetch)
+    why = "b2 has an empty log and a leader, and does not fetch"
+    broker.require(asked, why, "Fetch", "nothing")
+    broker.leads("b2", 1, "b1", "b2")
+    blob = codec.place(codec.seal(codec.batch_of(["a"], [], 1)), 0, 0)
+    answer = Fetched(asked[0].id, PARTITION, high_watermark=0, leader_epoch=0, records=blob)
+    broker.hears("b1's answer to b2's fetch arrives", answer, "b1")
+    end = broker.view().end
+    broker.require(end == 0, "b2 leads, and takes records from the leader before it", "end 0", end)
+
+
+def behind_and_ahead(solution: Solution) -> None:
+    """Who is refused for its epoch hears why: one must hear of the new epoch first, the other one must wait for us."""
+    broker = Broker(solution, min_insync=1, lag_time=NEVER)
+    broker.leads("b1", 2, "b1", "b2", "b3")
+    for epoch, error in ((1, FENCED_LEADER_EPOCH), (3, UNKNOWN_LEADER_EPOCH)):
+        for asked in (broker.fetch("b2", 0, epoch), broker.ask("b2", epoch, 0)):
+            broker.wait(PROMPT)
+            answer = broker.answer(asked)
+            got = "no answer" if answer is None else answer.error or "no error"
+            why = f"b1 leads in epoch 2, and is asked by a follower in epoch {epoch}"
+            broker.require(got == error, why, error, got)
+
+
+def keeps_up(solution: Solution) -> None:
+    """KIP-16: a follower that always lacks what came a moment ago keeps up, and stays in the ISR."""
+    broker = Broker(solution, min_insync=1)
+    broker.leads("b1", 0, "b1", "b2")
+    had = 0
+    for _ in range(40):
+        end = broker.view().end
+        broker.produce(1)
+        broker.fetch("b2", had, 0, 0 if had else NO_EPOCH)
+        had = end + 1  # all that there was at this fetch
+        broker.wait(20 * MS)
+        for message in broker.said(AlterPartition):
+            broker.require(
+                "b2" in message.isr,
+                "b2 has at each fetch all that there was at the fetch before, 20 ms ago, and falls "
+                "out of the ISR",
+                "an ISR with b2",
+                ", ".join(message.isr),
+            )
+
+
+def falls_behind(solution: Solution) -> None:
+    """A follower that asks again and again for the same is not caught up; nor is one that creeps on, far behind."""
+    for offsets, had in (([0] * 60, "nothing"), ([n // 4 for n in range(60)], "only a part")):
+        broker = Broker(solution, min_insync=1)
+        broker.leads("b1", 0, "b1", "b2")
+        for _ in range(offsets[-1] + 1):
+            broker.produce(1)
+        for offset in offsets:
+            broker.fetch("b2", offset, 0, 0 if offset else NO_EPOCH)
+            broker.wait(20 * MS)
+        asked = [m.isr for m in broker.said(AlterPartition)]
+        broker.require(
+            any("b2" not in isr for isr in asked),
+            f"b2 fetches, and has had {had} of what there is for 1.2 s: it is not taken out of the ISR",
+            "AlterPartition without b2, after lag_time",
+            "none",
+        )
+
+
+def no_further_than_its_end(solution: Solution) -> None:
+    """A follower hears that more is committed than it has."""
+    broker = Broker(solution, "b2")
+    broker.leads("b1", 0, "b1", "b2")
+    asked = broker.said(Fetch)
+    why = "b2 has an empty log and a leader, and does not fetch"
+    broker.require(asked, why, "Fetch", "nothing")
+    blob = codec.place(codec.seal(codec.batch_of(["a"], [], 1)), 0, 0)
+    answer = Fetched(asked[0].id, PARTITION, high_watermark=5, leader_epoch=0, records=blob)
+    broker.hears("b1 answers: offset 0, high watermark 5", answer, "b1")
+    view = broker.view()
+    broker.require(
+        view.high_watermark <= view.end,
+        "a follower's high watermark is beyond the end of its log",
+        f"at most {view.end}",
+        view.high_watermark,
+    )
+
+
+def no_further_than_it_heard(solution: Solution) -> None:
+    """A follower has more than is committed: its leader says how much that is."""
+    broker = Broker(solution, "b2")
+    broker.leads("b1", 0, "b1", "b2")
+    asked = broker.said(Fetch)
+    why = "b2 has an empty log and a leader, and does not fetch"
+    broker.require(asked, why, "Fetch", "nothing")
+    blobs = [codec.place(codec.seal(codec.batch_of([v], [], 1)), n, 0) for n, v in enumerate("ab")]
+    answer = Fetched(
+        asked[0].id, PARTITION, high_watermark=1, leader_epoch=0, records=b"".join(blobs)
+    )
+    broker.hears("b1 answers: offsets 0 and 1, high watermark 1", answer, "b1")
+    mark = broker.view().high_watermark
+    broker.require(
+        mark <= 1, "a follower calls committed what its leader does not call so", "at most 1", mark
+    )
+
+
+def has_what_it_says(solution: Solution) -> None:
+    """A follower gets three batches at once, and fetches behind them. At that moment the power fails."""
+    broker = Broker(solution, "b2")
+    broker.leads("b1", 0, "b1", "b2")
+    asked = broker.said(Fetch)
+    why = "b2 has an empty log and a leader, and does not fetch"
+    broker.require(asked, why, "Fetch", "nothing")
+    blobs = [codec.place(codec.seal(codec.batch_of([v], [], 1)), n, 0) for n, v in enumerate("abc")]
+    answer = Fetched(
+        asked[0].id, PARTITION, high_watermark=0, leader_epoch=0, records=b"".join(blobs)
+    )
+    broker.hears("b1 answers: offsets 0 to 2", answer, "b1")
+    for question in broker.said(OffsetForEpoch):
+        broker.hears(
+            "b1 answers: epoch 0 ends at 3", EpochOffset(question.id, PARTITION, NONE, 0, 3), "b1"
+        )
+    said = max(fetch.offset for fetch in broker.said(Fetch))
+    broker.crash()
+    broker.after("the power fails, and b2 restarts", broker.start())
+    broker.leads("b1", 0, "b1", "b2")
+    broker.wait(PROMPT)
+    end = broker.view().end
+    why = f"b2 has fetched at {said}, and what is before that was not on its disk"
+    broker.require(end >= said, why, f"end {said}", f"end {end}")
+
+
+def only_fetches(solution: Solution) -> None:
+    """KIP-595: a follower that never asks where an epoch ends, and says with each fetch what its log ends with."""
+    broker = Broker(solution, min_insync=1, lag_time=NEVER)
+    broker.leads("b1", 0, "b1", "b2", "b3")
+    for _ in range(3):
+        broker.produce(1)
+    broker.leads("b2", 1, "b1", "b2", "b3")
+    broker.leads("b1", 2, "b1", "b2", "b3")
+    for _ in range(2):
+        broker.produce(1)
+    for offset, last, parting in (
+        (4, 1, True),
+        (5, 0, True),
+        (4, 0, True),
+        (3, 0, False),
+        (2, 0, False),
+    ):
+        asked = broker.fetch("b3", offset, 2, last)
+        broker.wait(PROMPT)
+        answer = broker.answer(asked)
+        got = "no answer" if answer is None else answer.error or answer.diverging or "records"
+        if parting:
+            broker.require(
+                answer is not None and answer.diverging == EpochEnd(0, 3) and not answer.records,
+                "b1's epoch 0 ends at 3, and its next one is 2: b3's log goes on differently",
+                "diverging: epoch 0 ends at 3",
+                got,
+            )
+        else:
+            broker.require(
+                answer is not None and answer.diverging is None and bool(answer.records),
+                "b3's log is a prefix of b1's",
+                "records",
+                got,
+            )

@@ -1,0 +1,440 @@
+"""Exams of three brokers, without network and controller: the counterexamples of KIP-101, KIP-279 and KIP-320.
+
+We say who hears of which epoch, who talks with whom and for how long; after every step the *strong ISR* property is
+checked: whoever presumes that it leads, all members of the controller's ISR have the same records below its high
+watermark (StrongIsr, in the TLA+ models of Kafka's replication).
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from distlab.core import MS
+from distlab.core.effects import Sent, Stopped
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong
+from grading.lab2_log.storage.fakes import codec
+from labs.lab2_log.brokers import (
+    ALL,
+    BrokerConfig,
+    LeaderAndIsr,
+    PartitionState,
+    Produce,
+    Replica,
+    crc_of,
+)
+
+PARTITION = "orders-0"
+NAMES = ("b1", "b2", "b3")
+STEP = 5 * MS
+
+
+class Brokers:
+    """Three brokers."""
+
+    def __init__(self, solution: Solution, **more: Any) -> None:
+        # Nobody falls out of the ISR by itself: that is for the story to say.
+        config = BrokerConfig(min_insync=1, lag_time=10_000_000 * MS, **more)
+        broker = solution.module("broker").Broker
+        self.solos = {name: Bench(broker, config, name, seed=n) for n, name in enumerate(NAMES, 1)}
+        self.pending: list[tuple[str, str, Any]] = []
+        """(from, to, message), in the order of sending."""
+        self.state = PartitionState(PARTITION, NAMES, "", -1, NAMES, -1)
+        self.requests = 0
+        self.written: dict[int, str] = {}
+        """CRC -> value."""
+        self.resting: set[str] = set()
+        """Restarted, and told nothing since: they show nothing yet."""
+        self.steps: list[str] = []
+
+    # -- the story ----------------------------------------------------------------------------------------------------
+
+    def elect(self, leader: str, *isr: str) -> PartitionState:
+        """The controller decides; nobody has heard of it yet."""
+        self.state = PartitionState(
+            PARTITION,
+            NAMES,
+            leader,
+            self.state.leader_epoch + 1,
+            isr or self.state.isr,
+            self.state.version + 1,
+        )
+        return self.state
+
+    def tell(self, state: PartitionState, *brokers: str) -> None:
+        for name in brokers:
+            self.resting.discard(name)
+            self._hand(name, LeaderAndIsr(1, state), "controller")
+        self.check(
+            f"{' and '.join(brokers)} told that {state.leader} leads in {state.leader_epoch}"
+        )
+
+    def write(self, leader: str, value: str, acks: int = 1) -> None:
+        self.requests += 1
+        blob = codec.seal(codec.batch_of([value], [], self.requests))
+        self.written[crc_of(blob)] = value
+        self._hand(leader, Produce(self.requests, PARTITION, acks, blob), "client")
+        self.check(f"{leader} appends {value}")
+
+    def talk(self, one: str, other: str, duration: int = 260 * MS, limit: int = 10_000) -> None:
+        """The two can talk for so long, and for so many messages; what they send to others waits."""
+        pair = {one, other}
+        for _ in range(duration // STEP):
+            while limit:
+                found = next(
+                    (n for n, (a, b, _) in enumerate(self.pending) if {a, b} == pair), None
+                )
+                if found is None:
+                    break
+                source, to, message = self.pending.pop(found)
+                self._hand(to, message, source)
+                self.check(f"{to} hears {type(message).__name__} from {source}", is_small=True)
+                limit -= 1
+            for name in (one, other):
+                self._collect(name, self.solos[name].advance(STEP))
+        self.check(f"{one} and {other} talked")
+
+    def lose(self) -> None:
+        """What is under way is lost."""
+        self.pending.clear()
+        self.steps.append("what is under way is lost")
+
+    def restart(self, name: str) -> None:
+        self.pending = [(a, b, m) for a, b, m in self.pending if name not in (a, b)]
+        self.resting.add(name)
+        self.steps.append(f"{name} restarts")
+        self.solos[name].crash()
+        self._collect(name, self.solos[name].start())
+
+    # -- within -------------------------------------------------------------------------------------------------------
+
+    def wrong(self, why: str, wanted: object = "", got: object = "") -> Wrong:
+        return Wrong(why, wanted, got, "RL-S2", self.steps)
+
+    def _hand(self, name: str, message: Any, sender: str) -> None:
+        self._collect(name, self.solos[name].deliver(message, sender))
+
+    def _collect(self, name: str, effects: list[Any]) -> None:
+        for effect in effects:
+            if isinstance(effect, Stopped):
+                raise self.wrong(f"{name} stopped itself: {effect.reason}")
+            if isinstance(effect, Sent) and effect.to in NAMES:
+                self.pending.append((name, effect.to, effect.message))
+
+    def view(self, name: str) -> Replica:
+        probe = self.solos[name].node.probe()
+        found = None if probe is None else probe.of(PARTITION)
+        return Replica(PARTITION) if found is None else found
+
+    def values(self, name: str) -> list[str]:
+        """Each batch: its offset, its value, its epoch."""
+        return [
+            f"{b.base_offset}: {self.written.get(b.crc, 'something else')} (epoch {b.epoch})"
+            for b in self.view(name).batches
+        ]
+
+    def committed(self, name: str) -> list[str]:
+        """Those below its high watermark."""
+        view = self.view(name)
+        count = sum(batch.base_offset < view.high_watermark for batch in view.batches)
+        return self.values(name)[:count]
+
+    def check(self, step: str, *, is_small: bool = False) -> None:
+        """Strong ISR. Of the small steps only the one that breaks it is worth telling."""
+        before = list(self.steps)
+        if not is_small:
+            self.steps.append(step)
+        for leader in NAMES:
+            view = self.view(leader)
+            if view.leader != leader:
+                continue
+            committed = self.committed(leader)
+            for member in self.state.isr:
+                there = self.values(member)
+                if member in self.resting:
+                    continue
+                if missing := [batch for batch in committed if batch not in there]:
+                    self.steps = [*before, step]
+                    raise self.wrong(
+                        f"{leader} leads in epoch {view.leader_epoch} and calls "
+                        f"{missing[0].partition(' (')[0]} committed; {member} is in the ISR without it",
+                        f"{member} has {missing[0]}",
+                        ", ".join(there) or "an empty log",
+                    )
+
+    def same(self, *names: str) -> None:
+        """At the end of the story these brokers have the same log."""
+        first = self.values(names[0])
+        for name in names[1:]:
+            if self.values(name) != first:
+                raise self.wrong(
+                    f"in the end {name} has not the same log as {names[0]}",
+                    ", ".join(first),
+                    ", ".join(self.values(name)),
+                )
+
+
+def everybody_begins(brokers: Brokers, leader: str = "b1", *isr: str) -> None:
+    """Epoch 0."""
+    brokers.tell(brokers.elect(leader, *isr), *NAMES)
+
+
+def kip_101(solution: Solution) -> None:
+    """KAFKA-1211: a follower has a record that is committed, and has not heard that it is. A new epoch begins."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers, "b1", "b1", "b2")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "a")
+    brokers.talk("b1", "b2", STEP, limit=4)
+    again = brokers.elect("b1", "b1", "b2")
+    brokers.tell(again, "b2")
+    brokers.tell(again, "b1")
+    brokers.talk("b1", "b2")
+    brokers.same("b1", "b2")
+
+
+def kip_101_restart(solution: Solution) -> None:
+    """The same with a restart: the follower comes back, and its leader is gone before it has fetched again."""
+    for limit in range(1, 8):
+        brokers = Brokers(solution)
+        everybody_begins(brokers, "b1", "b1", "b2")
+        brokers.talk("b1", "b2")
+        brokers.write("b1", "a", ALL)
+        brokers.talk("b1", "b2", STEP, limit=limit)
+        is_committed = brokers.view("b1").high_watermark > 0
+        had = brokers.values("b1")
+        brokers.restart("b2")
+        brokers.tell(brokers.state, "b2")
+        brokers.lose()
+        brokers.tell(brokers.elect("b2", "b1", "b2"), "b2", "b1")
+        brokers.talk("b1", "b2")
+        if is_committed and brokers.values("b2")[:1] != had[:1]:
+            why = "b2 was in sync, restarted, and leads without what was committed"
+            raise brokers.wrong(why, ", ".join(had))
+        brokers.same("b1", "b2")
+
+
+def kip_101_divergence(solution: Solution) -> None:
+    """Two leaders append at one offset, each to itself. The follower's record must go, and the leader's come."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers, "b1", "b1", "b2")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "a")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "x")
+    brokers.lose()
+    second = brokers.elect("b2", "b1", "b2")
+    brokers.tell(second, "b2")
+    brokers.write("b2", "y")
+    brokers.tell(second, "b1")
+    brokers.talk("b1", "b2")
+    brokers.same("b1", "b2")
+    brokers.write("b2", "z")
+    brokers.talk("b1", "b2")
+    brokers.same("b1", "b2")
+
+
+def kip_279(solution: Solution) -> None:
+    """KAFKA-6361: the leader never heard of the follower's last epoch, and of the one before it has more."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers, "b1", "b1", "b2")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "a0")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "a1")
+    brokers.write("b1", "a2")
+    brokers.lose()
+    brokers.tell(brokers.elect("b2", "b1", "b2"), "b2")
+    for value in ("y1", "y2", "y3"):
+        brokers.write("b2", value)
+    brokers.lose()
+    third = brokers.elect("b1", "b1", "b2")
+    brokers.tell(third, "b1")
+    brokers.write("b1", "z")
+    brokers.tell(third, "b2")
+    brokers.talk("b1", "b2")
+    brokers.same("b1", "b2")
+
+
+def kip_279_rounds(solution: Solution) -> None:
+    """Epochs that only one of the two has, in turn: the follower must ask more than once."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers, "b1", "b1", "b2")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "a")
+    brokers.talk("b1", "b2")
+    for n in range(3):
+        for name in ("b2", "b1"):
+            brokers.tell(brokers.elect(name, "b1", "b2"), name)
+            brokers.write(name, f"{name} {n}")
+            if n % 2:
+                brokers.write(name, f"{name} {n} more")
+            brokers.lose()
+    last = brokers.elect("b1", "b1", "b2")
+    brokers.tell(last, "b1", "b2")
+    brokers.talk("b1", "b2", 600 * MS)
+    brokers.same("b1", "b2")
+
+
+def kip_320(solution: Solution) -> None:
+    """A follower that is two epochs behind fetches from the new leader; then it hears of the epoch in between."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers)
+    brokers.talk("b1", "b3")
+    brokers.lose()
+    between = brokers.elect("b2")
+    brokers.tell(between, "b2")
+    newest = brokers.elect("b1", "b1", "b3")
+    brokers.tell(newest, "b1")
+    brokers.write("b1", "a")
+    brokers.talk("b1", "b3", 400 * MS)
+    brokers.tell(between, "b3")
+    brokers.talk("b2", "b3")
+    brokers.tell(newest, "b3")
+    brokers.talk("b1", "b3")
+    brokers.same("b1", "b3")
+
+
+def kip_320_stale_truncation(solution: Solution) -> None:
+    """A follower's log is cut by somebody who led once: only the leader of its own epoch may say where."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers)
+    brokers.talk("b1", "b3")
+    brokers.talk("b1", "b2")
+    old = brokers.elect("b2")
+    brokers.tell(old, "b2")
+    newest = brokers.elect("b1", "b1", "b3")
+    brokers.tell(newest, "b1", "b3")
+    brokers.write("b1", "a")
+    brokers.talk("b1", "b3")
+    brokers.tell(old, "b3")
+    brokers.talk("b2", "b3")
+    brokers.talk("b1", "b3")
+    brokers.same("b1", "b3")
+
+
+def first_try(solution: Solution) -> None:
+    """Nobody cuts when an epoch begins, only when a fetch fails: but a fetch at a good offset does not fail."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers, "b1", "b1", "b2")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "x")
+    brokers.lose()
+    second = brokers.elect("b2", "b1", "b2")
+    brokers.tell(second, "b2")
+    brokers.write("b2", "y")
+    brokers.write("b2", "z")
+    brokers.tell(second, "b1")
+    brokers.talk("b1", "b2")
+    brokers.same("b1", "b2")
+
+
+def unknown_epoch(solution: Solution) -> None:
+    """KAFKA-6857: the leader has no epoch that is old enough. That is no reason to keep anything."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers, "b1", "b1", "b2")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "x")
+    brokers.write("b1", "x2")
+    brokers.lose()
+    second = brokers.elect("b2", "b1", "b2")
+    brokers.tell(second, "b2")
+    brokers.write("b2", "y")
+    brokers.write("b2", "y2")
+    brokers.tell(second, "b1")
+    brokers.talk("b1", "b2")
+    brokers.same("b1", "b2")
+
+
+def empty_fetch(solution: Solution) -> None:
+    """KAFKA-15510: a fetch brings nothing, and the follower forgets which epoch its log ends with."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers, "b1", "b1", "b2")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "a")
+    brokers.talk("b1", "b2", 400 * MS)
+    brokers.tell(brokers.elect("b2", "b1", "b2"), "b2", "b1")
+    brokers.talk("b1", "b2", 400 * MS)
+    brokers.write("b2", "x")
+    brokers.lose()
+    third = brokers.elect("b1", "b1", "b2")
+    brokers.tell(third, "b1")
+    brokers.write("b1", "y")
+    brokers.tell(third, "b2")
+    brokers.talk("b1", "b2", 400 * MS)
+    brokers.same("b1", "b2")
+
+
+def empty_epochs(solution: Solution) -> None:
+    """KAFKA-10706: leaders come and go, and append nothing. Their epochs leave no trace that somebody trips over."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers, "b1", "b1", "b2")
+    brokers.talk("b1", "b2")
+    brokers.write("b1", "a")
+    brokers.talk("b1", "b2")
+    for name in ("b2", "b1", "b2", "b1"):
+        brokers.tell(brokers.elect(name, "b1", "b2"), "b1", "b2")
+        brokers.talk("b1", "b2", 300 * MS)
+    brokers.write("b1", "b")
+    brokers.talk("b1", "b2", 400 * MS)
+    brokers.same("b1", "b2")
+
+
+def former_progress(solution: Solution) -> None:
+    """A leader leads again: how far its followers had come in its former epoch says nothing now."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers)
+    brokers.talk("b1", "b2")
+    for value in ("a", "b"):
+        brokers.write("b1", value)
+    brokers.talk("b1", "b2")
+    brokers.lose()
+    brokers.tell(brokers.elect("b3"), "b3", "b2")
+    brokers.talk("b2", "b3")
+    brokers.lose()
+    third = brokers.elect("b1", "b1", "b2")
+    brokers.tell(third, "b1")
+    brokers.write("b1", "c")
+    brokers.tell(third, "b2")
+    brokers.talk("b1", "b2")
+    brokers.same("b1", "b2")
+
+
+def many_epochs(solution: Solution) -> None:
+    """One cut takes a dozen epochs, and whoever made it leads at once: it knows the epoch before them, and no more."""
+    brokers = Brokers(solution)
+    everybody_begins(brokers)
+    brokers.write("b1", "a")
+    for name in ("b2", "b3", "b2"):
+        brokers.talk("b1", name, 100 * MS)
+    brokers.write("b1", "x")
+    brokers.talk("b1", "b3", 100 * MS)
+    for n in range(12):
+        brokers.tell(brokers.elect("b1"), "b1")
+        brokers.write("b1", f"x{n}")
+    brokers.lose()
+    brokers.tell(brokers.elect("b2"), "b2", "b1")
+    brokers.talk("b1", "b2", 100 * MS, limit=2)
+    brokers.lose()
+    brokers.tell(brokers.elect("b1"), "b1", "b3")
+    brokers.write("b1", "y")
+    brokers.write("b1", "z")
+    brokers.talk("b1", "b3", 600 * MS)
+    brokers.same("b1", "b3")
+
+
+STORIES = {
+    "KIP-101: committed, and not known to be": kip_101,
+    "KIP-101: restarted, and elected": kip_101_restart,
+    "KIP-101: two records at one offset": kip_101_divergence,
+    "KIP-279: an epoch that the leader never had": kip_279,
+    "KIP-279: several rounds": kip_279_rounds,
+    "KIP-320: two epochs behind": kip_320,
+    "KIP-320: cut by a former leader": kip_320_stale_truncation,
+    "the first try at KIP-320": first_try,
+    "KAFKA-6857: an epoch before all that there are": unknown_epoch,
+    "KAFKA-15510: a fetch that brings nothing": empty_fetch,
+    "KAFKA-10706: epochs without records": empty_epochs,
+    "what was known in a former epoch": former_progress,
+    "a dozen epochs in one cut": many_epochs,
+}

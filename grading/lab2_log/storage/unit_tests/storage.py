@@ -1,0 +1,858 @@
+"""Exams of part 2A: check values, laws over random programs of requests and crashes, and the price of a read."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator
+from copy import deepcopy
+from functools import partial
+from itertools import product
+from random import Random
+from typing import Any
+
+from msgspec import structs
+
+from distlab.core import MS, SECOND, Node
+from distlab.core.files import Files, Keep
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, expect, require
+from grading.lab2_log.storage.fakes import codec
+from grading.lab2_log.storage.unit_tests.checked_storage import (
+    PARTITION,
+    SIZES,
+    CheckedStorage,
+    program,
+)
+from labs.lab2_log.batches import HEADER, Batch, Corrupt, Record
+from labs.lab2_log.brokers import ALL, LogConfig, Produce
+
+RFC_3720 = {
+    b"123456789": 0xE3069283,
+    b"": 0,
+    bytes(32): 0x8A9136AA,
+    b"\xff" * 32: 0x62A8AB43,
+    bytes(range(32)): 0x46DD794E,
+    bytes(range(31, -1, -1)): 0x113FDB5C,
+}
+"""Check value of the catalogues, and examples of RFC 3720, appendix B.4."""
+
+
+def crc_values(solution: Solution) -> None:
+    crc32c = solution.module("checksum").crc32c
+    for data, checksum in RFC_3720.items():
+        got = crc32c(data)
+        require(got == checksum, f"crc32c({data!r})", f"{checksum:#010x}", f"{got:#010x}")
+
+
+def draw_batch(random: Random) -> Batch:
+    """Any batch: keys, values, tombstones, times that go back."""
+    first = random.randrange(1 << 40)
+    base = random.choice([0, random.randrange(1 << 40)])
+    records = []
+    for n in range(random.randrange(1, 6)):
+        key = random.choice([None, b"", b"k", random.randbytes(random.randrange(200))])
+        value = random.choice([None, b"", random.randbytes(random.randrange(200))])
+        records.append(Record(base + n, first + random.randrange(-50, 5000), key, value))
+    return Batch(
+        base_offset=base,
+        epoch=random.randrange(1 << 20),
+        last_delta=len(records) - 1,
+        base_timestamp=first,
+        max_timestamp=max(r.timestamp for r in records),
+        producer_id=random.choice([-1, random.randrange(1 << 40)]),
+        producer_epoch=random.choice([-1, 7]),
+        base_sequence=random.choice([-1, 2**31 - 1]),
+        records=tuple(records),
+    )
+
+
+def layout(solution: Solution) -> None:
+    """What is sealed is Kafka's format 2, byte for byte; and back."""
+    batch, random = solution.module("batch"), Random(1)
+    for _ in range(60):
+        drawn = draw_batch(random)
+        expected = codec.seal(drawn)
+        got = batch.seal(drawn)
+        require(got == expected, f"seal({drawn})", expected.hex(" "), got.hex(" "))
+        expect(batch.unseal(expected), drawn, "unseal(seal(batch))")
+
+
+def damage(solution: Solution) -> None:
+    """One bit anywhere from the length on, or a few bytes too few: no batch. But base offset and epoch may change."""
+    batch, random = solution.module("batch"), Random(2)
+    for _ in range(40):
+        blob = codec.seal(draw_batch(random))
+        for _ in range(6):
+            bit = 8 * 16 + random.randrange(8 * (len(blob) - 16))
+            flipped = bytearray(blob)
+            flipped[bit // 8] ^= 1 << bit % 8
+            _refuses(batch, bytes(flipped), f"bit {bit} of {len(blob)} bytes flipped")
+        for cut in (random.randrange(len(blob)), len(blob) - 1, 11, 60):
+            _refuses(batch, blob[:cut], f"{cut} of {len(blob)} bytes")
+        base, epoch = random.randrange(1 << 50), random.randrange(1 << 30)
+        moved = batch.stamped(blob, base, epoch)
+        expected = codec.place(blob, base, epoch)
+        require(
+            moved == expected,
+            f"stamped(blob, {base}, {epoch}): two fields change, and nothing else",
+            expected[:21].hex(" "),
+            moved[:21].hex(" "),
+        )
+
+
+def _refuses(batch: Any, blob: bytes, what: str) -> None:
+    try:
+        batch.unseal(blob)
+    except Exception as refusal:  # from another process, it is a class of the same name
+        if type(refusal).__name__ == Corrupt.__name__:
+            return
+        raise
+    raise Wrong(f"unseal took a damaged batch: {what}", "Corrupt", "a batch")
+
+
+# -- laws -------------------------------------------------------------------------------------------------------------
+
+
+def law(
+    weights: dict[str, int],
+    *,
+    configs: tuple[LogConfig, ...] = SIZES,
+    steps: int = 60,
+    times: int = 6,
+) -> Callable[[Solution], None]:
+    """Random programs of such steps, over logs of such sizes; at the end everything is read."""
+
+    def check(solution: Solution) -> None:
+        for seed in range(times):
+            for config in configs:
+                storage = CheckedStorage(solution, config, seed)
+                program(storage, steps, weights)
+                storage.read_all()
+
+    return check
+
+
+QUIET = {"produce": 8, "fetch": 8, "look up": 4, "time": 2, "read all": 1}
+CRASHES = {"produce": 12, "fetch": 3, "crash": 2, "kill": 1, "time": 2, "read all": 1}
+RETENTION = (
+    LogConfig(segment_bytes=400, index_interval=100, retention_bytes=1500),
+    LogConfig(segment_bytes=300, index_interval=100, retention_time=300 * MS),
+)
+COMPACTION = (
+    LogConfig(segment_bytes=500, index_interval=100, compact=True, delete_retention=500 * MS),
+    LogConfig(segment_bytes=200, index_interval=50, compact=True, delete_retention=200 * MS),
+)
+
+
+def large_batches(solution: Solution) -> None:
+    """Batches of 300 records in a segment of 100 kB: neither counts nor positions fit into the smallest integers."""
+    storage = CheckedStorage(solution, LogConfig(segment_bytes=1_000_000), 1)
+    for n in range(4):
+        storage.produce([f"value {n}" + "x" * 70] * 300)
+    storage.advance(200 * MS)
+    for go_on in (storage.read_all, storage.kill):
+        go_on()
+        storage.fetch(storage.random.randrange(900, 1200))
+
+
+def retention_works(solution: Solution) -> None:
+    """Old segments really go, and the last records stay."""
+    storage = CheckedStorage(solution, LogConfig(segment_bytes=400, retention_bytes=1200), 1)
+    for n in range(40):
+        storage.produce([f"value {n}" + "x" * 60])
+        storage.advance(20 * MS)
+    storage.advance(1 * SECOND)
+    storage.fetch(storage.oracle.end)
+    left = sum(len(k.blob) for k in storage.oracle.batches if k.base >= storage.oracle.start)
+    require(
+        left <= 1200 + 2 * 400 + 200,
+        f"with retention_bytes=1200 and segments of 400, {left} bytes are kept",
+        "at most 2200",
+        left,
+    )
+    storage.advance(5 * SECOND)
+    disk = storage.solo.disk
+    holders = [path for path in disk.files() if b"value 0x" in disk.read(path)]
+    require(
+        not holders,
+        "the log begins behind its first record, which still takes room",
+        "its file is deleted",
+        holders,
+    )
+    storage = CheckedStorage(solution, LogConfig(segment_bytes=400, retention_time=500 * MS), 1)
+    for n in range(20):
+        storage.produce([f"value {n}" + "x" * 60])
+    storage.advance(2 * SECOND)
+    storage.fetch(storage.oracle.end)
+    require(storage.oracle.start > 0, "all is older than retention_time, and nothing goes")
+    require(storage.read_all(), "the active segment went with the old ones", "some records")
+
+
+def one_reason_is_enough(solution: Solution) -> None:
+    """Segments go because they are too many, or because they are old; also in a log that is cleaned."""
+    for why, config in {
+        "with retention_bytes=1200, and a retention_time of an hour": LogConfig(
+            segment_bytes=400, retention_bytes=1200, retention_time=3600 * SECOND
+        ),
+        "with retention_time=500 ms, and retention_bytes of a megabyte": LogConfig(
+            segment_bytes=400, retention_bytes=1_000_000, retention_time=500 * MS
+        ),
+        "with retention_bytes=1200, in a log that is cleaned": LogConfig(
+            segment_bytes=400, retention_bytes=1200, compact=True
+        ),
+    }.items():
+        storage = CheckedStorage(solution, config, 1)
+        for n in range(30):
+            storage.produce([f"value {n}" + "x" * 60], [f"k{n}"])
+        storage.advance(1 * SECOND)
+        storage.fetch(storage.oracle.end)
+        require(storage.oracle.start > 0, f"{why}, nothing goes")
+
+
+def cleaned_bytes_do_not_count(solution: Solution) -> None:
+    """``retention_bytes`` counts the bytes that are there, however soon or late the cleaner comes."""
+    config = LogConfig(segment_bytes=1200, retention_bytes=6000, compact=True)
+    storage = CheckedStorage(solution, config, 1)
+    storage.produce(["the only one"], ["first"])
+    for n in range(10):
+        storage.produce([f"value {n}" + "x" * 1000], ["k"])
+        there = sum(len(record.value or b"") for record in storage.read_all())
+        storage.advance(100 * MS)
+        if there >= 3500:  # with all that a program may write round them, these may be enough
+            return
+        require(
+            any(record.key == b"first" for record in storage.read_all()),
+            f"with retention_bytes=6000, a segment went when cleaning had left {there} bytes of values",
+            steps=storage.steps,
+        )
+
+
+def larger_than_a_segment(solution: Solution) -> None:
+    """Each batch is larger than a segment may be, and has one to itself."""
+    storage = CheckedStorage(solution, LogConfig(segment_bytes=60, retention_bytes=700), 1)
+    for n in range(12):
+        storage.produce([f"value {n}" + "x" * 60])
+        storage.advance(100 * MS)
+        storage.read_all()
+
+
+def small_and_old(solution: Solution) -> None:
+    """Where little is written, a segment is never full; it is rolled when it is old, or nothing would ever go."""
+    config = LogConfig(segment_bytes=100_000, segment_age=200 * MS, retention_time=500 * MS)
+    storage = CheckedStorage(solution, config, 1)
+    for n in range(40):
+        storage.produce([f"value {n}"])
+        storage.advance(50 * MS)
+    storage.fetch(storage.oracle.end)
+    require(
+        storage.oracle.start > 0,
+        "with segment_age=200 ms and retention_time=500 ms, records of 2 s ago are kept",
+    )
+
+
+def no_more_than_promised(solution: Solution) -> None:
+    """No segment is larger than it may be: one more than ``retention_bytes`` are all that is kept, whenever we look."""
+    config = LogConfig(segment_bytes=500, retention_bytes=690)
+    storage = CheckedStorage(solution, config, 1)
+    for n in range(12):
+        storage.produce([f"value {n:02}" + "x" * 260])
+        storage.advance(200 * MS)
+        storage.fetch(storage.oracle.end)
+        left = sum(len(k.blob) for k in storage.oracle.batches if k.base >= storage.oracle.start)
+        require(
+            left < 690 + 500,
+            f"with retention_bytes=690 and segments of 500, {left} bytes are kept",
+            "less than 1190: one segment more than has to be kept",
+            left,
+        )
+
+
+def old_records_in_new_files(solution: Solution) -> None:
+    """A replica that is made anew writes old records into new files: a record's age is its own, not the file's."""
+    storage = CheckedStorage(solution, LogConfig(segment_bytes=400, retention_time=500 * MS), 1)
+    storage.advance(20 * SECOND)
+    for n in range(20):
+        storage.produce([f"value {n}" + "x" * 60], time=n)
+    storage.produce(["new"])
+    storage.advance(200 * MS)
+    storage.fetch(storage.oracle.end)
+    require(
+        storage.oracle.start > 0,
+        "records of 20 s ago, written a moment ago, are kept: they are older than retention_time",
+    )
+
+
+def young_behind_old(solution: Solution) -> None:
+    """A segment is as old as its youngest record: while that is young, the old ones before it stay, too."""
+    storage = CheckedStorage(solution, LogConfig(segment_bytes=400, retention_time=500 * MS), 1)
+    for n in range(16):
+        storage.produce([f"value {n}" + "x" * 60])
+        storage.advance(200 * MS)
+        storage.read_all()
+
+
+def old_though_restarted(solution: Solution) -> None:
+    """After a restart a segment is as old as it was, and its youngest record as young."""
+    config = LogConfig(
+        segment_bytes=100_000, segment_age=400 * MS, retention_time=500 * MS, index_interval=100
+    )
+    storage = CheckedStorage(solution, config, 1)
+    for _ in range(12):
+        storage.advance(200 * MS)
+        storage.kill()
+    storage.fetch(storage.oracle.end)
+    require(
+        storage.oracle.start > 0,
+        "with segment_age=400 ms, retention_time=500 ms and a restart every 200 ms, records of 2 s ago are kept",
+    )
+    config = LogConfig(segment_bytes=700, index_interval=100, retention_time=5 * SECOND)
+    storage = CheckedStorage(solution, config, 1)
+    storage.advance(20 * SECOND)
+    storage.produce(["young"])
+    for n in range(20):
+        storage.produce([f"value {n}" + "x" * 60], time=n)
+    storage.read_all()
+    storage.kill()
+    storage.advance(200 * MS)
+    try:
+        storage.read_all()
+    except Wrong as wrong:  # all was found a moment ago: old segments went from behind a young one
+        wrong.code = "LOG-S5"
+        raise
+
+
+def compaction_works(solution: Solution) -> None:
+    """Old values go. An old tombstone may go, too, and need not."""
+    config = LogConfig(segment_bytes=500, compact=True, delete_retention=300 * MS)
+    storage = CheckedStorage(solution, config, 1)
+    for n in range(60):
+        storage.produce([f"value {n}" + "x" * 20], [("k0", "k1", "k2", "k3", "")[n % 5]])
+        storage.advance(5 * MS)
+    storage.produce([""], ["k0"])
+    storage.produce([f"filler {n}" + "x" * 90 for n in range(4)], ["a", "b", "c", "d"])
+    for n in range(14):
+        storage.produce([f"last {n}" + "x" * 90], [f"z{n}"])
+    storage.advance(1 * SECOND)
+    records = storage.read_all()
+    tail = storage.oracle.end - 12  # about what fits into two segments
+    keys = [r.key for r in records if r.offset < tail]
+    require(len(keys) == len(set(keys)), "an old value of a key is still there", got=keys)
+
+
+def without_a_key(solution: Solution) -> None:
+    """A record without a key is nobody's old value: it stays."""
+    config = LogConfig(segment_bytes=300, compact=True, delete_retention=200 * MS)
+    for seed in range(3):
+        storage = CheckedStorage(solution, config, seed)
+        for n in range(16):
+            key = storage.random.choice([None, "k", f"u{n}"])
+            storage.produce([f"value {n}" + "x" * 40, f"more {n}"], [key, None if n % 3 else "k"])
+            storage.advance(30 * MS)
+        storage.advance(300 * MS)
+        storage.read_all()
+
+
+def early_tombstones(solution: Solution) -> None:
+    """A consumer that is a little behind still reads that the key is gone."""
+    config = LogConfig(segment_bytes=200, compact=True, delete_retention=1 * SECOND)
+    storage = CheckedStorage(solution, config, 1)
+    storage.produce(["old"], ["k"])
+    storage.produce([""], ["k"])
+    for n in range(8):
+        storage.produce([f"value {n}" + "x" * 60], [f"z{n}"])
+    storage.advance(500 * MS)
+    records = storage.read_all()
+    require(
+        any(r.key == b"k" and r.value is None for r in records),
+        "a tombstone went before its retention was over",
+    )
+
+
+class Fading:
+    """A disk whose power is about to fail: so many syncs are still done."""
+
+    def __init__(self, disk: Any) -> None:
+        self._disk = disk
+        self.syncs = math.inf
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._disk, name)
+
+    def sync(self, *paths: str) -> None:
+        self.syncs -= 1
+        if self.syncs >= 0:
+            self._disk.sync(*paths)
+
+
+def deleted_for_good(solution: Solution) -> None:
+    """The power fails at each sync of a round of cleaning. A tombstone must not go before the value that it ends."""
+    for syncs in range(1, 7):
+        config = LogConfig(segment_bytes=200, compact=True, delete_retention=500 * MS)
+        storage = CheckedStorage(solution, config, 1)
+        disk = Fading(storage.solo.disk)
+        storage.solo.disk = disk  # type: ignore[assignment]
+        storage.restart()
+        storage.advance(1 * SECOND)
+        for value in ("old", ""):
+            storage.produce([value], ["k"], time=0)
+            for n in range(2):
+                storage.produce([f"value {n}" + "x" * 60], [f"{value}{n}"])
+        disk.syncs = syncs
+        storage.advance(150 * MS)
+        disk.syncs = math.inf
+        storage.steps.append(f"the disk has done {syncs} of the syncs of that time")
+        storage.crash()
+        if not any(r.key == b"k" and r.value is None for r in storage.read_all()):
+            back = [r.value for r in storage.read_all() if r.key == b"k"]
+            why = "a key was deleted; its tombstone is gone, and its old value is still there"
+            require(not back, why, "no record of the key", back, steps=storage.steps)
+
+
+class Watched:
+    """A disk that copies its files before each sync at which names have changed: so a process that dies leaves them."""
+
+    def __init__(self, disk: Any, files: Files) -> None:
+        self._disk, self._files = disk, files
+        self._names: list[str] | None = None
+        self.left: list[Files] = []
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._disk, name)
+
+    def watch(self) -> None:
+        self._names = self._files.files()
+
+    def sync(self, *paths: str) -> None:
+        if self._names not in (None, self._files.files()):
+            self.left.append(deepcopy(self._files))
+            self.watch()
+        self._disk.sync(*paths)
+
+
+def _watched(solution: Solution, config: LogConfig) -> tuple[CheckedStorage, Watched]:
+    storage = CheckedStorage(solution, config, 1)
+    disk = Watched(storage.solo.disk, storage.solo.files)
+    storage.solo.disk = disk  # type: ignore[assignment]
+    storage.restart()
+    return storage, disk
+
+
+def _back_to(storage: CheckedStorage, left: Files) -> None:
+    vars(storage.solo.files).update(vars(left))
+    storage.solo.timers.clear()
+    storage.steps[-1] = "time passes, until files have come or gone, and a sync is about to begin"
+
+
+def gone_twice(solution: Solution) -> None:
+    """The process dies before it syncs that old segments are gone. The next one tells of it, and the power fails."""
+    storage, disk = _watched(solution, LogConfig(segment_bytes=400, retention_time=400 * MS))
+    for n in range(3):
+        storage.produce([f"value {n}" + "x" * 100])
+    storage.advance(350 * MS)
+    disk.watch()
+    storage.advance(200 * MS)
+    if not disk.left:
+        return
+    _back_to(storage, disk.left[0])
+    storage.oracle.kill()
+    storage.step("the process is killed, and starts", storage.solo.start())
+    storage.fetch(storage.oracle.end)
+    storage.crash()
+    storage.fetch(storage.oracle.end)
+
+
+def half_renamed(solution: Solution) -> None:
+    """The power fails before each sync of a round of cleaning, and keeps the first so many changes of names."""
+    config = LogConfig(segment_bytes=1500, index_interval=100, compact=True)
+    for moment, names in product(range(3), range(1, 6)):
+        storage, disk = _watched(solution, config)
+        _one_old_value(storage)
+        disk.watch()
+        storage.advance(150 * MS)
+        if moment >= len(disk.left):
+            return
+        _back_to(storage, disk.left[moment])
+        storage.steps.append(f"power fails (at most {names} unsynced changes of names are kept)")
+        storage.oracle.crash()
+        storage.solo.files.crash(lambda size, last: size, partial(min, names))
+        storage.restart()
+        _read_each(storage)
+
+
+def _read_each(storage: CheckedStorage) -> None:
+    for offset in range(storage.oracle.end):
+        storage.fetch(offset, 1)
+
+
+def _one_old_value(storage: CheckedStorage) -> None:
+    """Fill a segment of 1,500 bytes, with an old value in its middle, and begin the next one."""
+    for n in range(6):
+        storage.produce(["x" * 250], ["k" if n in (1, 2) else f"u{n}"])
+
+
+def empty_values(solution: Solution) -> None:
+    """An empty value is a value, and its record no tombstone."""
+    storage = CheckedStorage(
+        solution, LogConfig(segment_bytes=200, compact=True, delete_retention=0), 1
+    )
+    record = Record(0, storage.solo.time, b"k", b"")
+    blob = codec.seal(structs.replace(codec.batch_of(["-"], ["k"], 0), records=(record,)))
+    storage.ask("produce an empty value", Produce(0, PARTITION, ALL, blob))
+    for n in range(8):
+        storage.produce([f"value {n}" + "x" * 60], [f"z{n}"])
+    storage.advance(500 * MS)
+    kept = [r for r in storage.read_all() if r.key == b"k"]
+    require(kept, "the newest value of a key is empty, and went as a tombstone goes")
+
+
+def cleaned_at_its_end(solution: Solution) -> None:
+    """An old tombstone ends the segment before the active one. Cleaning may leave a gap there, and a start sees it."""
+    config = LogConfig(segment_bytes=300, compact=True, delete_retention=100 * MS)
+    storage = CheckedStorage(solution, config, 1)
+    storage.produce(["stays"], ["a"])
+    storage.produce([""], ["k"])
+    storage.produce(["x" * 200], ["b"])
+    storage.advance(400 * MS)
+    storage.crash()
+    storage.read_all()
+
+
+def rot(solution: Solution) -> None:
+    """A bit flips in an old segment: what follows it is not thrown away, and nobody makes the damage look sound."""
+    for seed in range(8):
+        storage = CheckedStorage(solution, LogConfig(segment_bytes=400, index_interval=100), seed)
+        for n in range(24):
+            storage.produce([f"value {n}" + "x" * 50])
+        storage.advance(200 * MS)
+        storage.rot(storage.random.randrange(3, 9))
+        if seed % 2:
+            storage.crash()
+        for batch in storage.oracle.batches[12:]:
+            require(
+                storage.fetch(batch.base),
+                f"one bit rotted before offset 9, and nothing is left at {batch.base}",
+                code="LOG-S3",
+            )
+        for batch in storage.oracle.batches[:12]:
+            storage.fetch(batch.base)
+
+
+def rot_where_it_grows(solution: Solution) -> None:
+    """A bit flips before the recovery point, in the segment that grows: to refuse to start is right, and so is to go on
+    as if nothing was; to cut there is not."""
+    for seed in range(8):
+        config = LogConfig(segment_bytes=100_000, index_interval=100_000)
+        storage = CheckedStorage(solution, config, seed)
+        for n in range(8):
+            storage.produce([f"value {n}" + "x" * 50])
+        storage.advance(200 * MS)
+        storage.rot(storage.random.randrange(1, 5))
+        if not storage.comes_back(lambda size, last: 0):
+            continue
+        storage.produce(["after"])
+        for batch in storage.oracle.batches[5:]:
+            try:
+                found = storage.fetch(batch.base)
+            except Wrong:  # whatever came instead
+                found = b""
+            require(
+                found,
+                f"one bit rotted before offset 5, and the batch at {batch.base} is gone",
+                "all that was promised; or a broker that does not start (DamagedFile)",
+                code="LOG-S3",
+            )
+
+
+def the_dead_stay_dead(solution: Solution) -> None:
+    """A batch is torn, and one behind it is whole. What recovery cuts off stays away, whatever the next crash does."""
+    for seed in range(4):
+        storage = CheckedStorage(solution, LogConfig(segment_bytes=100_000), seed)
+        storage.produce(["promised"])
+        for n in range(2 + seed):
+            storage.produce([f"value {n}"], acks=1)
+        first = len(storage.oracle.batches[1].blob)
+        # Of the first batch that was not promised a part is there; the others, of the same size, are whole.
+        torn = iter((first // 2,))
+        storage.comes_back(_some_of(first, torn))
+        storage.produce(["value x"], acks=1)
+        # A truncation is a write of size 1: it had not reached the disk, and what came after it had.
+        storage.comes_back(lambda size, last: 0 if size == 1 else size)
+        storage.read_all()
+
+
+def _some_of(batch: int, left: Iterator[int]) -> Keep:
+    """Of writes of that size, so much is left; of those for which nothing is said, and of others, everything."""
+    return lambda size, last: next(left, size) if size == batch else size
+
+
+def torn_beside_the_batches(solution: Solution) -> None:
+    """Two batches behind the recovery point are whole. Of the small writes beside them, an index's, one is torn."""
+    for kept in range(2, 16):
+        storage = CheckedStorage(solution, LogConfig(segment_bytes=100_000, index_interval=50), 1)
+        storage.produce(["promised"] * 300)
+        storage.advance(150 * MS)
+        for n in range(2):
+            storage.produce([f"value {n}"], acks=1)
+        has_started = storage.comes_back(_small_ones_torn(kept))
+        why = "the power has failed, no bit has rotted, and the broker refuses to start"
+        require(has_started, why, code="LOG-S3", steps=storage.steps)
+        storage.produce(["after"])
+        storage.read_all()
+
+
+def torn_after_cleaning(solution: Solution) -> None:
+    """A small write of the cleaner is torn: the index of a cleaned segment is new, and before the recovery point."""
+    for kept in range(2, 16):
+        config = LogConfig(segment_bytes=1500, index_interval=100, compact=True)
+        storage = CheckedStorage(solution, config, 1)
+        _one_old_value(storage)
+        storage.advance(150 * MS)
+        if storage.comes_back(_small_ones_torn(kept)):
+            storage.produce(["after"])
+            _read_each(storage)
+
+
+def _small_ones_torn(kept: int) -> Keep:
+    """Of each write that is smaller than a batch, and not the last of its file, so many bytes are left."""
+    return lambda size, last: size if last or size >= HEADER.size else min(size, kept)
+
+
+def rot_and_clean(solution: Solution) -> None:
+    """The cleaner writes batches anew. What it reads may be damaged, and must not come out sound."""
+    for seed in range(8):
+        config = LogConfig(segment_bytes=400, compact=True)
+        storage = CheckedStorage(solution, config, seed)
+        for n in range(6):
+            storage.produce([f"value {n}" + "x" * 40, f"other {n}" + "x" * 40], ["k", f"o{n}"])
+        storage.rot(1)
+        for n in range(6):
+            storage.produce([f"value {n}" + "x" * 40], ["k"])
+        storage.advance(300 * MS)
+        for batch in storage.oracle.batches:
+            if batch.base >= storage.oracle.start:
+                storage.fetch(batch.base)
+
+
+# -- what replication needs -------------------------------------------------------------------------------------------
+
+
+def cut_and_begun_anew(solution: Solution) -> None:
+    """A follower's log: batches come with offsets, tails are cut, the log begins elsewhere; and crashes in between."""
+    random = Random(4)
+    for config in (LogConfig(segment_bytes=300, index_interval=100), LogConfig(index_interval=100)):
+        for _ in range(20):
+            solo = Bench(Node)
+            log = solution.module("commitlog").open_log(solo.disk, PARTITION, config)
+            expected: list[bytes] = []
+            start = made = 0
+            for _ in range(40):
+                end = codec.opened(expected[-1]).next_offset if expected else start
+                kind = random.choice(
+                    ["append"] * 6 + ["cut", "cut", "tend", "flush", "crash", "anew"]
+                )
+                if kind == "append":
+                    made += 1
+                    values = [f"{made}.{n}" + "x" * random.choice([0, 40]) for n in range(3)]
+                    blob = codec.seal(codec.batch_of(values[: random.choice([1, 3])], [], made))
+                    gap = random.choice([0, 0, 0, 2])
+                    expected.append(codec.place(blob, end + gap, made))
+                    log.append_copy(solo.disk, expected[-1])
+                elif kind == "cut" and expected:
+                    keep = random.randrange(len(expected) + 1)
+                    at = codec.opened(expected[keep]).base_offset if keep < len(expected) else end
+                    log.truncate(solo.disk, at)
+                    del expected[keep:]
+                elif kind == "anew" and random.random() < 0.3:
+                    start, expected = end + 5, []
+                    log.restart_at(solo.disk, start)
+                elif kind == "tend":
+                    log.tend(solo.disk, 0)
+                elif kind == "flush":
+                    log.flush(solo.disk)
+                elif kind == "crash":
+                    log.flush(solo.disk)
+                    unsynced = []
+                    if expected and random.random() < 0.5:
+                        unsynced = [codec.place(expected[-1], end, made)]
+                        log.append_copy(solo.disk, *unsynced)
+                    solo.files.crash(
+                        lambda size, last: random.choice([0, size // 2, 0]), lambda count: 0
+                    )
+                    log = solution.module("commitlog").open_log(solo.disk, PARTITION, config)
+                    if log.end > end:  # who syncs each copy at once has lost nothing
+                        expected += unsynced
+                _same_log(solo, log, expected, start, kind)
+
+
+def _copy(offset: int, time: int, value: str = "v", key: str | None = None) -> bytes:
+    return codec.place(codec.seal(codec.batch_of([value], [key], time)), offset, 0)
+
+
+def torn_further_down(solution: Solution) -> None:
+    """A log ends before its old recovery point: it was cut in a gap, or was empty and began anew at a lower offset."""
+    open_log = solution.module("commitlog").open_log
+    for is_cut in (True, False):
+        solo = Bench(Node)
+        log = open_log(solo.disk, PARTITION, LogConfig())
+        if is_cut:
+            for offset in (0, 50):
+                log.append_copy(solo.disk, _copy(offset, 0))
+            log.tend(solo.disk, 0)
+            log.truncate(solo.disk, 50)
+        else:
+            for start in (50, 30):
+                log.tend(solo.disk, 0)
+                log.restart_at(solo.disk, start)
+        end = log.end
+        expected = [_copy(0, 0)] * is_cut + [_copy(end, 0)]
+        log.append_copy(solo.disk, expected[-1])
+        log.flush(solo.disk)
+        log.append_copy(solo.disk, torn := _copy(end + 1, 0))
+        solo.files.crash(lambda size, last: size // 2, lambda count: count)
+        log = open_log(solo.disk, PARTITION, LogConfig())
+        _same_log(solo, log, expected + [torn] * (log.end > end + 1), 0, "crash")
+
+
+def cut_to_nothing(solution: Solution) -> None:
+    """A segment that was cut to nothing has no age: the batch that comes much later is its first."""
+    solo = Bench(Node)
+    config = LogConfig(retention_time=60 * SECOND)
+    log = solution.module("commitlog").open_log(solo.disk, PARTITION, config)
+    log.append_copy(solo.disk, _copy(0, 0))
+    log.truncate(solo.disk, 0)
+    log.append_copy(solo.disk, late := _copy(0, 20 * SECOND))
+    log.tend(solo.disk, 20 * SECOND)
+    _same_log(solo, log, [late], 0, "tend")
+
+
+def cut_in_a_gap(solution: Solution) -> None:
+    """A log is cut in a gap that cleaning may have left. A read in that gap finds nothing, and is no error."""
+    solo = Bench(Node)
+    config = LogConfig(segment_bytes=300, compact=True, delete_retention=0)
+    log = solution.module("commitlog").open_log(solo.disk, PARTITION, config)
+    for offset, value in enumerate(("stays", "", "", "x" * 200)):
+        log.append_copy(solo.disk, _copy(offset, 0, value, f"k{offset}"))
+    log.tend(solo.disk, 1 * SECOND)
+    log.truncate(solo.disk, 2)
+    for offset in range(log.end + 1):
+        found = log.read(solo.disk, offset, 400)
+        why = f"a cleaned log was cut, ends at {log.end}, and is read at {offset}"
+        require(found is not None, why, 'batches, or b""', found)
+
+
+def copies_do_not_overlap(solution: Solution) -> None:
+    """A copy that begins before the end of the log is refused: there is something at its offset already."""
+    solo = Bench(Node)
+    log = solution.module("commitlog").open_log(solo.disk, PARTITION, LogConfig())
+    copies = [codec.place(codec.seal(codec.batch_of([f"{n}"], [], n)), n, 0) for n in range(3)]
+    for copy in copies:
+        log.append_copy(solo.disk, copy)
+    for offset, copy in enumerate(copies):
+        _refuses_copy(solo, log, copy, f"the log ends at 3, and a copy of offset {offset} came")
+
+
+def copies_are_checked(solution: Solution) -> None:
+    """A batch arrives at a follower, too."""
+    solo = Bench(Node)
+    log = solution.module("commitlog").open_log(solo.disk, PARTITION, LogConfig())
+    copy = codec.seal(codec.batch_of(["sound"], [], 1)).replace(b"sound", b"round")
+    _refuses_copy(solo, log, copy, "append_copy got a batch that does not fit its CRC")
+
+
+def _refuses_copy(solo: Bench, log: Any, copy: bytes, why: str) -> None:
+    try:
+        log.append_copy(solo.disk, copy)
+    except Exception as refusal:  # from another process, it is a class of the same name
+        if type(refusal).__name__ == Corrupt.__name__:
+            return
+        raise
+    raise Wrong(why, "Corrupt", "taken")
+
+
+def _same_log(solo: Bench, log: Any, expected: list[bytes], start: int, kind: str) -> None:
+    end = codec.opened(expected[-1]).next_offset if expected else start
+    at = log.start
+    found: list[bytes] = []
+    while at < log.end and (data := log.read(solo.disk, at, 400)):
+        found += codec.split(data)
+        at = codec.opened(found[-1]).next_offset
+    require(
+        found == expected and (log.end == end or not expected),
+        f"after {kind!r} the log is not what was appended and not cut",
+        [(codec.opened(b).base_offset, codec.opened(b).next_offset) for b in expected],
+        [(codec.opened(b).base_offset, codec.opened(b).next_offset) for b in found],
+        "LOG-S3",
+    )
+
+
+# -- the price --------------------------------------------------------------------------------------------------------
+
+
+class Metered:
+    """A disk that counts what is read."""
+
+    def __init__(self, disk: Any) -> None:
+        self._disk = disk
+        self.bytes = 0
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._disk, name)
+
+    def read(self, path: str, start: int = 0, length: int | None = None) -> bytes:
+        data: bytes = self._disk.read(path, start, length)
+        self.bytes += len(data)
+        return data
+
+
+def _metered(solution: Solution, config: LogConfig) -> tuple[CheckedStorage, Metered]:
+    storage = CheckedStorage(solution, config, 1)
+    meter = Metered(storage.solo.disk)
+    storage.solo.disk = meter  # type: ignore[assignment]
+    storage.restart()
+    return storage, meter
+
+
+def price(solution: Solution) -> None:
+    """Finding a record, by offset or by time, and starting again: a few kilobytes, whatever the size of the log."""
+    for segment_bytes in (60_000, 100_000):  # the large segment is closed; it grows
+        _price(*_metered(solution, LogConfig(segment_bytes=segment_bytes, index_interval=1000)))
+
+
+def _price(storage: CheckedStorage, meter: Metered) -> None:
+    for n in range(400):
+        storage.produce([f"value {n}" + "x" * 100])
+        storage.solo.advance(1 * MS)
+    storage.advance(200 * MS)
+    size = sum(len(kept.blob) for kept in storage.oracle.batches)
+    costs = {}
+    for what, act in (
+        ("a read by offset", lambda: storage.fetch(storage.random.randrange(400), 500)),
+        ("a look-up by time", lambda: storage.look_up(storage.random.randrange(400 * MS))),
+    ):
+        before = meter.bytes
+        for _ in range(20):
+            act()
+        costs[what] = (meter.bytes - before) // 20
+    storage.advance(200 * MS)
+    storage.oracle.kill()
+    before = meter.bytes
+    storage.solo.start()
+    costs["a start after all had been synced"] = meter.bytes - before
+    for what, cost in costs.items():
+        limit = 20_000 if what.startswith("a start") else 4_000
+        require(cost <= limit, f"{what} took {cost:,} of {size:,} bytes", f"{limit:,}", cost)
+
+
+def price_of_many_segments(solution: Solution) -> None:
+    """Finding the newest record does not scan the forty segments before it."""
+    storage, meter = _metered(solution, LogConfig(segment_bytes=600, index_interval=1000))
+    for n in range(320):
+        storage.produce(["v"], time=n + 1)
+    for what, act in (
+        ("a read by offset", lambda: storage.fetch(storage.oracle.end - 1, 500)),
+        ("a look-up by time", lambda: storage.look_up(320)),
+    ):
+        before = meter.bytes
+        act()
+        cost = meter.bytes - before
+        require(cost <= 10_000, f"{what} in 40 small segments took {cost:,} bytes", "10,000", cost)

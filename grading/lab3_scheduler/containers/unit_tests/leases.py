@@ -1,0 +1,186 @@
+"""Exams of leases and late binding: functions of values."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Sequence
+from typing import Any
+
+from msgspec import structs
+
+from distlab.core import MS
+from distlab.core.codec import encode
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import require
+from grading.lab3_scheduler.containers.cluster import KEY
+from labs.lab3_scheduler import cluster as p
+from labs.lab3_scheduler.scheduling import ANY, Ask, Resources
+
+SMALL = Resources(1024, 1)
+LEASE = p.Lease((1 << 40) | 7, "app-1", 1, "node-1", 3, SMALL, "", 500 * MS, 1)
+TASK = p.Task("t1")
+
+
+# -- leases -----------------------------------------------------------------------------------------------------------
+
+
+def hmac_sha256(key: bytes, text: bytes) -> bytes:
+    """RFC 2104, written out: H(K xor opad, H(K xor ipad, text)), with K padded to a block of 64 bytes."""
+    padded = key.ljust(64, b"\0")
+    inner = hashlib.sha256(bytes(b ^ 0x36 for b in padded) + text).digest()
+    return hashlib.sha256(bytes(b ^ 0x5C for b in padded) + inner).digest()
+
+
+def signature(solution: Solution) -> None:
+    """A lease's signature is HMAC-SHA-256 of its encoding."""
+    got = solution.module("leases").sign(KEY, LEASE)
+    expected = p.SignedLease(LEASE, hmac_sha256(KEY, encode(LEASE)))
+    require(
+        got == expected,
+        "sign(key, lease) is not the lease with HMAC-SHA-256 of its encoding under the key",
+        expected.mac.hex(),
+        getattr(got, "mac", got),
+    )
+
+
+def faults(solution: Solution) -> None:
+    """``leases.fault`` of forged, foreign and expired leases; and of leases with several faults, the first."""
+    fault = solution.module("leases").fault
+    good = p.SignedLease(LEASE, hmac_sha256(KEY, encode(LEASE)))
+    other: dict[str, Any] = {
+        "container": LEASE.container + 1,
+        "app": "app-2",
+        "attempt": 2,
+        "node": "node-2",
+        "life": 4,
+        "resources": Resources(8192, 8),
+        "label": "gpu",
+        "expiry": LEASE.expiry * 10,
+        "epoch": 2,
+    }
+    forged = {
+        name: structs.replace(good, lease=structs.replace(LEASE, **{name: value}))
+        for name, value in other.items()
+    }
+    cases = [("a good lease", good, "node-1", 3, 1, 0, "")]
+    cases += [
+        (
+            f"another {name} written into it",
+            lease,
+            "node-2" if name == "node" else "node-1",
+            3,
+            1,
+            0,
+            p.BAD_SIGNATURE,
+        )
+        for name, lease in forged.items()
+    ]
+    cases += [
+        ("no signature", p.SignedLease(LEASE, b""), "node-1", 3, 1, 0, p.BAD_SIGNATURE),
+        (
+            "half a signature",
+            p.SignedLease(LEASE, good.mac[:16]),
+            "node-1",
+            3,
+            1,
+            0,
+            p.BAD_SIGNATURE,
+        ),
+        ("for another node", good, "node-2", 3, 1, 0, p.WRONG_NODE),
+        ("for an earlier life", good, "node-1", 4, 1, 0, p.OLD_LIFE),
+        ("for a later life", good, "node-1", 2, 1, 0, p.OLD_LIFE),
+        ("of an RM that was replaced", good, "node-1", 3, 2, 0, p.OLD_EPOCH),
+        ("of an RM newer than we know", good, "node-1", 3, 0, 0, ""),
+        ("just in time", good, "node-1", 3, 1, LEASE.expiry - 1, ""),
+        ("just too late", good, "node-1", 3, 1, LEASE.expiry, p.EXPIRED),
+        (
+            "forged, for another node, too late",
+            forged["app"],
+            "node-2",
+            4,
+            2,
+            LEASE.expiry,
+            p.BAD_SIGNATURE,
+        ),
+        ("for another node, life and RM", good, "node-2", 4, 2, LEASE.expiry, p.WRONG_NODE),
+        ("for another life, of another RM", good, "node-1", 4, 2, LEASE.expiry, p.OLD_LIFE),
+        ("of another RM, too late", good, "node-1", 3, 2, LEASE.expiry, p.OLD_EPOCH),
+    ]
+    for name, signed, node, life, epoch, time, expected in cases:
+        got = fault(signed, KEY, node, life, epoch, time)
+        require(got == expected, f"leases.fault of a lease: {name}", repr(expected), repr(got))
+
+
+# -- late binding -----------------------------------------------------------------------------------------------------
+
+
+def sizes_and_labels(solution: Solution) -> None:
+    """``binding.choose`` takes only tasks of the lease's size and label."""
+    choose = solution.module("binding").choose
+    small, large = Resources(1024, 1), Resources(2048, 2)
+    cases = [
+        ("one that is too large", [p.Task("a", capability=large)], None),
+        ("one that is smaller", [p.Task("a", capability=Resources(512, 1))], None),
+        ("one that needs more cores", [p.Task("a", capability=Resources(1024, 2))], None),
+        ("one of another label", [p.Task("a", label="gpu")], None),
+        ("nothing", [], None),
+        ("one that suits behind others", [p.Task("a", capability=large), p.Task("b", label="gpu"), p.Task("c")], "c"),
+        ("an urgent one that is too large", [p.Task("a", capability=large, priority=-1), p.Task("b")], "b"),
+    ]  # fmt: skip
+    check_choices(choose, structs.replace(LEASE, resources=small), cases)
+
+
+def whose_data_is_there(solution: Solution) -> None:
+    """``binding.choose`` goes by priority, then by the preferred node, then by order."""
+    choose = solution.module("binding").choose
+    here, there = "node-1", "node-2"
+    cases = [
+        ("none prefers it", [p.Task("a"), p.Task("b")], "a"),
+        ("the second prefers it", [p.Task("a"), p.Task("b", prefers=here)], "b"),
+        ("the first prefers another one", [p.Task("a", prefers=there), p.Task("b")], "a"),
+        ("both prefer it", [p.Task("a", prefers=here), p.Task("b", prefers=here)], "a"),
+        ("the second is more urgent", [p.Task("a", prefers=here, priority=2), p.Task("b", prefers=there)], "b"),
+        ("equally urgent", [p.Task("a", prefers=there, priority=1), p.Task("b", prefers=here, priority=1)], "b"),
+    ]  # fmt: skip
+    check_choices(choose, LEASE, cases)
+
+
+def check_choices(
+    choose: Any, lease: p.Lease, cases: Sequence[tuple[str, list[p.Task], str | None]]
+) -> None:
+    for name, waiting, expected in cases:
+        got = choose(list(waiting), lease)
+        require(
+            (got.name if got is not None else None) == expected,
+            f"binding.choose among tasks: {name}",
+            expected,
+            got and got.name,
+        )
+
+
+def alike_ones_are_counted(solution: Solution) -> None:
+    """``binding.asks_for`` makes one ask of all tasks that want the same."""
+    large = Resources(2048, 2)
+    waiting = [
+        p.Task("a"),
+        p.Task("b", steps=99),
+        p.Task("c", capability=large),
+        p.Task("d", prefers="node-2"),
+        p.Task("e", label="gpu"),
+        p.Task("f", priority=1),
+        p.Task("g", prefers="node-2"),
+    ]
+    expected = {
+        Ask(SMALL, 2),
+        Ask(large, 1),
+        Ask(SMALL, 2, location="node-2"),
+        Ask(SMALL, 1, label="gpu"),
+        Ask(SMALL, 1, priority=1, location=ANY),
+    }
+    got = solution.module("binding").asks_for(waiting)
+    require(
+        set(got) == expected and len(got) == len(expected),
+        "what to ask for, for seven tasks that wait",
+        repr(expected),
+        repr(got),
+    )

@@ -1,0 +1,321 @@
+"""Exams of the ResourceManager, without nodes and masters."""
+
+from __future__ import annotations
+
+from distlab.core import MS
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import MOMENT, Bench, expect, require, sent
+from grading.lab3_scheduler.containers.cluster import KEY
+from grading.lab3_scheduler.containers.unit_tests.leases import SMALL
+from labs.lab3_scheduler import cluster as p
+from labs.lab3_scheduler.failover import app_key, epoch_key, over_key
+from labs.lab3_scheduler.scheduling import DUPLICATE, Ask, Resources
+
+ROUNDS = 10
+"""Heartbeats that an RM may take to grant what fits: it need not fill a node at the first one."""
+
+ROOM = Resources(2048, 2)
+
+# -- the RM -----------------------------------------------------------------------------------------------------------
+
+
+class ManagerBench(Bench):
+    """A ResourceManager with one node of 2 GiB and two cores, whose messages and those of masters the exam sends."""
+
+    def __init__(self, solution: Solution) -> None:
+        config = p.ManagerConfig(KEY)
+        super().__init__(solution.module("manager").ResourceManager, config, "rm")
+        self.advance(config.election + 2 * config.recovery)  # the first RM may be a new one, too
+        self.deliver(p.RegisterNode(1, ROOM, "rack", ""), "node-1")
+        self.epoch = 1
+        self.beats = 0
+        self.numbers: dict[str, int] = {}
+        self.epochs: dict[str, int] = {}
+
+    def register(self, app: str) -> None:
+        said = sent(self.deliver(p.RegisterMaster(app, "default"), f"master of {app}"))
+        self.epochs[app] = getattr(said[0], "epoch", 1) if said else 1
+
+    def beat(self, running: tuple[int, ...] = (), *completed: p.Completed) -> p.NodeAnswer | None:
+        self.beats += 1
+        beat = p.NodeHeartbeat(1, self.epoch, self.beats, running, completed)
+        return next(iter(sent(self.deliver(beat, "node-1"), p.NodeAnswer)), None)
+
+    def allocate(
+        self, app: str, count: int, release: tuple[int, ...] = (), repeat: bool = False
+    ) -> list[int]:
+        """Send ``Allocate`` for ``count`` small containers. Returns the numbers of those that the answer grants."""
+        self.numbers[app] = self.numbers.get(app, 0) + (not repeat)
+        asks = (Ask(SMALL, count),) if count else ()
+        message = p.Allocate(app, 1, self.epochs[app], self.numbers[app], asks, release)
+        said = sent(self.deliver(message, f"master of {app}"), p.Allocated)
+        return [signed.lease.container for signed in said[0].grants] if said else []
+
+    def get(self, app: str, count: int) -> list[int]:
+        """Ask until ``count`` containers are granted, then for none. Returns their numbers."""
+        got: list[int] = []
+        for _ in range(ROUNDS):
+            got += self.allocate(app, count - len(got))
+            if len(got) >= count:
+                break
+            self.beat()
+        return got + self.allocate(app, 0)
+
+
+def nothing_is_free_before_its_node_says_so(solution: Solution) -> None:
+    """A container's room is free when its node says that it is over, not when it is released, left or unused."""
+    for how in ("given back", "left behind by an application that is over", "not used in time"):
+        rm = ManagerBench(solution)
+        rm.register("old")
+        rm.register("new")
+        mine = tuple(rm.get("old", 2))
+        require(len(mine) == 2, "two containers fit", "2 granted", len(mine))
+        early = rm.allocate("new", 2)
+        if how == "given back":
+            rm.beat(mine)
+            rm.allocate("old", 0, mine)
+        elif how == "not used in time":
+            rm.beat()
+            rm.advance(100 * MS)
+            rm.beat()
+            rm.advance(100 * MS)
+        else:
+            rm.beat(mine)
+            rm.deliver(p.FinishMaster("old", 1), "master of old")
+        running = mine if how != "not used in time" else ()
+        answer = rm.beat(running)
+        early += rm.allocate("new", 2)
+        ordered = () if answer is None else (answer.kill, answer.void)["not" in how]
+        expect(sorted(ordered), sorted(mine), f"two containers are {how}: the node is to end them")
+        answers = []
+        for _ in range(2 * ROUNDS):
+            rm.advance(40 * MS)
+            answers.append(rm.beat(running))
+        expect(
+            sorted({n for one in answers[ROUNDS:] if one for n in (*one.kill, *one.void)}),
+            sorted(mine),
+            f"two containers are {how}, and ten orders to end them were lost: the order is repeated",
+        )
+        early += rm.allocate("new", 2)
+        require(
+            not early,
+            f"two containers are {how}, and their node has not said that they are over",
+            "no room for others",
+            f"{len(early)} granted",
+        )
+        rm.beat((), *(p.Completed(number, p.Exit.UNUSED) for number in mine))
+        late = rm.get("new", 2)
+        require(
+            len(late) == 2,
+            f"two containers are {how}, and their node has said that they are over",
+            "room for two others",
+            f"{len(late)} granted",
+        )
+
+
+def only_ones_own_containers(solution: Solution) -> None:
+    """A master cannot release containers of others, nor finish their applications."""
+    rm = ManagerBench(solution)
+    rm.register("old")
+    rm.register("new")
+    mine = tuple(rm.get("old", 2))
+    rm.allocate("new", 0, (*mine, 12345))
+    answer = rm.beat(mine)
+    require(
+        answer is not None and not answer.kill and not answer.void,
+        "a master gave back containers of another application",
+        "nothing to kill",
+        repr(answer),
+    )
+    rm.deliver(p.FinishMaster("old", 1), "master of new")
+    answer = rm.beat(mine)
+    require(
+        answer is not None and not answer.kill,
+        "a master said that an application of another master is over",
+        "it goes on: nothing to kill",
+        repr(answer),
+    )
+
+
+def counts_in_flight(solution: Solution) -> None:
+    """Counts in ``Allocate`` are absolute: containers that were granted and not told yet are part of them."""
+    rm = ManagerBench(solution)
+    rm.register("a")
+    told: list[int] = []
+    for _ in range(ROUNDS):
+        wanted = 2 - len(told)  # also where both are granted, and nobody was told
+        last = rm.allocate("a", wanted)
+        again = rm.allocate("a", wanted, repeat=True) if last else last
+        expect(sorted(again), sorted(last), "a wish that comes twice is answered alike")
+        told += last
+        if len(told) >= 2:
+            break
+        rm.beat()
+    require(len(told) == 2, "two containers are wanted, and fit", "2 granted", len(told))
+    rm.beat(tuple(told))
+    rm.beat((), *(p.Completed(number, p.Exit.DONE) for number in told))
+    more = rm.allocate("a", 0)
+    require(
+        not more,
+        "two were wanted, two were granted, while the master repeated that it wants two",
+        "2 in all",
+        2 + len(more),
+    )
+
+
+def answers_are_told_once(solution: Solution) -> None:
+    """A lease is told in one answer, not in the next one."""
+    rm = ManagerBench(solution)
+    rm.register("a")
+    first = rm.get("a", 1)
+    second = rm.allocate("a", 0)
+    require(
+        len(first) == 1 and not second,
+        "a lease is told in one answer, and not in the next",
+        "1, then none",
+        f"{first}, {second}",
+    )
+
+
+def the_dead_stay_dead(solution: Solution) -> None:
+    """A late registration does not bring back a life of a node that was taken for dead, nor an earlier one."""
+    for life, later in ((3, 200), (2, 200), (3, 3_000)):
+        rm = ManagerBench(solution)
+        rm.deliver(p.RegisterNode(3, ROOM, "rack", ""), "node-1")
+        rm.deliver(p.RegisterNode(1, ROOM, "rack", ""), "node-2")
+        rm.advance(later * MS)
+        effects = rm.deliver(p.RegisterNode(life, ROOM, "rack", ""), "node-1")
+        require(
+            not sent(effects, p.NodeRegistered, to="node-1"),
+            f"a node was silent for {later} ms in its life 3; now comes an old registration of life {life}",
+            "that life is over: not NodeRegistered",
+            "NodeRegistered",
+        )
+
+
+def old_lives_say_nothing(solution: Solution) -> None:
+    """A late heartbeat of an earlier life does not make those of the present life look old."""
+    rm = ManagerBench(solution)
+    for _ in range(9):
+        rm.beat()
+    rm.deliver(p.RegisterNode(2, ROOM, "rack", "", 1), "node-1")
+    rm.deliver(p.NodeHeartbeat(1, 1, 10, (), ()), "node-1")
+    require(
+        sent(rm.deliver(p.NodeHeartbeat(2, 1, 1, (), ()), "node-1"), p.NodeAnswer),
+        "a late heartbeat of a node's first life, number 10; then number 1 of its second life",
+        "NodeAnswer to that one",
+        "silence",
+    )
+
+
+def over_before_it_began(solution: Solution) -> None:
+    """``RegisterMaster`` that comes after ``FinishMaster`` does not begin the application."""
+    rm = ManagerBench(solution)
+    require(
+        sent(rm.deliver(p.FinishMaster("late", 1), "master of late"), p.MasterFinished),
+        "an end of which the RM knows nothing",
+        "confirmed",
+        "silence",
+    )
+    rm.register("late")
+    require(
+        not (books := rm.node.probe().apps),
+        "an application is over, and now comes its registration, which was under way for long",
+        "its name is used up: nothing in the books",
+        books,
+    )
+
+
+def started_a_moment_ago(solution: Solution) -> None:
+    """What runs is killed at the end of its application, also if no heartbeat has named it before."""
+    rm = ManagerBench(solution)
+    rm.register("a")
+    mine = tuple(rm.get("a", 2))
+    rm.deliver(p.FinishMaster("a", 1), "master of a")
+    answers = [rm.beat(mine) for _ in range(ROUNDS)]
+    expect(
+        sorted({number for answer in answers if answer is not None for number in answer.kill}),
+        sorted(mine),
+        "an application is over, and only then its node reports that two containers run: to be killed",
+    )
+
+
+def over_while_something_runs(solution: Solution) -> None:
+    """An end is confirmed at once, and each time; a wish that it has overtaken asks for nothing."""
+    rm = ManagerBench(solution)
+    rm.register("a")
+    mine = tuple(rm.get("a", 1))
+    for when in ("first", "second"):
+        rm.beat(mine)
+        effects = rm.deliver(p.FinishMaster("a", 1), "master of a") + rm.advance(MOMENT)
+        require(
+            sent(effects, p.MasterFinished),
+            f"FinishMaster comes for the {when} time, and a container of the application still runs",
+            "confirmed at once",
+            "silence",
+        )
+    more = rm.allocate("a", 1)
+    for _ in range(ROUNDS):
+        rm.beat(mine)
+    more += [number for number in rm.node.probe().containers if number not in mine]
+    require(
+        not more,
+        "an application is over, and now comes its last Allocate, which was overtaken",
+        "nothing is granted",
+        more,
+    )
+
+
+def a_name_is_used_up(solution: Solution) -> None:
+    """Another master is refused the name of an application that is over, however many have come after it."""
+    rm = ManagerBench(solution)
+    for name in (f"app-{n + 1}" for n in range(70)):
+        rm.register(name)
+        rm.deliver(p.FinishMaster(name, 1), f"master of {name}")
+    effects = rm.deliver(p.RegisterMaster("app-1", "default"), "another master") + rm.advance(
+        MOMENT
+    )
+    expect(
+        sent(effects, to="another master")[:1],
+        [p.MasterRefused("app-1", DUPLICATE)],
+        "70 applications are over, and another master registers the name of the first",
+    )
+
+
+class Overtaken(Bench):
+    """A leading RM. Right before it writes the object ``key``, another one claims the next epoch.
+
+    No run can show this: in the simulator nothing happens between two calls of the store in one handler.
+    """
+
+    def __init__(self, solution: Solution, key: str) -> None:
+        config = p.ManagerConfig(KEY, peers=("rm-2",))
+        super().__init__(solution.module("manager").ResourceManager, config, "rm")
+        self.advance(config.election + 2 * config.recovery)
+        self.is_replaced = False
+        put = self.store.put_if_absent
+
+        def put_too_late(name: str, data: bytes) -> bool:
+            if name == key and self.objects.exists(epoch_key(1)):
+                self.is_replaced |= self.objects.put_if_absent(epoch_key(2), b"rm-2")
+            return put(name, data)
+
+        self.store.put_if_absent = put_too_late  # type: ignore[method-assign,assignment]
+
+
+def writes_then_looks(solution: Solution) -> None:
+    """An RM that is replaced right before it writes a fact does not confirm it: its successor has not read it."""
+    for fact, key, word in (
+        ("is admitted", app_key("a"), p.MasterRegistered),
+        ("is over", over_key("a"), p.MasterFinished),
+    ):
+        rm = Overtaken(solution, key)
+        rm.deliver(p.RegisterMaster("a", "default"), "master of a")
+        if word is p.MasterFinished:
+            rm.deliver(p.FinishMaster("a", 1), "master of a")
+        require(
+            not (rm.is_replaced and rm.said(word)),
+            f"another RM takes over right before this one writes that an application {fact}",
+            "first write, then look, then answer: no confirmation",
+            word.__name__,
+        )

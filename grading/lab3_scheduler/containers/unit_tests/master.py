@@ -1,0 +1,100 @@
+"""Exams of one ApplicationMaster, without an RM and nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from msgspec import structs
+
+from distlab.core import MS, Message
+from distlab.core.codec import encode
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, expect, require, sent
+from grading.lab3_scheduler.containers.cluster import KEY, SLACK
+from grading.lab3_scheduler.containers.unit_tests.leases import LEASE, hmac_sha256
+from labs.lab3_scheduler import cluster as p
+from labs.lab3_scheduler.failover import MasterUnknown
+
+APP = LEASE.app
+WAIT = 200 * MS
+"""Time that a master may take for its next message: ten heartbeats."""
+
+
+class MasterBench(Bench):
+    """A master of two tasks. It has one lease and has sent the start, and nobody has answered that."""
+
+    def __init__(self, solution: Solution, standby: tuple[str, ...] = ()) -> None:
+        config = p.MasterConfig("rm", standby=standby)
+        super().__init__(solution.module("master").ApplicationMaster, config, "am-1")
+        self.call(p.RunApp(p.AppSpec(APP, (p.Task("t1"), p.Task("t2")))))
+        self.first(p.RegisterMaster)
+        self.deliver(p.MasterRegistered(APP, 1, 1), "rm")
+        wish = self.first(p.Allocate)
+        if not wish.asks:
+            self.deliver(p.Allocated(APP, wish.number, 1, (), (), ()), "rm")
+            wish = self.first(p.Allocate, lambda one: one.number > wish.number)
+        lease = structs.replace(LEASE, expiry=self.time + 5_000 * MS)
+        grant = p.SignedLease(lease, hmac_sha256(KEY, encode(lease)))
+        self.deliver(p.Allocated(APP, wish.number, 1, (grant,), (), ()), "rm")
+        self.answered = wish.number
+        self.first(p.StartContainer)
+
+    def first(self, kind: type[Message], suits: Callable[[Any], bool] = lambda _: True) -> Any:
+        """The first such message that it has sent, or sends within ``WAIT``."""
+        until = self.time + WAIT
+        while not (found := [one for one in self.said(kind) if suits(one)]):
+            if self.time >= until:
+                raise Wrong("a master has two tasks to run", f"its next {kind.__name__}", "silence")
+            self.advance(5 * MS)
+        return found[0]
+
+
+def repeats_unchanged(solution: Solution) -> None:
+    """An ``Allocate`` is repeated as it was until its answer comes, whatever the master wants by then."""
+    master = MasterBench(solution)
+    wish = master.first(p.Allocate, lambda one: one.number > master.answered)
+    effects = master.deliver(p.StartRefused(LEASE.container, p.EXPIRED), LEASE.node)
+    for again in sent(effects + master.advance(WAIT), p.Allocate):
+        expect(
+            again, wish, "a start is refused while an Allocate is not answered: what is sent next"
+        )
+
+
+def holds_what_it_has_bound(solution: Solution) -> None:
+    """Each new RM is told of a container whose start is not confirmed, too; and numbers begin with 1 again."""
+    master = MasterBench(solution)
+    for epoch in (2, 3):
+        meets(master, epoch)
+
+
+def meets(master: MasterBench, epoch: int) -> None:
+    """The master hears of that epoch, and registers."""
+    master.deliver(MasterUnknown(APP, epoch), "rm")
+    holding = master.first(p.RegisterMaster, lambda one: one.epoch == epoch).holding
+    require(
+        LEASE.container in holding,
+        f"a master has sent a start, has heard of no end, and registers in epoch {epoch}",
+        f"holding {LEASE.container}",
+        holding,
+    )
+    master.deliver(p.Started(LEASE.container), LEASE.node)
+    master.deliver(p.MasterRegistered(APP, 1, epoch), "rm")
+    wish = master.first(p.Allocate, lambda one: one.epoch == epoch)
+    expect(wish.number, 1, f"the number of a master's first Allocate in epoch {epoch}")
+
+
+def turns_to_the_next(solution: Solution) -> None:
+    """A master does not wait long for an RM that has answered for long."""
+    master = MasterBench(solution, standby=("rm-2",))
+    master.deliver(p.Started(LEASE.container), LEASE.node)
+    for _ in range(40):
+        wish = master.first(p.Allocate, lambda one: one.number > master.answered)
+        master.deliver(p.Allocated(APP, wish.number, 1, (), (), ()), "rm")
+        master.answered = wish.number
+    require(
+        sent(master.advance(SLACK), to="rm-2"),
+        f"an RM has answered 40 times, and is silent for {SLACK // MS} ms",
+        "after `patience` messages the master turns to the next RM",
+        "no message to rm-2",
+    )

@@ -1,0 +1,296 @@
+"""Exams of an RM that takes over (part 3E1): who leads, and what it makes of what was there before.
+
+What an RM finds in the store was written by the same program: exams know the keys of epochs, and no object's content.
+"""
+
+from __future__ import annotations
+
+from distlab.core import MS, Message
+from distlab.core.effects import Effect
+from distlab.core.objects import Objects
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import MOMENT, Bench, expect, require, sent
+from grading.lab3_scheduler.containers.cluster import KEY, SLACK
+from grading.lab3_scheduler.containers.unit_tests.leases import SMALL
+from grading.lab3_scheduler.containers.unit_tests.manager import ROOM, ManagerBench
+from labs.lab3_scheduler import cluster as p
+from labs.lab3_scheduler.failover import EPOCHS, Leading, epoch_key
+from labs.lab3_scheduler.scheduling import Ask
+
+CONFIG = p.ManagerConfig(KEY)
+HEARTBEAT = 20 * MS
+BEATS = 15
+"""Heartbeats in twice the time of an RM's recovery."""
+
+
+def claims(rm: Bench, epoch: int) -> None:
+    """Let time pass until the RM has claimed that epoch: four elections at most."""
+    until = rm.time + 4 * CONFIG.election
+    while not rm.objects.exists(epoch_key(epoch)):
+        require(
+            rm.time < until,
+            f"an RM hears from no leader, and the newest epoch is {epoch - 1}",
+            f"it claims {epoch_key(epoch)}",
+            "it does not",
+        )
+        rm.advance(5 * MS)
+
+
+# -- who leads --------------------------------------------------------------------------------------------------------
+
+
+class Candidate(Bench):
+    """One of two RMs. Right before its first claim, the store becomes what ``meanwhile`` is.
+
+    No run can show this: in the simulator nothing happens between two calls of the store in one handler.
+    """
+
+    def __init__(
+        self, solution: Solution, name: str, store: Objects, meanwhile: Objects | None = None
+    ) -> None:
+        self.meanwhile = meanwhile
+        """None once that has happened."""
+        config = p.ManagerConfig(KEY, peers=("rm-2" if name == "rm" else "rm",))
+        super().__init__(solution.module("manager").ResourceManager, config, name, store=store)
+
+    def start(self) -> list[Effect]:
+        put = self.store.put_if_absent
+
+        def put_too_late(key: str, data: bytes) -> bool:
+            if key.startswith(EPOCHS) and self.meanwhile is not None:
+                copy(self.meanwhile, self.objects)
+                self.meanwhile = None
+            return put(key, data)
+
+        self.store.put_if_absent = put_too_late  # type: ignore[method-assign]
+        return super().start()
+
+
+def copy(source: Objects, target: Objects) -> Objects:
+    """Make the target's objects those of the source."""
+    for key in target.keys(""):
+        target.delete(key)
+    for key in source.keys(""):
+        target.put_if_absent(key, source.get(key))
+    return target
+
+
+def leader(solution: Solution) -> Candidate:
+    """``rm``, which leads in the first epoch."""
+    rm = Candidate(solution, "rm", Objects())
+    claims(rm, 1)
+    rm.advance(MOMENT)
+    return rm
+
+
+def answers_nobody(rm: Bench, who: str, newest: int) -> None:
+    """It answers no node and no master while the other RM leads in that epoch, unless it claims the next one."""
+    (leading,) = rm.config.peers
+    for epoch in range(newest + 1):
+        questions: tuple[tuple[Message, str], ...] = (
+            (p.RegisterNode(1, ROOM, "rack", "", epoch), "node-1"),
+            (p.NodeHeartbeat(1, epoch or 1, 1, (), ()), "node-1"),
+            (p.RegisterMaster("a", "default", 1, epoch), "am-1"),
+            (p.Allocate("a", 1, epoch or 1, 1, (), ()), "am-1"),
+            (p.FinishMaster("a", 1), "am-1"),
+        )
+        for question, sender in questions:
+            answers = sent(rm.deliver(question, sender), to=sender)
+            if rm.objects.exists(epoch_key(newest + 1)):
+                return
+            require(not answers, f"an RM that {who} gets {question}", "silence", answers)
+            rm.deliver(Leading(newest), leading)
+
+
+def one_of_two_claims_succeeds(solution: Solution) -> None:
+    """An RM whose object was not put does not lead in that epoch; it claims the next one when the winner is silent."""
+    winner = leader(solution)
+    winner.deliver(p.RegisterMaster("a", "default"), "am-1")
+    rm, asked = (Candidate(solution, "rm-2", Objects(), winner.objects) for _ in range(2))
+    claims(rm, 1)
+    if rm.meanwhile is not None:
+        return
+    claims(asked, 1)
+    answers_nobody(asked, "has claimed epoch 1 right after another one", 1)
+    claims(rm, 2)
+
+
+def claims_then_reads(solution: Solution) -> None:
+    """What the RM before confirms right before the claim of its successor, that one knows."""
+    old = leader(solution)
+    old.advance(2 * CONFIG.recovery)
+    old.deliver(p.RegisterMaster("over", "default"), "master of over")
+    before = copy(old.objects, Objects())
+    old.deliver(p.FinishMaster("over", 1), "master of over")
+    old.deliver(p.RegisterMaster("admitted", "default"), "master of admitted")
+    old.advance(MOMENT)
+    rm = Candidate(solution, "rm-2", before, meanwhile=old.objects)
+    claims(rm, 2)
+    rm.advance(2 * CONFIG.recovery)
+    if rm.meanwhile is not None:
+        return
+    rm.deliver(p.RegisterMaster("admitted", "default", epoch=2), "another master")
+    require(
+        not (
+            any(one.app == "admitted" for one in old.said(p.MasterRegistered))
+            and rm.said(p.MasterRegistered)
+        ),
+        "an application is admitted right before this RM claims its epoch; then another master wants the name",
+        "first claim, then read: the name is taken",
+        "MasterRegistered",
+    )
+    require(
+        not (old.said(p.MasterFinished) and "over" in rm.node.probe().apps),
+        "the end of an application is confirmed right before this RM claims its epoch",
+        "first claim, then read: it is over",
+        "it is in the books",
+    )
+
+
+def silent_unless_it_leads(solution: Solution) -> None:
+    """An RM that has seen in the store that it is replaced answers nobody, nor does one that waits for its turn."""
+    rm = leader(solution)
+    claims(Candidate(solution, "rm-2", rm.objects), 2)
+    rm.advance(3 * CONFIG.watch)
+    answers_nobody(rm, "was replaced 60 ms ago", 2)
+    rm.crash()
+    rm.start()
+    answers_nobody(rm, "is started while another one leads", 2)
+
+
+def recovers_each_time(solution: Solution) -> None:
+    """An RM that leads again waits for a whole recovery, also if that of its epoch before would be over."""
+    rm = leader(solution)
+    claims(Candidate(solution, "rm-2", rm.objects), 2)
+    claims(rm, 3)
+    since = rm.time
+    rm.deliver(p.RegisterNode(1, ROOM, "rack", "", 3), "node-1")
+    rm.deliver(p.RegisterMaster("a", "default", 1, 3), "am-1")
+    for number in range(1, 5):
+        rm.deliver(p.NodeHeartbeat(1, 3, number, (), ()), "node-1")
+        rm.deliver(p.Allocate("a", 1, 3, number, (Ask(SMALL),), ()), "am-1")
+        require(
+            rm.time - since > 4 * HEARTBEAT or not any(a.grants for a in rm.said(p.Allocated)),
+            "an RM is replaced as soon as it leads, and takes over again",
+            "in its first 100 ms it grants nothing",
+            f"a grant after {(rm.time - since) // MS} ms",
+        )
+        rm.advance(HEARTBEAT)
+
+
+# -- what was there before --------------------------------------------------------------------------------------------
+
+
+class Heir(ManagerBench):
+    """An RM that has granted all room of its node to the application ``old``, where two containers run."""
+
+    def __init__(self, solution: Solution) -> None:
+        super().__init__(solution)
+        self.register("old")
+        self.mine = tuple(self.get("old", 2))
+        require(len(self.mine) == 2, "two containers fit", "2 granted", len(self.mine))
+        self.leases = {s.lease.container: s for one in self.said(p.Allocated) for s in one.grants}
+        self.beat(self.mine)
+
+    def comes_back(self) -> None:
+        """It dies, and leads in the next epoch."""
+        self.crash()
+        self.start()
+        self.epoch += 1
+        claims(self, self.epoch)
+        self.advance(MOMENT)
+
+    def meet_node(self, running: tuple[int, ...]) -> None:
+        self.deliver(p.NodeHeartbeat(1, 1, self.beats + 1, running, ()), "node-1")
+        leases = tuple(self.leases[number] for number in running)
+        self.deliver(p.RegisterNode(1, ROOM, "rack", "", self.epoch, leases), "node-1")
+
+    def meet_master(self, app: str, holding: tuple[int, ...] = ()) -> None:
+        self.deliver(p.RegisterMaster(app, "default", 1, self.epoch, holding), f"master of {app}")
+        self.epochs[app], self.numbers[app] = self.epoch, 0
+
+
+def epochs_rise(solution: Solution) -> None:
+    """Each life of an RM has the next epoch, also beyond the tenth."""
+    rm = Heir(solution)
+    while rm.epoch < 12:
+        rm.comes_back()
+
+
+def old_words_are_not_taken(solution: Solution) -> None:
+    """What was said to the second RM is not meant for the third."""
+    rm = Heir(solution)
+    rm.comes_back()
+    rm.comes_back()
+    effects = rm.deliver(p.RegisterNode(1, ROOM, "rack", "", 2), "node-1")
+    effects += rm.deliver(p.RegisterMaster("old", "default", 1, 2), "master of old")
+    answers = sent(effects + rm.advance(MOMENT), p.NodeRegistered, p.MasterRegistered)
+    require(
+        not answers,
+        "registrations that name epoch 2 come to the RM of epoch 3",
+        "Resync, and MasterUnknown",
+        answers,
+    )
+
+
+def tells_what_has_ended(solution: Solution) -> None:
+    """A container has ended while nobody led, and its master holds it: that one is told of the end as it was."""
+    for first in ("node", "master"):
+        rm = Heir(solution)
+        done, runs = p.Completed(rm.mine[0], p.Exit.DONE), rm.mine[1:]
+        rm.comes_back()
+        if first == "master":
+            rm.meet_master("old", rm.mine)
+        rm.meet_node(runs)
+        untold = [done]
+        for beat in range(BEATS):
+            answer = rm.beat(runs, *untold)
+            if answer is not None and done.container in answer.noted:
+                untold = []
+            if first == "node" and not beat:
+                rm.meet_master("old", rm.mine)
+            rm.allocate("old", 0)
+            rm.advance(HEARTBEAT)
+        expect(
+            [end for one in rm.said(p.Allocated) for end in one.completed][:1],
+            [done],
+            f"a task is done while nobody leads; node and master tell the new RM, the {first} first: the master hears",
+        )
+
+
+def misses_a_node_without_heartbeats(solution: Solution) -> None:
+    """A node registers what runs, and is never heard again: its containers are lost."""
+    rm = Heir(solution)
+    rm.comes_back()
+    rm.meet_node(rm.mine)
+    rm.meet_master("old", rm.mine)
+    until = rm.time + SLACK
+    while not any(one.completed for one in rm.said(p.Allocated)):
+        require(
+            rm.time < until,
+            f"a node has registered with a new RM, and is silent for {SLACK // MS} ms",
+            "the master hears that what ran there is lost",
+            "it does not",
+        )
+        rm.advance(HEARTBEAT)
+        rm.allocate("old", 0)
+
+
+def what_runs_counts(solution: Solution) -> None:
+    """A container from before takes room also if its master is silent, or its application is over."""
+    for whose in ("whose master has not registered", "that is over"):
+        rm = Heir(solution)
+        if whose == "that is over":
+            rm.deliver(p.FinishMaster("old", 1), "master of old")
+        rm.comes_back()
+        rm.meet_node(rm.mine)
+        rm.meet_master("new")
+        for _ in range(BEATS):
+            rm.beat(rm.mine)
+            require(
+                not (granted := rm.allocate("new", 2)),
+                f"a new RM has a node that is full of containers of an application {whose}",
+                "no room for others",
+                f"{len(granted)} granted",
+            )
+            rm.advance(HEARTBEAT)

@@ -1,0 +1,170 @@
+"""Exams of the fair scheduler: small clusters, worked out by hand; and a large one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from random import Random
+from typing import Any
+
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import expect, require
+from grading.lab3_scheduler.fair_shares.judges.oracle import share, total_of
+from labs.lab3_scheduler.scheduling import BAD_RESOURCES, NOTHING, Ask, NodeView, Queue, Resources
+
+# -- exams ------------------------------------------------------------------------------------------------------------
+
+Case = tuple[tuple[int, int], dict[str, tuple[int, int]], tuple[int, ...]]
+"""(size of the node, size of each user's containers, how many containers each one gets); sizes as (memory, vcores)."""
+
+CASES: tuple[Case, ...] = (
+    ((18, 9), {"A": (4, 1), "B": (1, 3)}, (3, 2)),  # of the paper; wrong rules give the same
+    ((15, 22), {"A": (3, 1), "B": (1, 4)}, (3, 4)),
+    ((24, 16), {"A": (1, 1), "B": (2, 1)}, (9, 7)),
+    ((79, 35), {"A": (1, 2), "B": (6, 1)}, (12, 11)),
+    ((79, 75), {"A": (1, 4), "B": (6, 4)}, (10, 8)),
+)
+
+NEAR_TIES: tuple[Case, ...] = (
+    ((4_000_003, 1_000), {"A": (1_332_001, 0), "B": (1, 333)}, (3, 3)),
+    ((4_000_997, 1_000), {"A": (1_332_332, 0), "B": (1, 333)}, (3, 3)),
+)
+"""The shares of two containers differ by 1 / (memory x vcores): once A's is the larger, once B's."""
+
+
+def dominant_shares(solution: Solution) -> None:
+    """Two users share a node as dominant resource fairness has it, container by container."""
+    for total, needs, expected in (*CASES, *NEAR_TIES):
+        queues = (Queue("root"), *(Queue(name, "root") for name in needs))
+        scheduler = solution.module("fair").FairScheduler(queues)
+        scheduler.add_node(NodeView("node", Resources(*total)))
+        for name, need in needs.items():
+            scheduler.add_app(f"app of {name}", name)
+            scheduler.ask(f"app of {name}", [Ask(Resources(*need), 1000)])
+        got = dict.fromkeys(needs, 0)
+        whole = Resources(*total)
+        for grant in scheduler.allocate("node", 0):
+            name = grant.app.removeprefix("app of ")
+            used = {n: Resources(*needs[n]).times(got[n]) for n in needs}
+            free = whole.minus(total_of(used.values()))
+            for n in needs:
+                is_earlier = share(used[n], whole) < share(used[name], whole)
+                require(
+                    not (is_earlier and Resources(*needs[n]).fits(free)),
+                    f"of {whole}, with {needs} and {got} so far, {name} gets the next one",
+                    n,
+                    name,
+                )
+            got[name] += 1
+        expect(
+            tuple(got.values()),
+            expected,
+            f"of {whole}, users whose containers need {needs} (memory, vcores) get",
+        )
+
+
+def much_between_two_beats(solution: Solution) -> None:
+    """Turns of applications, and of queues, are right after many shares have fallen and an ask has changed often."""
+    random, names, room = Random(1), [f"app {n}" for n in range(24)], 120
+    for leaves in (["leaf"] * len(names), [f"queue of {name}" for name in names]):
+        queues = (Queue("root"), *(Queue(leaf, "root") for leaf in dict.fromkeys(leaves)))
+        scheduler = solution.module("fair").FairScheduler(queues)
+        scheduler.add_node(NodeView("node", Resources(room, room)))
+        for name, leaf in zip(names, leaves, strict=True):
+            scheduler.add_app(name, leaf)
+            scheduler.ask(name, [Ask(Resources(1, 1), 1000)])
+        held: list[tuple[str, int]] = []
+        has = dict.fromkeys(names, 0)
+        for ending in (0, 30, 50, 70):
+            random.shuffle(held)
+            for app, container in held[:ending]:
+                scheduler.release(app, container)
+                has[app] -= 1
+            del held[:ending]
+            for more in range(ending * 2):
+                scheduler.ask(names[0], [Ask(Resources(1, 1), 1000 + more)])
+            for grant in scheduler.allocate("node", 0):
+                least = min(has, key=has.__getitem__)
+                require(
+                    has.get(grant.app) == has[least],
+                    f"{len(names)} applications want containers of one size, and {ending} have ended: who is next?",
+                    f"{least}, which has {has[least]}",
+                    f"{grant.app}, which has {has.get(grant.app)}",
+                )
+                has[grant.app] += 1
+                held.append((grant.app, grant.container))
+
+
+def not_whole(solution: Solution) -> None:
+    """A size that is no whole number, or a count below 0, is refused."""
+    sizes: Any = [Resources(1.5, 1), Resources(1, 0.5), Resources(-1, 1), NOTHING]  # type: ignore[arg-type]
+    asks = [*(Ask(one) for one in sizes), Ask(Resources(1, 1), -1), Ask(Resources(1, 1), 0.5)]  # type: ignore[arg-type]
+    for bad in asks:
+        scheduler = one_node(solution)
+        code = refusal(scheduler.ask, "app", [Ask(Resources(2, 2)), bad])
+        expect(code, BAD_RESOURCES, f"an ask for {bad.count} of {bad.capability}")
+        granted = scheduler.allocate("node", 0)
+        require(not granted, "one of two asks was refused", "no grant", granted)
+
+
+def numbers_after_a_restart(solution: Solution) -> None:
+    """Numbers of containers begin with ``first``, and rise: none is given again after a restart."""
+    first = 1_000
+    scheduler = one_node(solution, first=first)
+    scheduler.ask("app", [Ask(Resources(1, 1), 3)])
+    got = [grant.container for grant in scheduler.allocate("node", 0)]
+    require(
+        len(got) == 3 and got[0] >= first and got == sorted(set(got)),
+        f"FairScheduler(first={first}) grants three containers: their numbers",
+        f"{first} or more, and rising",
+        got,
+    )
+
+
+def a_large_node(solution: Solution) -> None:
+    """One heartbeat fills a node, however many containers that takes."""
+    count = 500
+    scheduler = solution.module("fair").FairScheduler()
+    scheduler.add_node(NodeView("node", Resources(count, count)))
+    scheduler.add_app("app", "default")
+    scheduler.ask("app", [Ask(Resources(1, 1), count)])
+    expect(
+        len(scheduler.allocate("node", 0)),
+        count,
+        f"{count} containers are wanted, and a node with room for all reports: the number of grants",
+    )
+
+
+def one_node(solution: Solution, **more: Any) -> Any:
+    """A scheduler with a node of <4 MiB, 4 vcores>, and an application."""
+    scheduler = solution.module("fair").FairScheduler(**more)
+    scheduler.add_node(NodeView("node", Resources(4, 4)))
+    scheduler.add_app("app", "default")
+    return scheduler
+
+
+NODES, APPS = 200, 100
+
+
+def many(solution: Solution) -> None:
+    """A scheduler that adds everything up for each container does not finish within the time limit of exams."""
+    queues = (Queue("root"), *(Queue(f"queue {n}", "root") for n in range(10)))
+    scheduler = solution.module("fair").FairScheduler(queues)
+    for n in range(NODES):
+        scheduler.add_node(NodeView(f"node {n}", Resources(40, 20)))
+    for n in range(APPS):
+        scheduler.add_app(f"app {n}", f"queue {n % 10}")
+        scheduler.ask(f"app {n}", [Ask(Resources(1 + n % 3, 1 + n % 2), 100)])
+    granted = sum(len(scheduler.allocate(f"node {n}", 0)) for n in range(NODES))
+    least = 10 * NODES
+    require(granted >= least, f"{NODES} empty nodes", f"at least {least} grants", granted)
+
+
+def refusal(call: Callable[..., object], *arguments: object) -> str:
+    """The code with which a call is refused; empty if it is not."""
+    try:
+        call(*arguments)
+    except Exception as refused:  # sealed, it is another class of that name
+        if type(refused).__name__ == "Refused":
+            return str(refused).partition(":")[0]
+        raise
+    return ""

@@ -1,0 +1,188 @@
+"""Exams of placing: gangs that fit in one way only, and clusters of thousands of nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from random import Random
+from typing import Any
+
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import expect, require
+from labs.lab3_scheduler.scheduling import Ask, NodeView, Resources
+
+# -- exams ------------------------------------------------------------------------------------------------------------
+
+
+def floor(solution: Solution, *nodes: Resources) -> Any:
+    packing = solution.module("packing").Packing()
+    for n, size in enumerate(nodes):
+        packing.add_node(NodeView(f"node {n}", size))
+    packing.add_app("app", "default")
+    return packing
+
+
+def placed(packing: Any) -> list[tuple[int, str, str]]:
+    """(container, node, gang) of each grant of the next round."""
+    found = packing.schedule(0).placements
+    return [(g.container, g.node, g.ask.gang) for placement in found for g in placement.grants]
+
+
+def one_way_only(solution: Solution) -> None:
+    """A gang of two that fits on two nodes in one way only, whichever node and member comes first."""
+    x, y = Ask(Resources(1, 30), gang="g"), Ask(Resources(1, 50), gang="g")
+    large, small = Resources(476, 53), Resources(96, 31)
+    for nodes in ((large, small), (small, large)):
+        for asks in ([x, y], [y, x]):
+            packing = floor(solution, *nodes)
+            packing.ask("app", asks)
+            got = placed(packing)
+            gang = f"a gang of {x.capability} and {y.capability} on {nodes[0]} and {nodes[1]}"
+            require(len(got) == 2, gang, "both, at once", got)
+
+
+def far_apart(solution: Solution) -> None:
+    """Of 200 nodes only two, far from both ends of the row, hold a member: a sample of the nodes misses them."""
+    large = Resources(8, 8)
+    for gang in ("g", ""):
+        packing = floor(
+            solution, *(large if n in (80, 120) else Resources(4, 4) for n in range(200))
+        )
+        packing.ask("app", [Ask(large, 2, gang=gang)])
+        got = placed(packing) + placed(packing)
+        what = "a gang of two containers" if gang else "two containers"
+        require(len(got) == 2, f"{what} of {large}, and 2 of 200 nodes hold one", "both", got)
+
+
+def two_gangs(solution: Solution) -> None:
+    """Two gangs of 100, on 100 nodes that hold one container each: one runs after the other, whichever comes first."""
+    packing = floor(solution, *[Resources(8, 8)] * 100)
+    left = {"one", "two"}
+    packing.ask("app", [Ask(Resources(8, 8), 100, gang=name) for name in sorted(left)])
+    while left:
+        got = placed(packing)
+        gangs = {gang for *_, gang in got}
+        require(
+            len(got) == 100 and len(gangs) == 1 and gangs <= left,
+            "two gangs of 100 on 100 nodes",
+            f"all of gang {' or '.join(sorted(left))}",
+            f"{len(got)} grants, for {' and '.join(sorted(gangs)) or 'nobody'}",
+        )
+        left -= gangs
+        for container, *_ in got:
+            packing.release("app", container)
+
+
+def no_way_at_all(solution: Solution) -> None:
+    """A gang that does not fit, with 20! assignments to try: 21 members of different sizes, 20 nodes that hold one
+    each."""
+    packing = floor(solution, *[Resources(100 + n, 100 + n) for n in range(20)])
+    packing.ask("app", [Ask(Resources(61 + n, 61 + n), gang="g") for n in range(21)])
+    packing.ask("app", [Ask(Resources(1, 1))])
+    got = placed(packing)
+    require(
+        len(got) == 1 and not got[0][2],
+        "a gang that fits nowhere, and behind it one small container",
+        "the small one, and soon",
+        got,
+    )
+
+
+NODES, CONTAINERS = 6_000, 24_000
+
+
+def many(solution: Solution) -> None:
+    """A program that looks at all nodes for each container does not finish within the time limit of exams."""
+    packing = floor(solution, *[Resources(64, 32)] * NODES)
+    shapes = [Resources(8, 4), Resources(4, 8), Resources(16, 8), Resources(6, 5)]
+    packing.ask(
+        "app",
+        [Ask(shape, CONTAINERS // 4, preemptible=n % 2 == 1) for n, shape in enumerate(shapes)],
+    )
+    room = f"{CONTAINERS} containers on {NODES} nodes with room for all"
+    expect(len(placed(packing)), CONTAINERS, room)
+
+
+WIDE, LOAD = 40, 220
+
+
+def trace(seed: int) -> list[tuple[int, Resources, bool]]:
+    """Steps (-1, size, is backfill) for a container that comes, (its number, size, False) for one that goes."""
+    random = Random(seed)
+    steps: list[tuple[int, Resources, bool]] = []
+    alive: list[int] = []
+    for number in range(LOAD):
+        size = random.choice(
+            [Resources(1, 1), Resources(2, 1), Resources(3, 4), Resources(5, 5), Resources(2, 6)]
+        )
+        steps.append((-1, size, random.random() < 0.4))
+        alive.append(number)
+        if len(alive) > 80:
+            steps.append((alive.pop(random.randrange(len(alive))), size, False))
+    return steps
+
+
+def whole_nodes(
+    steps: Sequence[tuple[int, Resources, bool]],
+    choose: Callable[[list[Resources], Resources, bool], int],
+) -> int:
+    """Number of nodes without lasting containers at the end, if ``choose(free, size, is_backfill)`` places them."""
+    free = [Resources(16, 16)] * WIDE
+    at: list[tuple[int, Resources, bool]] = []
+    gone: set[int] = set()
+    for number, size, is_backfill in steps:
+        if number < 0:
+            node = choose(free, size, is_backfill)
+            free[node] = free[node].minus(size)
+            at.append((node, size, is_backfill))
+        else:
+            node, size, _ = at[number]
+            free[node] = free[node].plus(size)
+            gone.add(number)
+    lasting = {
+        node for n, (node, _, is_backfill) in enumerate(at) if n not in gone and not is_backfill
+    }
+    return WIDE - len(lasting)
+
+
+def spread(free: list[Resources], size: Resources, is_backfill: bool) -> int:
+    """The emptiest node."""
+    return max(range(len(free)), key=lambda n: free[n].memory + free[n].vcores)
+
+
+def from_the_ends(free: list[Resources], size: Resources, is_backfill: bool) -> int:
+    """The first node with room; for backfill, the last."""
+    row = range(len(free))
+    return next(n for n in (reversed(row) if is_backfill else row) if size.fits(free[n]))
+
+
+def packs(solution: Solution) -> None:
+    """More nodes are left without lasting containers than halfway between spreading and packing."""
+    for seed in range(4):
+        steps = trace(seed)
+
+        packing = floor(solution, *[Resources(16, 16)] * WIDE)
+        numbers: list[int] = []
+        nodes: dict[int, str] = {}
+        lasting: set[int] = set()
+        for which, size, is_backfill in steps:
+            if which >= 0:
+                packing.release("app", numbers[which])
+                lasting.discard(numbers[which])
+                continue
+            packing.ask("app", [Ask(size, 1, preemptible=is_backfill)])
+            got = placed(packing)
+            require(len(got) == 1, "a container comes, and most nodes are empty", "one grant", got)
+            container, node, _ = got[0]
+            numbers.append(container)
+            nodes[container] = node
+            if not is_backfill:
+                lasting.add(container)
+        whole = WIDE - len({nodes[container] for container in lasting})
+        best, worst = whole_nodes(steps, from_the_ends), whole_nodes(steps, spread)
+        least = (best + worst) / 2
+        require(
+            whole >= least,
+            f"trace {seed}: of {WIDE} nodes, without backfill, are empty",
+            f"at least {least:g}: packing leaves {best}, spreading {worst}",
+            whole,
+        )

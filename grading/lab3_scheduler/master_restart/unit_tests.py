@@ -1,0 +1,142 @@
+"""Exams of part 3E2: a master, whose RM and workers the exam plays; and an RM alone."""
+
+from __future__ import annotations
+
+from distlab.core import MS, Message, Ok
+from distlab.core.effects import Sent
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, require, sent
+from labs.lab3_scheduler import attempts as p
+from labs.lab3_scheduler.cluster import Task
+
+TASKS = ("runs-1", "done", "waits", "runs-2")
+
+
+class Successor(Bench):
+    """The second master of an application. Each worker runs one task of the first; no task ends."""
+
+    patience = 0
+
+    def __init__(self, solution: Solution, slots: int = 2) -> None:
+        config = p.AttemptConfig("rm", slots=slots)
+        super().__init__(solution.module("app_attempt").AppAttempt, config, "am-2")
+        self.running = {"node-1": ["runs-1"], "node-2": ["runs-2"]}
+        self.done: dict[str, tuple[p.Output, ...]] = {
+            "node-1": (),
+            "node-2": (p.Output("done", "app/outputs/done/node-2"),),
+        }
+        self.objects.put_if_absent("app/outputs/done/node-2", b"done")
+        self.heard = 0
+        """Number of effects that the neighbours have looked at."""
+        tasks = tuple(Task(name) for name in TASKS)
+        self.deliver(p.StartAttempt(2, tasks, tuple(self.running)), "rm")
+
+    def wait(self, duration: int) -> None:
+        """Let time pass. Answers take a millisecond: a master may ask again as soon as it has one."""
+        for _ in range(duration // MS):
+            self.advance(MS)
+            news, self.heard = self.effects[self.heard :], len(self.effects)
+            for effect in news:
+                if isinstance(effect, Sent):
+                    self.answer(effect.to, effect.message)
+
+    def answer(self, neighbour: str, message: Message) -> None:
+        if isinstance(message, p.Alive):
+            self.deliver(p.Continue(message.attempt, message.said), neighbour)
+        elif isinstance(message, p.Look):
+            running, done = self.running[neighbour], self.done[neighbour]
+            for task in message.start:
+                require(
+                    task.name == "waits",
+                    f"the second master has {task.name!r} started on {neighbour}",
+                    "only 'waits': workers report in each answer that the others run or are done",
+                    task.name,
+                    code="SC-S15",
+                )
+                if task.name not in running:
+                    running.append(task.name)
+                require(
+                    len(running) <= self.config.slots,
+                    f"the second master has more started on {neighbour} than it has slots for",
+                    f"at most {self.config.slots} at once",
+                    ", ".join(running),
+                    code="SC-S15",
+                )
+            self.deliver(p.Seen(message.attempt, message.number, tuple(running), done), neighbour)
+
+
+def finds_tasks_of_the_first(solution: Solution) -> None:
+    """Tasks of the master before are not started again, though there are slots for them.
+
+    In a run, a report that has just come may be too late for a master that decides by a timer, and reports come all the
+    time. Here the first one names these tasks already, so no master can have decided before it knew.
+    """
+    Successor(solution).wait(300 * MS)
+    Successor(solution, slots=1).wait(100 * MS)
+
+
+def another_decision_comes_first(solution: Solution) -> None:
+    """A master whose decision is not written copies none of its own outputs.
+
+    No run can show this: in the simulator nothing happens between two calls of the store in one handler.
+    """
+    master = Successor(solution)
+    ours, theirs = (
+        tuple(p.Output(name, f"app/outputs/{name}/{where}") for name in TASKS)
+        for where in ("node-2", "node-3")
+    )
+    for output in (*ours, *theirs):
+        master.objects.put_if_absent(output.key, output.key.encode())
+    master.running, master.done["node-2"] = {"node-1": [], "node-2": []}, ours
+    decision, put = p.Decision(theirs).to_bytes(), master.store.put_if_absent
+
+    def put_too_late(key: str, data: bytes) -> bool:
+        if key == p.DECISION:
+            master.objects.put_if_absent(key, decision)
+        return put(key, data)
+
+    master.store.put_if_absent = put_too_late  # type: ignore[method-assign]
+    master.wait(140 * MS)
+    objects = {key: master.objects.get(key) for key in master.objects.keys("app/")}
+    for output in theirs if objects.get(p.DECISION) == decision else ():
+        result = objects.get(p.result_key(output.task), objects[output.key])
+        require(
+            result == objects[output.key],
+            f"another master decides right before this one writes its decision: the result of {output.task!r}",
+            f"a copy of {output.key}",
+            result.decode(errors="replace"),
+        )
+
+
+def numbers_begin_with_one(solution: Solution) -> None:
+    """No attempt has the number 0: a host may take that for none, and the attempt would count without having run."""
+    config = p.KeeperConfig(("am-1", "am-2"), ("node-1",))
+    keeper = Bench(solution.module("app_keeper").AppKeeper, config, "rm")
+    keeper.call(p.RunTasks((Task("t1"),)))
+    keeper.advance(config.lease)
+    for start in keeper.said(p.StartAttempt):
+        require(start.attempt >= 1, "the RM starts an attempt", "numbers from 1", start.attempt)
+
+
+def preempted_without_end(solution: Solution) -> None:
+    """However many attempts are preempted, the application is not given up."""
+    config = p.KeeperConfig(("am-1", "am-2"), ("node-1",))
+    keeper = Bench(solution.module("app_keeper").AppKeeper, config, "rm")
+    ticket, effects = keeper.call(p.RunTasks((Task("t1"),)))
+    preempted = 0
+    while keeper.time < 20 * config.lease:
+        starts = [(one, to) for to in config.hosts for one in sent(effects, p.StartAttempt, to=to)]
+        for start, host in starts:
+            if start.attempt > preempted:
+                keeper.deliver(p.Alive(start.attempt, keeper.time, False), host)
+                asked, _ = keeper.call(p.PreemptMaster())
+                if not isinstance(keeper.outcome(asked), Ok):
+                    return  # that one may count
+                preempted = start.attempt
+        effects = keeper.advance(config.heartbeat // 2)
+    require(
+        (outcome := keeper.outcome(ticket)) is None,
+        f"{preempted} attempts were preempted, and none has died",
+        "the application goes on",
+        repr(outcome),
+    )

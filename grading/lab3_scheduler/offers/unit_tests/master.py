@@ -1,0 +1,439 @@
+"""Exams of the offer master, whose frameworks the exam plays, and of an agent.
+
+In runs the frameworks are the solution's own, and never take more than they were offered.
+"""
+
+from __future__ import annotations
+
+from distlab.core import MS, Message
+from distlab.core.effects import Sent
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, expect, require, sent
+from grading.lab3_scheduler.offers.judges import SHARE, TURN
+from labs.lab3_scheduler import offers as p
+from labs.lab3_scheduler.cluster import Task
+from labs.lab3_scheduler.scheduling import Resources
+
+ROOM = Resources(4096, 4)
+HALF = Resources(2048, 2)
+SMALL, LARGE = Resources(1024, 1), Resources(3072, 3)
+BEAT = 20 * MS
+
+
+class Master(Bench):
+    """The offer master, and one machine that carries out its orders."""
+
+    def __init__(self, solution: Solution, *guarantees: p.Guarantee) -> None:
+        self.running: dict[str, p.Launch] = {}
+        self.wants: dict[str, bool] = {}
+        """Framework -> whether it wants offers: each says so all the while."""
+        self.answered: set[int] = set()
+        self.revoked: list[str] = []
+        self.lost_for = 0
+        """Time for which orders to revoke are lost, from the first one on."""
+        self.lost_until: int | None = None
+        self.life = 1
+        self.epoch = self.number = 0
+        config = p.OfferMasterConfig(guarantees=guarantees)
+        super().__init__(solution.module("offer_master").OfferMaster, config, "master")
+        self.report()
+
+    def reply(self, to: str, message: Message) -> None:
+        if isinstance(message, p.Orders) and message.revoke:
+            self.lost_until = self.lost_until or self.time + self.lost_for
+            if self.time < self.lost_until:
+                return
+        if isinstance(message, p.Orders):
+            self.epoch = message.epoch
+            self.running |= {launch.id: launch for launch in message.launch}
+            self.revoked += [name for name in message.revoke if name in self.running]
+            for name in message.revoke:
+                self.running.pop(name, None)
+
+    def subscribe(self, framework: str, wants: bool = True) -> None:
+        self.wants[framework] = wants
+        mine = (each.id for each in self.running.values() if each.framework == framework)
+        beliefs = tuple(p.Belief(name, "node-1") for name in mine)
+        self.deliver(p.Subscribe(wants, beliefs), framework)
+
+    def report(self) -> None:
+        """Deliver a heartbeat of the machine."""
+        self.number += 1
+        told = self.attempts()
+        self.deliver(p.AgentReport(self.life, self.epoch, self.number, ROOM, "", told), "node-1")
+
+    def attempts(self) -> tuple[p.Reported, ...]:
+        """What the next report names."""
+        return tuple(p.Reported(each, p.State.RUNNING, False) for each in self.running.values())
+
+    def wait(self, duration: int) -> None:
+        for _ in range(duration // BEAT):
+            self.advance(BEAT)
+            for framework, wants in self.wants.items():
+                self.subscribe(framework, wants)
+                if not wants:
+                    self.answer(framework)
+            self.report()
+
+    def offer(self, framework: str) -> p.Offer:
+        """The first offer to that framework."""
+        offers: list[p.Offer] = self.said(p.Offer, to=framework)
+        require(offers, "a machine is free, a framework wants offers, and gets none")
+        return offers[0]
+
+    def accept(self, framework: str, offer: p.Offer, *sizes: Resources) -> None:
+        self.answered.add(offer.number)
+        launches = tuple(
+            p.Launch(f"{framework}-{offer.number}-{n}", framework, Task(f"t{n}", capability=size))
+            for n, size in enumerate(sizes)
+        )
+        self.deliver(p.Accept(offer.number, offer.agent, launches), framework)
+
+    def answer(self, framework: str, size: Resources | None = None) -> None:
+        """Fill all that the framework was offered with tasks of that size; without one, decline."""
+        for offer in self.said(p.Offer, to=framework):
+            if offer.number in self.answered:
+                continue
+            self.answered.add(offer.number)
+            room, sizes = offer.room, list[Resources]()
+            while size is not None and size.fits(room):
+                room, sizes = room.minus(size), [*sizes, size]
+            if sizes:
+                self.accept(framework, offer, *sizes)
+            else:
+                self.deliver(p.Decline(offer.number, offer.agent, 100 * MS), framework)
+
+
+class ToldOfEnds(Master):
+    """The machine also reports how each attempt ended, once."""
+
+    def __init__(self, solution: Solution, *guarantees: p.Guarantee) -> None:
+        self.before: dict[str, p.Launch] = {}
+        super().__init__(solution, *guarantees)
+
+    def attempts(self) -> tuple[p.Reported, ...]:
+        ends = [
+            p.Reported(each, p.State.REVOKED if name in self.revoked else p.State.DONE, True)
+            for name, each in self.before.items()
+            if name not in self.running
+        ]
+        self.before = dict(self.running)
+        return (*super().attempts(), *ends)
+
+
+def too_much(solution: Solution) -> None:
+    """An ``Accept`` of more than was offered starts nothing."""
+    for sizes in ([Resources(4097, 4)], [Resources(1, 5)], [HALF, HALF, Resources(1, 0)]):
+        master = Master(solution)
+        master.subscribe("fw-1")
+        master.report()
+        master.accept("fw-1", master.offer("fw-1"), *sizes)
+        master.report()
+        require(
+            not master.running,
+            f"{ROOM} was offered, and {' and '.join(map(str, sizes))} were taken of it",
+            "none of it is started",
+            f"started: {', '.join(master.running)}",
+        )
+
+
+def somebody_elses(solution: Solution) -> None:
+    """An ``Accept`` of another framework's offer starts nothing."""
+    master = Master(solution)
+    master.subscribe("fw-1")
+    master.report()
+    master.subscribe("fw-2")
+    master.accept("fw-2", master.offer("fw-1"), HALF)
+    master.report()
+    require(
+        not master.running,
+        "fw-1 was offered a machine, and fw-2 has accepted that offer",
+        "it is fw-1's: nothing is started",
+        f"started: {', '.join(master.running)}",
+    )
+
+
+def owed_first(solution: Solution) -> None:
+    """The first offer goes to a framework below its guarantee, however long others have waited."""
+    master = Master(solution, p.Guarantee("fw-3", HALF))
+    for name in ("fw-1", "fw-2", "fw-3", "fw-4"):
+        master.subscribe(name)
+    master.report()
+    asked = [e.to for e in master.effects if isinstance(e, Sent) and isinstance(e.message, p.Offer)]
+    expect(
+        asked[0] if asked else "nobody",
+        "fw-3",
+        f"four frameworks want offers, and fw-3 is guaranteed {HALF}: who is asked first?",
+    )
+
+
+def others_go(solution: Solution) -> None:
+    """Tasks end for a framework below its guarantee, after a while; and no more of them once it has declined."""
+    master = Master(solution, p.Guarantee("fw-2", HALF))
+    master.subscribe("fw-1")
+    master.report()
+    master.accept("fw-1", master.offer("fw-1"), *[Resources(1024, 1)] * 4)
+    for framework in ("fw-1", "fw-2"):
+        master.subscribe(framework, wants=False)
+    master.wait(200 * MS)
+    master.subscribe("fw-2")
+    told = f"fw-1 runs four tasks, and fw-2 begins to want the {HALF} that it is guaranteed"
+    master.wait(80 * MS)
+    require(
+        not master.revoked,
+        f"{told}: 80 ms later",
+        "nobody has to go yet: a task may end by itself",
+        f"ended: {', '.join(master.revoked)}",
+    )
+    master.wait(80 * MS)
+    mine = master.said(p.Offer, to="fw-2")
+    require(
+        len(master.revoked) == 2 and mine,
+        f"{told}: 160 ms later",
+        "two have gone, and it is offered their room",
+        f"ended: {', '.join(master.revoked) or 'nobody'}; {len(mine)} offers",
+    )
+    master.deliver(p.Decline(mine[-1].number, "node-1", 100 * MS), "fw-2")
+    master.wait(600 * MS)
+    require(
+        len(master.revoked) <= 2,
+        f"{told}, has room made for it, and declines all of that",
+        "nobody else goes for it: it has had its chance",
+        f"ended: {', '.join(master.revoked)}",
+    )
+
+
+def no_more_than_needed(solution: Solution) -> None:
+    """Attempts that were revoked and still run count as room that is being made."""
+    master = Master(solution, p.Guarantee("fw-2", HALF))
+    master.subscribe("fw-1")
+    master.report()
+    master.accept("fw-1", master.offer("fw-1"), *[SMALL] * 4)
+    master.subscribe("fw-1", wants=False)
+    master.subscribe("fw-2")
+    master.lost_for = 250 * MS
+    for _ in range(40):
+        master.wait(BEAT)
+        master.answer("fw-2", SMALL)
+    require(
+        len(master.revoked) == 2,
+        f"fw-1 runs four tasks of {SMALL}, fw-2 is guaranteed {HALF}, and orders to revoke are lost for 250 ms",
+        "two tasks go",
+        f"ended: {', '.join(master.revoked) or 'nobody'}",
+    )
+
+
+def owed_again(solution: Solution) -> None:
+    """A framework that has used its share and given it back has room made for it again."""
+    master = ToldOfEnds(solution, p.Guarantee("fw-2", HALF))
+    for time in ("first", "second"):
+        master.subscribe("fw-1")
+        for _ in range(10):
+            master.wait(BEAT)
+            master.answer("fw-1", SMALL)
+        master.subscribe("fw-1", wants=False)
+        master.subscribe("fw-2")
+        for _ in range(SHARE // BEAT + 2):
+            master.wait(BEAT)
+            master.answer("fw-2", SMALL)
+            mine = [name for name, each in master.running.items() if each.framework == "fw-2"]
+            if len(mine) >= 2:
+                break
+        require(
+            mine,
+            f"fw-1 has all of node-1, and fw-2 wants the {HALF} that it is guaranteed, for the {time} time",
+            f"room is made for it within {SHARE // MS} ms",
+            "it runs nothing",
+        )
+        master.subscribe("fw-2", wants=False)
+        master.wait(5 * BEAT)
+        for name in mine:
+            master.running.pop(name, None)
+
+
+def has_his_chance(solution: Solution) -> None:
+    """Nobody goes for a framework that has declined all it is owed, also when others use that room again."""
+    master = Master(solution, p.Guarantee("fw-2", HALF))
+    master.subscribe("fw-2")
+    master.report()
+    master.answer("fw-2")
+    master.subscribe("fw-1")
+    for _ in range(30):
+        master.wait(BEAT)
+        master.answer("fw-1", SMALL)
+        master.answer("fw-2")
+    require(
+        not master.revoked,
+        f"fw-2 is guaranteed {HALF}, and has declined {ROOM}; fw-1 takes that",
+        "nobody goes for fw-2: it has had its chance",
+        f"ended: {', '.join(master.revoked)}",
+    )
+
+
+def in_vain(solution: Solution) -> None:
+    """Nobody has to go where that does not make room for what is missing; a guarantee counts in each dimension."""
+    for share in (Resources(3072, 3), Resources(3072, 0), Resources(0, 3)):
+        master = Master(solution, p.Guarantee("fw-1", share), p.Guarantee("fw-3", HALF))
+        for framework, count in (("fw-1", 3), ("fw-2", 1)):
+            master.subscribe(framework)
+            master.wait(2 * BEAT)
+            master.accept(framework, master.offer(framework), *[SMALL] * count)
+            master.subscribe(framework, wants=False)
+            master.report()
+        master.subscribe("fw-3")
+        master.wait(400 * MS)
+        require(
+            not master.revoked,
+            f"fw-1 runs 3 tasks of {SMALL} and is guaranteed {share}; fw-2 runs one; fw-3 waits for {HALF}",
+            "nobody has to go: only fw-2's may, and that is not enough",
+            f"ended: {', '.join(master.revoked)}",
+        )
+
+
+def one_to_spare(solution: Solution) -> None:
+    """A framework that can spare each of its attempts, but only one of them, does not lose two."""
+    share = SMALL.times(3)
+    master = Master(solution, p.Guarantee("fw-1", share), p.Guarantee("fw-2", HALF))
+    master.subscribe("fw-1")
+    master.wait(2 * BEAT)
+    master.accept("fw-1", master.offer("fw-1"), *[SMALL] * 4)
+    master.subscribe("fw-1", wants=False)
+    master.subscribe("fw-2")
+    master.wait(400 * MS)
+    require(
+        not master.revoked,
+        f"fw-1 runs 4 tasks of {SMALL} and is guaranteed {share}; fw-2 waits for {HALF}",
+        "nobody has to go: only one may, and that is not enough",
+        f"ended: {', '.join(master.revoked)}",
+    )
+
+
+def takes_turns(solution: Solution) -> None:
+    """Who can use a machine is offered it, though another one takes all of it whenever it is free."""
+    for greedy, patient in (("fw-1", "fw-2"), ("fw-2", "fw-1")):
+        master = Master(solution)
+        master.subscribe(greedy)
+        master.subscribe(patient)
+        while master.time < TURN:
+            master.answer(greedy, ROOM)
+            master.wait(BEAT)
+            master.running.clear()
+            master.wait(BEAT)
+        require(
+            master.said(p.Offer, to=patient),
+            f"{greedy} and {patient} want offers, and {greedy} takes all of node-1 each time, for {BEAT // MS} ms",
+            f"{patient} is offered it within {TURN // MS} ms",
+            f"{len(master.said(p.Offer, to=greedy))} offers to {greedy}, none to {patient}",
+        )
+
+
+def what_is_left(solution: Solution) -> None:
+    """A machine that is full in one dimension is of use to a task that needs only the other."""
+    for taken in (Resources(1024, 4), Resources(4096, 1)):
+        master = Master(solution)
+        master.subscribe("fw-1")
+        master.wait(2 * BEAT)
+        master.accept("fw-1", master.offer("fw-1"), taken)
+        master.subscribe("fw-1", wants=False)
+        master.subscribe("fw-2")
+        left, since = ROOM.minus(taken), master.time
+        while master.time < since + TURN and not master.said(p.Offer, to="fw-2"):
+            master.wait(BEAT)
+        require(
+            master.said(p.Offer, to="fw-2"),
+            f"fw-1 runs a task of {taken} on node-1, and fw-2 has one that fits into the {left} that are left",
+            f"fw-2 is offered that within {TURN // MS} ms",
+            "no offer",
+        )
+
+
+def a_report_for_the_master_before(solution: Solution) -> None:
+    """Nothing is offered on the word of an agent that may still take orders of the master before."""
+    master = Master(solution)
+    master.crash()
+    master.start()
+    master.subscribe("fw-1")
+    master.report()
+    offers = master.said(p.Offer)
+    require(
+        not offers,
+        "the master has begun anew, and an agent reports that nothing runs: for the master before",
+        "no offer: orders of that one may be under way",
+        f"offered: {offers[0].room if offers else ''}",
+    )
+
+
+def a_report_of_the_life_before(solution: Solution) -> None:
+    """A late report of an earlier life frees nothing, though its number is the highest."""
+    master = Master(solution)
+    master.wait(10 * BEAT)
+    late = p.AgentReport(1, master.epoch, master.number + 1, ROOM, "", ())
+    master.life, master.number = 2, 0
+    master.report()
+    master.subscribe("fw-1")
+    master.wait(2 * BEAT)
+    master.accept("fw-1", master.offer("fw-1"), ROOM)
+    master.wait(2 * BEAT)
+    before = len(master.effects)
+    master.deliver(late, "node-1")
+    offers = sent(master.effects[before:], p.Offer)
+    require(
+        not (master.running and offers),
+        "a machine is full in its second life; now comes a late report of the first, in which nothing runs",
+        "no offer",
+        f"offered: {offers[0].room if offers else ''}",
+    )
+
+
+def orders_of_others(solution: Solution) -> None:
+    """An agent takes no orders of a master that was replaced, and none for a life before."""
+    agent = Bench(solution.module("agent").Agent, p.AgentConfig("master", ROOM), "node-1")
+    life = _life(agent)
+    agent.deliver(p.Orders(life, 2), "master")
+    told = "an agent has heard of the master's epoch 2"
+    _starts_nothing(agent, p.Orders(life, 1, _launch("a")), f"{told}, and gets orders of epoch 1")
+    agent.crash()
+    agent.start()
+    agent.deliver(p.Orders(_life(agent), 2), "master")
+    told = "an agent has died and is back"
+    _starts_nothing(
+        agent, p.Orders(life, 2, _launch("b")), f"{told}, and gets orders for its life before"
+    )
+
+
+def an_order_of_long_ago(solution: Solution) -> None:
+    """An attempt is not run again, however many have come after it."""
+    agent = Bench(solution.module("agent").Agent, p.AgentConfig("master", ROOM), "node-1")
+    agent.deliver(p.Orders(_life(agent), 1), "master")
+    life = _life(agent)
+    for first in range(0, 100, 4):
+        launches = tuple(each for n in range(first, first + 4) for each in _launch(f"a{n}"))
+        agent.deliver(p.Orders(life, 1, launches), "master")
+        for state in (p.State.RUNNING, p.State.DONE):
+            agent.advance(BEAT)
+            for launch in launches:
+                agent.deliver(p.Acknowledge(launch.id, state), "fw-1")
+            for job in list(agent.jobs):
+                agent.finish_job(job)
+    told = "an agent has run 100 attempts, and the order for the first one comes again"
+    _starts_nothing(agent, p.Orders(life, 1, _launch("a0")), told)
+
+
+def _life(agent: Bench) -> int:
+    """The life that it reports."""
+    before = len(agent.effects)
+    while not (reports := sent(agent.effects[before:], p.AgentReport)) and agent.time < 1_000 * MS:
+        agent.advance(BEAT)
+    require(reports, "an agent has started", "reports, all the while", "none")
+    life: int = reports[-1].life
+    return life
+
+
+def _launch(name: str) -> tuple[p.Launch, ...]:
+    return (p.Launch(name, "fw-1", Task(name, capability=SMALL)),)
+
+
+def _starts_nothing(agent: Bench, orders: p.Orders, why: str) -> None:
+    agent.deliver(orders, "master")
+    agent.advance(BEAT)
+    require(not agent.jobs, why, "it runs nothing of them", "started")

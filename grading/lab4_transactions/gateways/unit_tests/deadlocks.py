@@ -1,0 +1,147 @@
+"""Exams of deadlock detection: wait-for graphs against a slow search, and one gateway or detector alone."""
+
+from __future__ import annotations
+
+from random import Random
+
+from distlab.core import MS, SECOND, Address
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong
+from grading.lab4_transactions.gateways.unit_tests.sqlite_store import ACCOUNTS, T1
+from labs.lab4_transactions.databases import GatewayConfig, Victim, Wait, Waits, age
+from labs.lab4_transactions.twophase import Prepare, Refused, Step, Txn, Work, Worked
+
+
+def late_victim(solution: Solution) -> None:
+    """A victim is named when the deadlock is over already: a transaction that does not wait any more goes on."""
+    config = GatewayConfig(ACCOUNTS)
+    for is_prepared in (False, True):
+        gateway = Bench(solution.module("gateway").Gateway, config, "rm1")
+        gateway.deliver(Work(T1, (Step("rm1/a", -30),)), "tm1")
+        life = gateway.said(Worked)[0].life
+        if is_prepared:
+            gateway.deliver(Prepare(T1, life), "tm1")
+        gateway.deliver(Victim(T1), "detector")
+        if gateway.said(Refused) or "rm1/a" not in gateway.node.probe().locked:
+            when = "that is prepared" if is_prepared else "that has its locks"
+            raise Wrong(
+                f"a victim is named {when}, and gives way",
+                "only who waits gives way",
+                "refused, or not locked any more",
+            )
+
+
+def yesterday(solution: Solution) -> None:
+    """A gateway that has crashed says nothing more: its last list of waits expires within two seconds."""
+    module = solution.module("deadlocks")
+    detector = Bench(module.Detector, module.DetectorConfig(), "detector")
+    one, other = (_w(1, 2, "rm1/a"),), (_w(2, 1, "rm2/a"),)
+    detector.deliver(Waits(one), "rm1")
+    detector.advance(2 * SECOND)
+    detector.deliver(Waits(other), "rm2")
+    if detector.said(Victim):
+        raise Wrong(
+            "what a gateway said two seconds ago, and has not said again, makes a victim",
+            "nobody",
+            "a victim",
+        )
+    for _ in range(4):
+        detector.deliver(Waits(one), "rm1")
+        detector.deliver(Waits(other), "rm2")
+        detector.advance(25 * MS)
+    if not detector.said(Victim):
+        raise Wrong("two wait for each other, and both are said again and again", "a victim")
+
+
+def over(solution: Solution) -> None:
+    """A new list of waits replaces the gateway's last one."""
+    module = solution.module("deadlocks")
+    detector = Bench(module.Detector, module.DetectorConfig(), "detector")
+    detector.deliver(Waits((_w(1, 2, "rm1/a"),)), "rm1")
+    for _ in range(3):
+        detector.deliver(Waits((_w(4, 3, "rm1/b"),)), "rm1")
+        detector.deliver(Waits((_w(2, 1, "rm2/a"),)), "rm2")
+        detector.advance(35 * MS)
+    if victims := detector.said(Victim):
+        raise Wrong(
+            "a wait that a gateway has left out of its next list makes a victim",
+            "nobody: the new list takes the place of the one before",
+            victims[0],
+        )
+
+
+def _t(number: int, coordinator: str = "tm1", epoch: int = 1) -> Txn:
+    return Txn(Address(coordinator), epoch, number)
+
+
+def _w(waiter: int, holder: int, account: str = "rm1/a") -> Wait:
+    return Wait(_t(waiter), _t(holder), account)
+
+
+GRAPHS: tuple[tuple[str, tuple[Wait, ...], tuple[int, ...]], ...] = (
+    ("nobody waits", (), ()),
+    ("a queue", (_w(2, 1), _w(3, 1), _w(3, 2), _w(4, 3)), ()),
+    ("two", (_w(1, 2), _w(2, 1)), (2,)),
+    ("two, and others behind them", (_w(1, 2), _w(2, 1), _w(9, 1), _w(8, 9)), (2,)),
+    ("a ring of four", (_w(1, 2), _w(2, 3), _w(3, 4), _w(4, 1)), (4,)),
+    ("two rings with one in common", (_w(5, 1), _w(1, 5), _w(5, 2), _w(2, 5)), (5,)),
+    ("two rings with an old one in common", (_w(1, 4), _w(4, 1), _w(1, 3), _w(3, 1)), (4, 3)),
+    ("two rings apart", (_w(1, 2), _w(2, 1), _w(7, 8), _w(8, 7)), (8, 2)),
+    ("through two accounts", (_w(1, 2), _w(1, 2, "rm2/b"), _w(2, 1)), (2,)),
+)
+
+
+def _cycle(edges: set[tuple[Txn, Txn]]) -> set[Txn]:
+    """All transactions that reach themselves, by the transitive closure."""
+    reach = set(edges)
+    while more := {(a, d) for a, b in reach for c, d in edges if b == c} - reach:
+        reach |= more
+    return {a for a, b in reach if a == b}
+
+
+def _plain_victims(waits: tuple[Wait, ...]) -> tuple[Txn, ...]:
+    edges = {(wait.waiter, wait.holder) for wait in waits}
+    found: list[Txn] = []
+    while knotted := _cycle(edges):
+        youngest = max(knotted, key=age)
+        found.append(youngest)
+        edges = {(a, b) for a, b in edges if youngest not in (a, b)}
+    return tuple(sorted(found, key=age, reverse=True))
+
+
+def chooses_victims(solution: Solution) -> None:
+    victims = solution.module("deadlocks").victims
+    for name, waits, wanted in GRAPHS:
+        if tuple(victims(waits)) != tuple(map(_t, wanted)):
+            raise Wrong(f"{name}: {_said(waits)}", wanted, victims(waits))
+    random = Random(4)
+    for _ in range(150):
+        pairs = [random.sample(range(1, 9), 2) for _ in range(random.randint(1, 14))]
+        waits = tuple(_w(a, b, f"rm{a % 3}/a") for a, b in pairs)
+        if tuple(victims(waits)) != _plain_victims(waits):
+            raise Wrong(_said(waits), _plain_victims(waits), victims(waits))
+
+
+def goes_by_age(solution: Solution) -> None:
+    """The youngest has the latest epoch, then the greatest number; the coordinator's name comes last."""
+    victims = solution.module("deadlocks").victims
+    for old, young in (((9, "tm1", 1), (1, "tm1", 2)), ((1, "tm9", 1), (2, "tm1", 1))):
+        a, b = (_t(number, tm, epoch) for number, tm, epoch in (old, young))
+        got = tuple(victims((Wait(a, b, "rm1/a"), Wait(b, a, "rm2/a"))))
+        if got != (b,):
+            raise Wrong(f"{a} and {b} wait for each other", b, got)
+
+
+def random_graphs(solution: Solution) -> None:
+    drawn = solution.module("deadlocks").drawn
+    two = ["tm1/1.1 waits for tm1/1.2 (rm1/a)", "tm1/1.2 waits for tm1/1.1 (rm2/b) *"]
+    more = ["tm1/1.5 waits for tm1/1.6 (rm1/b)", "tm1/1.6 waits for tm1/1.5 (rm2/a) *"]
+    one = (_w(2, 1, "rm2/b"), _w(1, 2), _w(3, 1))
+    other = (_w(6, 5, "rm2/a"), _w(5, 6, "rm1/b"))
+    for waits, wanted in ((one, two), ((*one, *other, _w(5, 1)), [*two, *more]), (one[:1], [])):
+        if list(drawn(waits)) != wanted:
+            raise Wrong(_said(waits), wanted, drawn(waits))
+
+
+def _said(waits: tuple[Wait, ...]) -> str:
+    return ", ".join(f"{w.waiter.number} waits for {w.holder.number}" for w in waits) or "nothing"

@@ -1,0 +1,319 @@
+"""Exams of the SQLite store: killed before every statement, a full disk, a missing file.
+
+The store runs on a :class:`~distlab.grade.sqlite_bench.SqliteBench`: on real files, or in memory where it is sealed.
+"""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Callable
+from contextlib import suppress
+from itertools import product
+from pathlib import Path
+from typing import Any
+
+from distlab.check import Verdict, unknown
+from distlab.core import Address
+from distlab.grade.solution import Solution
+from distlab.grade.sqlite_bench import HAS_MEMORY_FILES, SqliteBench
+from distlab.grade.unit_tests import Check, Wrong, expect
+from labs.lab4_transactions.databases import Change
+from labs.lab4_transactions.twophase import Txn
+
+ACCOUNTS = (("rm1/a", 100), ("rm1/b", 50))
+NAMES = ("rm1/a", "rm1/b")
+CHANGES = (Change("rm1/a", 100, 70), Change("rm1/b", 50, 80))
+TM = Address("tm1")
+T1, T2 = Txn(TM, 1, 1), Txn(TM, 12, 305)
+
+
+UNWATCHED = "the store does not use sqlite3.connect"
+
+
+class Bank:
+    """The student's store on a bench, with one database at a time."""
+
+    def __init__(self, store_class: Any, bench: Any, folder: Path) -> None:
+        self.bench = bench
+        self._store_class = store_class
+        self._folder = folder
+        self._number = 0
+
+    @property
+    def path(self) -> Path:
+        return self._folder / f"bank-{self._number}.db"
+
+    def begin_anew(self) -> None:
+        """Go on with a database that does not exist yet."""
+        self._number += 1
+
+    def again(self) -> Any:
+        """A new store for the same database, as after a restart."""
+        return self._store_class(str(self.path))
+
+    def opened(self) -> Any:
+        """A new store that has opened the accounts."""
+        store = self.again()
+        store.open(ACCOUNTS)
+        self.path.touch()  # a sealed store makes no file, and may look whether there is one
+        return store
+
+    def in_doubt(self) -> Any:
+        """A store of a new database in which T1 is prepared."""
+        self.begin_anew()
+        store = self.opened()
+        store.prepare(T1, CHANGES)
+        return store
+
+
+def _balances(store: Any) -> tuple[int, int]:
+    seen = store.read(NAMES)
+    return seen["rm1/a"].balance, seen["rm1/b"].balance
+
+
+def _prepared(store: Any) -> list[Txn]:
+    return [doubt.txn for doubt in store.recover()]
+
+
+def _on_bench(check: Callable[[Bank], Verdict | None]) -> Check:
+    """The check, called with a bank of its own."""
+
+    def examined(solution: Solution) -> Verdict | None:
+        store = solution.module("sqlite_store")
+        if solution.is_sandboxed and not HAS_MEMORY_FILES:
+            return unknown("a sealed store needs SQLite 3.36 or newer: grade it plain")
+        bench = solution.beside(SqliteBench)(store.__name__, solution.is_sandboxed)
+        with tempfile.TemporaryDirectory() as folder:
+            try:
+                return check(Bank(store.SqliteStore, bench, Path(folder)))
+            finally:
+                with suppress(Exception):  # a sealed program may have ended its process
+                    bench.close()
+
+    return examined
+
+
+@_on_bench
+def promises(bank: Bank) -> None:
+    """Prepare and commit, with a restart after each; and the same with a rollback."""
+    store = bank.opened()
+    store.prepare(T1, CHANGES)
+    store = bank.opened()
+    expect(_balances(store), (100, 50), "prepared is not done")
+    if [(d.txn, d.changes) for d in store.recover()] != [(T1, CHANGES)]:
+        raise Wrong("recover, after opening the file anew", (T1, CHANGES), store.recover())
+    store.commit(T1)
+    seen = bank.again().read((*NAMES, "rm1/none"))
+    if {n: (s.balance, s.by) for n, s in seen.items()} != {"rm1/a": (70, T1), "rm1/b": (80, T1)}:
+        raise Wrong("after a commit", "70 and 80, written by " + str(T1), seen)
+    if list(seen := store.read(("rm1/b", "rm1/none"))) != ["rm1/b"]:
+        raise Wrong("one account is read, and one that there is not", "one", seen)
+    store.prepare(T2, (Change("rm1/a", 70, 0),))
+    expect(_prepared(bank.again()), [T2], "recover, with another one in doubt")
+    store.rollback(T2)
+    if _balances(bank.again()) != (70, 80) or _prepared(store):
+        raise Wrong("after a rollback", "nothing is changed, nothing in doubt")
+
+
+@_on_bench
+def twice(bank: Bank) -> None:
+    """UnknownTransaction is raised for transactions that are over or were never prepared, and nothing changes."""
+    store = bank.opened()
+    store.prepare(T1, CHANGES)
+    store.commit(T1)
+    forced = Txn(TM, 2, 1)
+    store.prepare(forced, (Change("rm1/a", 70, 0),))
+    store.force(forced, False)
+    for words, method, arguments in (
+        ("a second commit", "commit", (T1,)),
+        ("a rollback after a commit", "rollback", (T1,)),
+        ("a commit of what never was", "commit", (T2,)),
+        ("forcing what is over", "force", (T1, False)),
+        ("forcing what was forced", "force", (forced, True)),
+    ):
+        raised, _, _ = bank.bench.attempt(store, method, arguments, ("UnknownTransaction",))
+        if not raised or _balances(store) != (70, 80):
+            raise Wrong(words, "UnknownTransaction, and nothing changes", _balances(store))
+
+
+@_on_bench
+def heuristics(bank: Bank) -> None:
+    """A forced outcome is remembered, over restarts, until it is forgotten."""
+    store = bank.opened()
+    store.prepare(T1, CHANGES)
+    store.force(T1, True)
+    store = bank.again()
+    if store.forced() != {T1: True} or _prepared(store) or _balances(store) != (70, 80):
+        raise Wrong("forced to commit", "done, listed, not in doubt", store.forced())
+    for method in ("commit", "rollback"):
+        _, _, was = bank.bench.attempt(store, method, (T1,), ("WasForced",))
+        if not was.get("commit") or _balances(store) != (70, 80):
+            raise Wrong("ended after it was forced", "WasForced, and nothing changes")
+    store.prepare(T2, (Change("rm1/a", 70, 0),))
+    store.force(T2, False)
+    if bank.again().forced() != {T1: True, T2: False} or _balances(store) != (70, 80):
+        raise Wrong("forced to abort", "not done, and listed so", (store.forced(), _all(store)))
+    _, _, was = bank.bench.attempt(store, "commit", (T2,), ("WasForced",))
+    if was.get("commit"):
+        raise Wrong("committed after it was forced to abort", "WasForced, to abort")
+    store.forget(T1)
+    store.forget(T1)
+    expect(bank.again().forced(), {T2: False}, "one of two is forgotten")
+    later = Txn(TM, 13, 1)
+    store.prepare(later, (Change("rm1/a", 70, 0),))
+    store.force(later, False)
+    store.forget(later)
+    expect(bank.again().forced(), {T2: False}, "the later one of two is forgotten")
+
+
+@_on_bench
+def side_by_side(bank: Bank) -> None:
+    """Of two prepared transactions one ends, and the other one stays prepared."""
+    store = bank.opened()
+    for epoch, (name, before, after, wanted) in enumerate(
+        (("rollback", 100, 70, 100), ("commit", 100, 70, 70), ("force", 70, 0, 0)), 1
+    ):
+        one, other = Txn(TM, epoch, 1), Txn(TM, epoch, 12)
+        store.prepare(one, (Change("rm1/a", before, after),))
+        store.prepare(other, CHANGES[1:])
+        store.force(one, True) if name == "force" else getattr(store, name)(one)
+        if _prepared(bank.again()) != [other] or _balances(store) != (wanted, 50):
+            raise Wrong(
+                f"{one} and {other} are in doubt, and then there is a {name} of {one}",
+                f"balances {(wanted, 50)}, {other} in doubt",
+                _all(store),
+            )
+        store.rollback(other)
+
+
+CALLS = (
+    ("prepare", (T2, (Change("rm1/b", 50, 49), CHANGES[0]))),
+    ("commit", (T1,)),
+    ("rollback", (T1,)),
+    ("force", (T1, True)),
+)
+"""Every call that changes the database, where T1 is prepared."""
+
+OTHER_CALLS = (("read", (NAMES,)), ("recover", ()), ("forced", ()), ("forget", (T2,)))
+"""Calls that change nothing there, and can fail all the same."""
+
+MISHAPS = (("full", False), ("full", True), ("gone", True))
+"""(trouble, whether it lasts)."""
+
+STATEMENTS = range(1, 60)
+
+
+@_on_bench
+def killed(bank: Bank) -> Verdict | None:
+    """Killed before each statement of each call: the call has happened as a whole, or not at all."""
+
+    def is_killed(name: str, arguments: Any, at: int) -> bool:
+        strike = at, "killed", True
+        return bool(bank.bench.attempt(bank.again(), name, arguments, ("Killed",), strike)[0])
+
+    for at in STATEMENTS:
+        bank.begin_anew()
+        was_killed = is_killed("open", (ACCOUNTS,), at)
+        bank.path.touch()
+        bank.opened()
+        if (found := bank.again().read(NAMES)).keys() != set(NAMES):
+            raise Wrong(
+                "killed (-9) in the midst of open, and opened again", "every account", found
+            )
+        if not was_killed:
+            break
+    seen_any = False
+    for name, arguments in CALLS:
+        ends = set()
+        for at in STATEMENTS:
+            before = _all(bank.in_doubt())
+            was_killed = is_killed(name, arguments, at)
+            seen_any = seen_any or was_killed
+            after = _all(bank.opened())
+            ends.add(after)
+            if not was_killed:
+                break
+        if len(ends - {before, after}):
+            raise Wrong(
+                f"killed (-9) in the midst of {name}",
+                f"as before ({before}) or as after ({after})",
+                sorted(ends - {before, after})[0],
+            )
+    return None if seen_any else unknown(UNWATCHED)
+
+
+@_on_bench
+def full(bank: Bank) -> Verdict | None:
+    """Where the disk is full or the file is missing, a call raises ``DatabaseFailed`` and changes nothing. Once that is
+    over, the same call works."""
+    seen_any = False
+    for (name, arguments), (what, stays) in product((*CALLS, *OTHER_CALLS), MISHAPS):
+        for at in STATEMENTS:
+            store = bank.in_doubt()
+            before = _all(store)
+            catch = ("DatabaseFailed", "Exception")
+            raised, said, _ = bank.bench.attempt(store, name, arguments, catch, (at, what, stays))
+            if bank.bench.statements < at:
+                break
+            seen_any = True
+            if raised != "DatabaseFailed":
+                said = said or "nothing at all, as if it were done"
+                raise Wrong(f"{what}, in {name}", "DatabaseFailed", said)
+            expect(_all(store), before, f"{what}, in {name}: not all of it was undone")
+            getattr(store, name)(*arguments)  # the trouble is over
+    return None if seen_any else unknown(UNWATCHED)
+
+
+@_on_bench
+def vanished(bank: Bank) -> None:
+    """Where the file has vanished, SQLite makes an empty one, and has no table: ``prepare`` raises, or has prepared."""
+    bank.opened()
+    bank.begin_anew()
+    raised, _, _ = bank.bench.attempt(bank.again(), "prepare", (T1, CHANGES), ("Exception",))
+    if not raised and _prepared(bank.opened()) != [T1]:
+        raise Wrong(
+            "the file is gone, and prepare returns as if it were done",
+            "an exception",
+            "no exception, and nothing in doubt",
+        )
+
+
+def _all(store: Any) -> str:
+    """Everything that a store shows, on one line."""
+    doubts = sorted(f"{doubt.txn} {len(doubt.changes)} changes" for doubt in store.recover())
+    forced = sorted(f"{txn} {done}" for txn, done in store.forced().items())
+    return f"balances {_balances(store)}, in doubt {doubts}, forced {forced}"
+
+
+@_on_bench
+def half_open(bank: Bank) -> None:
+    """Opening a database again changes nothing."""
+    for _ in range(2):
+        bank.opened()
+    store = bank.again()
+    store.prepare(T1, CHANGES)
+    store.commit(T1)
+    bank.opened()
+    expect(_balances(store), (70, 80), "opened once more")
+
+
+@_on_bench
+def durable(bank: Bank) -> Verdict | None:
+    """The settings for the disk: with ``journal_mode`` OFF or ``synchronous`` below FULL, a crash loses data."""
+    bank.in_doubt().commit(T1)
+    said = bank.bench.settings
+    if not said:
+        return unknown(UNWATCHED)
+    if said["journal_mode"] in ("off", "memory"):
+        raise Wrong(
+            f"journal_mode is {said['journal_mode']}: killed while it commits, the file is damaged",
+            "a journal on disk",
+            said["journal_mode"],
+        )
+    if said["synchronous"] in ("0", "1"):
+        raise Wrong(
+            "synchronous is below FULL: power fails, and what was promised is gone",
+            "FULL (2), or EXTRA (3)",
+            said["synchronous"],
+        )
+    return None

@@ -1,0 +1,135 @@
+"""Exams of part 4F2: the handout's table of questions, where our producers do not tell one answer from another.
+
+We are the coordinator's log, its partitions and its producer. Log and partitions answer at once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from distlab.core import MS, SECOND, Message
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import MOMENT, Bench, Wrong, expect, require
+from grading.lab4_transactions.logtx.cluster import LOG
+from labs.lab4_transactions.logtx import (
+    CONCURRENT_TRANSACTIONS,
+    INVALID_TXN_STATE,
+    NONE,
+    NOT_COORDINATOR,
+    AddPartitions,
+    EndTxn,
+    Identity,
+    InitDone,
+    InitProducer,
+    MarkerWritten,
+    PartitionsAdded,
+    TxnCoordinatorConfig,
+    TxnEnded,
+    TxnRecord,
+    WriteMarker,
+)
+from labs.lab4_transactions.txn_log import Append, Appended, Lead, Load, Loaded
+
+NAME = "orders"
+MAX_EPOCH = 3
+TIMEOUT = 60 * SECOND
+"""Of transactions: no exam lasts that long."""
+RETRY = 200 * MS
+"""Time after which a question that has to wait is asked again."""
+TRIES = 5
+
+Question = InitProducer | AddPartitions | EndTxn
+
+
+class Coordinator(Bench):
+    """``c1``, which finds these records in the log, and is told that ``leader`` coordinates."""
+
+    def __init__(
+        self, solution: Solution, records: Sequence[TxnRecord] = (), leader: str = "c1"
+    ) -> None:
+        self.entries = list(records)
+        self.lead = Lead(1 if records else 0, leader)
+        program = solution.module("txn_coordinator").Coordinator
+        super().__init__(program, TxnCoordinatorConfig(LOG, max_epoch=MAX_EPOCH), "c1")
+        self.deliver(self.lead, LOG)
+        self.advance(RETRY)
+
+    def reply(self, to: str, message: Message) -> Message | None:
+        match message:
+            case Load(epoch, at):
+                return Loaded(epoch, at, tuple(self.entries[at:]), len(self.entries))
+            case Append(epoch, at, records):
+                if at == len(self.entries):
+                    self.entries += records
+                return Appended(epoch, at)
+            case WriteMarker(name, producer):
+                return MarkerWritten(name, producer)
+        return None
+
+    def ask(self, question: Question) -> Any:
+        """The answer. Like a producer, we ask again after silence, and after CONCURRENT_TRANSACTIONS."""
+        for _ in range(TRIES):
+            self.deliver(self.lead, LOG)
+            self.deliver(question, "a1")
+            for _ in range(RETRY // MOMENT):
+                for answer in self.said(InitDone, PartitionsAdded, TxnEnded):
+                    if answer.id == question.id and answer.error != CONCURRENT_TRANSACTIONS:
+                        return answer
+                self.advance(MOMENT)
+        why = f"{self.lead.coordinator} coordinates, and c1 is asked {question}, {TRIES} times"
+        raise Wrong(why, "an answer", "none")
+
+    def granted(self, question: Question) -> Any:
+        """The answer, which must be no error."""
+        answer = self.ask(question)
+        require(answer.error == NONE, f"all is well, and {question} is refused", "no error", answer)
+        return answer
+
+    def begin_transaction(self) -> Identity:
+        """The identity of a new producer."""
+        producer: Identity = self.granted(InitProducer(1, NAME, TIMEOUT)).producer
+        return producer
+
+    def run(self, number: int, producer: Identity, commit: bool = True) -> tuple[EndTxn, Identity]:
+        """The producer's transaction with that number, from 1 on: its EndTxn, and the next identity."""
+        self.granted(AddPartitions(10 * number, NAME, producer, ("out-0",)))
+        end = EndTxn(10 * number + 1, NAME, producer, commit)
+        return end, self.granted(end).producer
+
+
+def does_not_lead(solution: Solution) -> None:
+    """The other one coordinates: each question is answered NOT_COORDINATOR."""
+    coordinator = Coordinator(solution, leader="c2")
+    questions: tuple[Question, ...] = (
+        InitProducer(1, NAME, TIMEOUT),
+        AddPartitions(2, NAME, Identity(1, 0), ("out-0",)),
+        EndTxn(3, NAME, Identity(1, 0), True),
+    )
+    for question in questions:
+        why = f"c2 coordinates, and c1 is asked {question}"
+        expect(coordinator.ask(question).error, NOT_COORDINATOR, why)
+
+
+def nothing_to_end(solution: Solution) -> None:
+    """EndTxn of an unknown transactional id, as a deposed coordinator gets it; and of a producer with nothing open."""
+    coordinator = Coordinator(solution)
+    error = coordinator.ask(EndTxn(2, "points", Identity(7, 0), True)).error
+    require(error, "EndTxn of a transactional id that is not in the log", "an error", "none")
+    producer = coordinator.begin_transaction()
+    error = coordinator.ask(EndTxn(3, NAME, producer, True)).error
+    expect(error, INVALID_TXN_STATE, "EndTxn of the current identity, in state Empty")
+
+
+def same_answer_after_a_fail_over(solution: Solution) -> None:
+    """The answer to EndTxn is lost, and the next coordinator is asked; also where the epochs have just run out."""
+    for commit in (True, False):
+        first = Coordinator(solution)
+        producer = first.begin_transaction()
+        for number in range(1, MAX_EPOCH + 1):
+            end, producer = first.run(number, producer, commit)
+            expect(
+                Coordinator(solution, first.entries).ask(end),
+                TxnEnded(end.id, NONE, producer),
+                f"{end} was granted, and comes again after a fail-over; max_epoch is {MAX_EPOCH}",
+            )

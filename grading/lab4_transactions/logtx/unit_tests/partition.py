@@ -1,0 +1,235 @@
+"""Exams of part 4F1: index and reader are compared with the oracle, on every log and at every moment of it.
+
+Batches and markers also come late, or again; and the log is read in pieces of every size.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from random import Random
+from typing import Any
+
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Wrong, expect
+from grading.lab4_transactions.logtx.unit_tests import oracle
+from labs.lab4_transactions.logtx import (
+    ABORT,
+    COMMIT,
+    DUPLICATE,
+    INVALID_PRODUCER_EPOCH,
+    NONE,
+    Aborted,
+    Batch,
+    Fetched,
+)
+
+
+def filled(solution: Solution, log: oracle.Log) -> Any:
+    """The student's index of this log."""
+    index = solution.module("txn_index").TransactionIndex()
+    for batch in log:
+        index.apply(batch)
+    return index
+
+
+# -- reading ----------------------------------------------------------------------------------------------------------
+
+
+def fetched_from(log: oracle.Log, start: int, size: int) -> list[Batch]:
+    """Up to ``size`` batches, as a broker sends them: whole ones, from that with offset ``start`` on, up to the LSO."""
+    lso = oracle.stable(log, oracle.end_of(log))
+    return [b for b in log if b.next_offset > start and b.next_offset <= lso][:size]
+
+
+def reads_rightly(solution: Solution) -> None:
+    """In pieces of every size: all committed records are read, nothing else, each once; and the position advances."""
+    read_committed = solution.module("txn_reader").read_committed
+    for log in oracle.every_log():
+        lso = oracle.stable(log, oracle.end_of(log))
+        starts = range(lso) if log in oracle.LOGS else (0, lso // 2)
+        for size in (1, 2, 3, 100):
+            for start in starts:
+                position, got = start, []
+                while batches := fetched_from(log, position, size):
+                    told = oracle.aborted(log, batches[0].offset, batches[-1].next_offset)
+                    fetched = Fetched(1, lso, tuple(batches), tuple(told))
+                    records, behind = read_committed(fetched, position)
+                    where = f"{oracle.listed(log)}. Fetched at {position}: {len(batches)} batches, aborted {told}"
+                    expect(
+                        behind, batches[-1].next_offset, f"{where}: the position behind it is wrong"
+                    )
+                    wanted = oracle.committed(log, position, behind)
+                    expect(list(records), wanted, f"{where}: not what is committed")
+                    got += records
+                    position = behind
+                records, behind = read_committed(Fetched(1, lso), position)
+                if list(records) or behind != position:
+                    raise Wrong(
+                        "nothing was fetched, and something was read", got=(records, behind)
+                    )
+
+
+def lists_aborted(solution: Solution) -> None:
+    for log in oracle.every_log():
+        index, end = filled(solution, log), oracle.end_of(log)
+        ranges = [(0, end), (end // 2, end), (0, end // 2), (end // 3, end // 2 + 1)]
+        if log in oracle.LOGS:
+            ranges = [(a, b) for a in range(end) for b in range(a + 1, end + 1)]
+        for start, stop in ranges:
+            wanted, got = oracle.aborted(log, start, stop), list(index.aborted(start, stop))
+            if got != wanted:
+                raise Wrong(
+                    f"{oracle.listed(log)}. Aborted in offsets {start} to {stop}:", wanted, got
+                )
+
+
+def lists_all_aborted(solution: Solution) -> None:
+    """However many transactions end later, an aborted one stays in the list."""
+    log = oracle.long_log()
+    index, end = filled(solution, log), oracle.end_of(log)
+    for start, stop in ((0, 4), (end // 2, end // 2 + 4), (0, end)):
+        expect(
+            list(index.aborted(start, stop)),
+            oracle.aborted(log, start, stop),
+            f"A log of {end} offsets begins with {oracle.listed(log[:5])}. Aborted in offsets {start} to {stop}:",
+        )
+
+
+# -- appending --------------------------------------------------------------------------------------------------------
+
+
+def offers(log: oracle.Log, random: Random) -> Iterator[Batch]:
+    """Batches and markers that may arrive now: the next one, old ones, and some of an unknown producer."""
+    ids = sorted({b.producer.id for b in log if b.producer}) or [1]
+    for pid in [*ids, 99]:
+        newest = max(
+            (b.producer.epoch for b in log if b.producer and b.producer.id == pid), default=0
+        )
+        for epoch in (newest - 1, newest, newest + 1):
+            if epoch >= 0:
+                for sequence in (0, 1, 2, 3):
+                    yield oracle.data(log, pid, epoch, sequence)
+                yield oracle.marker(log, pid, epoch, random.choice([COMMIT, ABORT]))
+    yield oracle.plain(log)
+
+
+def judges_batches(solution: Solution) -> None:
+    """The index's verdict on every batch that may arrive, at every moment of each log. Asking changes nothing."""
+    for log in oracle.every_log():
+        index = solution.module("txn_index").TransactionIndex()
+        random = Random(1)
+        for at in range(len(log) + 1):
+            now = log[:at]
+            for batch in offers(now, random):
+                if is_impossible(now, batch):
+                    continue
+                wanted, got = oracle.verdict(now, batch), index.verdict(batch)
+                if got != wanted:
+                    raise Wrong(
+                        f"{oracle.listed(now)}. Now comes {oracle.shown(batch)}",
+                        wanted or "NONE: append it",
+                        got or "NONE: append it",
+                    )
+            if at < len(log):
+                index.apply(log[at])
+
+
+def is_impossible(log: oracle.Log, batch: Batch) -> bool:
+    """Whether a producer's transaction begins while one of its older epochs is open. Coordinators prevent that."""
+    if batch.control or batch.producer is None:
+        return False
+    return any(
+        b.producer
+        and b.producer.id == batch.producer.id
+        and b.producer.epoch < batch.producer.epoch
+        and not b.control
+        and not oracle.fate(log, b, oracle.end_of(log))
+        for b in log
+    )
+
+
+def forgets_rightly(solution: Solution) -> None:
+    """Idle producers are forgotten. Markers count as activity (KAFKA-9144), and open transactions are kept."""
+    log: oracle.Log = []
+    index = solution.module("txn_index").TransactionIndex()
+    for step in (
+        lambda: oracle.data(log, 1, 0, 0, "a", at=100),
+        lambda: oracle.data(log, 2, 0, 0, "b", at=100),
+        lambda: oracle.marker(log, 1, 1, COMMIT, at=500),
+        lambda: oracle.data(log, 3, 0, 0, "c", at=100),
+        lambda: oracle.marker(log, 3, 1, COMMIT, at=110),
+        lambda: oracle.marker(log, 4, 6, ABORT, at=500),
+    ):
+        log.append(step())
+        index.apply(log[-1])
+    index.expire(300)
+    told = f"{oracle.listed(log)}. Written at 100, but for the markers of producers 1 and 4, at 500; then expire(300)"
+    cases = (
+        (oracle.data(log, 1, 0, 0), INVALID_PRODUCER_EPOCH, "its marker was written a moment ago"),
+        (oracle.data(log, 2, 0, 0), DUPLICATE, "its transaction is open"),
+        (oracle.data(log, 3, 0, 0), NONE, "nothing of it was written for long: it is forgotten"),
+        (oracle.data(log, 4, 5, 0), INVALID_PRODUCER_EPOCH, "its marker was written a moment ago"),
+    )
+    for batch, wanted, why in cases:
+        got = index.verdict(batch)
+        if got != wanted:
+            raise Wrong(
+                f"{told}. Now comes {oracle.shown(batch)} ({why})",
+                wanted or "NONE: append it",
+                got or "NONE: append it",
+            )
+    expect(index.last_stable_offset(oracle.end_of(log)), 1, f"{told}. The LSO")
+
+
+def still_told(solution: Solution) -> None:
+    """What a producer aborted stays aborted when the producer is forgotten."""
+    log = oracle.written("1.0 a", "1.1 ABORT", "2.0 b", "2.1 COMMIT")
+    index = filled(solution, log)
+    index.expire(10**9)
+    expect(
+        list(index.aborted(0, 4)),
+        [Aborted(1, 0)],
+        f"{oracle.listed(log)}; then both producers expire. Aborted:",
+    )
+
+
+# -- the LSO ----------------------------------------------------------------------------------------------------------
+
+
+def is_stable(solution: Solution) -> None:
+    """The LSO, at every moment of each log, for every high watermark."""
+    for log in oracle.every_log():
+        index = solution.module("txn_index").TransactionIndex()
+        for at in range(len(log) + 1):
+            now = log[:at]
+            marks = {
+                oracle.end_of(now),
+                *(b.offset for b in (now if log in oracle.LOGS else now[-3:])),
+            }
+            for high_watermark in sorted(marks):
+                wanted, got = (
+                    oracle.stable(now, high_watermark),
+                    index.last_stable_offset(high_watermark),
+                )
+                if got != wanted:
+                    raise Wrong(
+                        f"{oracle.listed(now)}. With a high watermark of {high_watermark} the LSO is",
+                        wanted,
+                        got,
+                    )
+            if at < len(log):
+                index.apply(log[at])
+
+
+def lags(solution: Solution) -> None:
+    """The lag is counted in offsets up to the LSO: not to the end of the log, and not in records."""
+    lag = solution.module("txn_reader").lag
+    log = oracle.written("1.0 a b", "1.1 COMMIT", "1.1 c", "1.2 ABORT", "2.0 d")
+    for size in (0, 1, 4):
+        fetched = Fetched(1, 5, tuple(log[:size]), (Aborted(1, 3),))
+        for at, wanted in ((0, 5), (1, 4), (5, 0), (6, 0)):
+            expect(
+                lag(fetched, at),
+                wanted,
+                f"{size} batches were fetched, the LSO is 5, the position {at}: the lag",
+            )

@@ -1,0 +1,132 @@
+"""Exams of the acker's ledger and of the spout: a known tree in every order of its messages, and when a tree fails."""
+
+from __future__ import annotations
+
+from itertools import permutations
+from typing import Any
+
+from distlab.core import Address
+from distlab.core.effects import Effect
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, expect, sent
+from labs.lab5_streaming.tuples import Emit, Failed, Init, TopologyConfig, Tuple
+
+ROOT = 7
+TREE = (0b0110, 0b0110 ^ 0b1010 ^ 0b0011, 0b1010, 0b0011)
+"""Numbers that the ledger XORs for one tree: of the Init, then of each Ack.
+
+The spout emits tuple 0110; a bolt makes 1010 and 0011 of it; both are worked off. Together they give 0.
+"""
+
+
+def told(ledger: Any, number: int) -> str:
+    """Tell the ledger the Init (0) or an Ack of ``TREE``; the spout that is to hear that the tree is done, or ''."""
+    if number == 0:
+        return "spout" if ledger.init(ROOT, TREE[0], "spout") else ""
+    return str(ledger.ack(ROOT, TREE[number]))
+
+
+def every_order(solution: Solution) -> None:
+    """A tree is done with its last message and not before, whatever the order; and then forgotten."""
+    for order in permutations(range(len(TREE))):
+        ledger = solution.module("acker").Ledger(3)
+        for number, message in enumerate(order, 1):
+            got = told(ledger, message)
+            expected = "spout" if number == len(TREE) else ""
+            if got != expected:
+                raise Wrong(
+                    f"the Init is piece 0, the Acks are 1 to 3; told in the order {order}, after {number}:",
+                    expected or "not done",
+                    got or "not done",
+                )
+        if ledger.pending():
+            raise Wrong("a tree that is done is still remembered", got=ledger.pending())
+
+
+def its_time(solution: Solution) -> None:
+    """With three buckets a tree fails at the third rotation after it began; without an Init it is only forgotten."""
+    for before in range(3):
+        ledger = solution.module("acker").Ledger(3)
+        for _ in range(before):
+            ledger.rotate()
+        ledger.init(ROOT, 5, "spout")
+        ledger.ack(8, 5)
+        expect(
+            [[tuple(pair) for pair in ledger.rotate()] for _ in range(4)],
+            [[], [], [(ROOT, "spout")], []],
+            "with 3 buckets, over at each of four rotations after it began:",
+        )
+        if ledger.pending():
+            raise Wrong("what is over is still remembered", got=ledger.pending())
+    ledger = solution.module("acker").Ledger(3)
+    ledger.init(ROOT, 5, "spout")
+    ledger.rotate()
+    ledger.rotate()
+    ledger.ack(ROOT, 6)
+    expect(
+        [tuple(pair) for pair in ledger.rotate()],
+        [(ROOT, "spout")],
+        "with 3 buckets, a tree has an Ack before the third rotation; over at the third:",
+    )
+
+
+def begins_twice(solution: Solution) -> None:
+    """An Init that comes again ends no tree, however old that is by then."""
+    for age in range(3):
+        ledger = solution.module("acker").Ledger(3)
+        told(ledger, 0)
+        for _ in range(age):
+            ledger.rotate()
+        if told(ledger, 0):
+            reason = (
+                f"with 3 buckets, an Init comes again after {age} rotations, and no Ack has come"
+            )
+            raise Wrong(reason, "not done", "done")
+
+
+def apart(solution: Solution) -> None:
+    """Two trees do not mix, and of a tree that has failed nothing is left."""
+    ledger = solution.module("acker").Ledger(2)
+    ledger.init(1, 5, "a")
+    ledger.init(2, 9, "b")
+    if (got := str(ledger.ack(2, 9))) != "b":
+        raise Wrong("of two trees, the second one is done", "b", got or "not done")
+    for _ in range(2):
+        ledger.rotate()
+    ledger.ack(1, 5)
+    if ledger.init(1, 6, "a"):
+        raise Wrong("a tree that was over is done by its late Ack")
+
+
+def counts_its_roots(solution: Solution) -> None:
+    """``pending`` counts what is remembered, else its 0 at the end says nothing."""
+    for number, what in enumerate(("an Init", "an Ack that has overtaken its Init")):
+        ledger = solution.module("acker").Ledger(3)
+        told(ledger, number)
+        if not (got := ledger.pending()):
+            raise Wrong(f"pending(), after {what}", "1: its root is remembered", str(got))
+
+
+def again(solution: Solution) -> None:
+    """When a tree has failed, its message is emitted again as a new tree, within the spout's patience."""
+    config = TopologyConfig(bolts=(Address("bolt"),), ackers=(Address("acker"),))
+    solo = Bench(solution.module("spout").Spout, config, "spout")
+    _, effects = solo.call(Emit(1, (2,)))
+    roots = [_told(effects, Init)]
+    if not roots[0]:
+        raise Wrong("the spout emits a message, and does not tell the acker")
+    effects = solo.deliver(Failed(roots[0][0]), "acker") + solo.advance(config.patience)
+    roots += [_told(effects, Init), _told(effects, Tuple)]
+    if not roots[1] or not roots[2]:
+        raise Wrong(
+            "the acker says that a tree has failed, and the spout's patience is over",
+            "its message is emitted again",
+            "it is not",
+        )
+    if {*roots[1], *roots[2]} & {*roots[0]}:
+        raise Wrong("what is emitted again has its old root", "a new tree", roots[1])
+
+
+def _told(effects: list[Effect], kind: type[Init | Tuple]) -> list[int]:
+    """Roots of all messages of that kind."""
+    return [message.root for message in sent(effects, kind)]

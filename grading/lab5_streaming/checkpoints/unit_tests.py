@@ -1,0 +1,80 @@
+"""Exams of alignment: barriers on a few channels, in every possible order."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from distlab.core import Address
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Wrong
+from labs.lab5_streaming.stream import Channel
+
+Step = tuple[str, int]
+"""(channel, checkpoint whose barrier comes on it), or ("abort", checkpoint)."""
+
+
+def orders(lines: dict[str, tuple[int, ...]]) -> Iterator[tuple[Step, ...]]:
+    """Every interleaving of the lines, each in its own order."""
+    if not any(lines.values()):
+        yield ()
+    for name, line in lines.items():
+        if line:
+            for rest in orders({**lines, name: line[1:]}):
+                yield ((name, line[0]), *rest)
+
+
+def expected(steps: tuple[Step, ...], channels: int) -> tuple[list[int], set[str]]:
+    """Oracle: checkpoints whose barriers have all come, in order, and the channels that wait after the last step."""
+    whole: list[int] = []
+    newest = 0
+    for end in range(1, len(steps) + 1):
+        name, number = steps[end - 1]
+        there = {c for c, n in steps[:end] if n == number and c != "abort"}
+        is_over = ("abort", number) in steps[:end] or number < newest
+        newest = max(newest, number)
+        if name != "abort" and not is_over and len(there) == channels:
+            whole.append(number)
+    is_over = newest in whole or ("abort", newest) in steps
+    return whole, set() if is_over else {c for c, n in steps if n == newest and c != "abort"}
+
+
+def every_order(solution: Solution) -> None:
+    """One to three channels, two checkpoints, and an abort at any time."""
+    make = solution.module("barriers").Alignment
+    scopes: list[dict[str, tuple[int, ...]]] = [
+        {"a": (1, 2)},
+        {"a": (1, 2), "b": (1, 2)},
+        {"a": (1, 2), "b": (1, 2), "abort": (1,)},
+        {"a": (1, 3), "b": (1, 3), "c": (1, 3)},
+        {"a": (4, 7), "b": (4, 7), "abort": (4, 7)},
+    ]
+    for scope in scopes:
+        channels = len(scope) - ("abort" in scope)
+        for steps in orders(scope):
+            _compare(make(channels), steps, channels)
+
+
+def _compare(alignment: Any, steps: tuple[Step, ...], channels: int) -> None:
+    whole: list[int] = []
+    for count, (name, number) in enumerate(steps, 1):
+        if name == "abort":
+            alignment.abort(number)
+        elif alignment.barrier(Channel(0, Address(name)), number):
+            whole.append(number)
+        wanted, waiting = expected(steps[:count], channels)
+        told = ", ".join(
+            f"{n} {'is aborted' if c == 'abort' else f'on {c}'}" for c, n in steps[:count]
+        )
+        if whole != wanted:
+            raise Wrong(
+                f"{channels} inputs, and their barriers come so: {told}",
+                f"snapshots of {wanted}",
+                whole,
+            )
+        if (got := {channel.peer for channel in alignment.came}) != waiting:
+            raise Wrong(
+                f"{channels} inputs, and their barriers come so: {told}. Who waits now?",
+                sorted(waiting) or "nobody",
+                sorted(got) or "nobody",
+            )

@@ -1,0 +1,258 @@
+"""Exams of part 5B1: known values, and scripts that the oracle runs as well."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import permutations
+from random import Random
+from typing import Any
+
+from distlab.core import MS, Address
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, expect, sent
+from grading.lab5_streaming.event_time.judges.oracle import PlainValve
+from grading.lab5_streaming.event_time.judges.watermarks import SOON
+from labs.lab5_streaming.eventtime import MAX_TIME, Reached, Struck
+from labs.lab5_streaming.graph import Edge, Job, Vertex
+from labs.lab5_streaming.stream import Batch, Credit, Records, Status, Watermark
+from labs.lab5_streaming.tally import PATIENCE, Rang
+
+DISORDER = ((1000, -2001), (4000, 999), (2000, 999), (7000, 3999), (8000, 4999), (3999, 4999))
+"""With a bound of 3000: (event time, watermark after it)."""
+
+
+def disorder(solution: Solution) -> None:
+    """The watermark of one partition, event by event and in batches."""
+    module = solution.module("watermarks")
+    one = module.BoundedDisorder(3000)
+    for number, (time, expected) in enumerate(DISORDER, 1):
+        expect(
+            one.seen((time,)), expected, f"bound 3000, after {[t for t, _ in DISORDER[:number]]}"
+        )
+    expect(module.BoundedDisorder(3).seen((5, 9, 2)), 5, "bound 3, one batch of 5, 9, 2")
+    two = module.BoundedDisorder(0)
+    two.seen((-7,))
+    expect(two.seen((-12, -30)), -8, "bound 0, -7 and then -12, -30")
+
+
+def _said(elements: Any) -> list[tuple[str, int]]:
+    return [
+        ("watermark", e.time) if isinstance(e, Watermark) else ("idle", int(e.is_idle))
+        for e in elements
+        if isinstance(e, (Watermark, Status))
+    ]
+
+
+def _tell(valve: Any, step: str) -> Any:
+    """What a valve answers to an input. A step is ``0: 12``, ``0: MAX_TIME``, ``1: idle`` or ``1: active``."""
+    number, word = step.split(": ")
+    if word in ("idle", "active"):
+        return valve.status(int(number), word == "idle")
+    return valve.watermark(int(number), _time(word))
+
+
+def _time(word: str) -> int:
+    return MAX_TIME if word == "MAX_TIME" else int(word)
+
+
+def _compare(solution: Solution, inputs: int, script: Sequence[str]) -> None:
+    """Run the steps on the valve and on its oracle: after each one both must have said the same."""
+    valve, plain = solution.module("watermarks").Valve(inputs), PlainValve(inputs)
+    for number, step in enumerate(script, 1):
+        expected, got = _tell(plain, step), _said(_tell(valve, step))
+        expect(got, expected, f"a valve of {inputs} inputs, after {', '.join(script[:number])}")
+
+
+def all_idle(solution: Solution) -> None:
+    """Input 0 says 5 and is idle, input 1 says 4 and is idle, in any order: 5 is reached."""
+    steps = ("0: 5", "0: idle", "1: 4", "1: idle")
+    for order in permutations(range(4)):
+        if order.index(0) < order.index(1) and order.index(2) < order.index(3):
+            _compare(solution, 2, [steps[n] for n in order])
+
+
+SCRIPTS = (
+    (2, "0: 9, 1: 3, 1: 7, 0: 8"),
+    # An idle input comes back behind, and must catch up before it counts.
+    (2, "0: 5, 1: 5, 1: idle, 0: 20, 1: active, 1: 12, 0: 30, 1: 31, 0: 40, 1: 50"),
+    # The only active input is behind: the watermark waits until it has caught up.
+    (2, "1: idle, 0: 20, 1: active, 0: idle, 1: 12, 1: 20, 1: 21, 0: active, 0: 22, 1: 25"),
+    # Watermarks of an idle input do not count.
+    (2, "0: 3, 1: idle, 1: 99, 0: idle, 0: active, 0: 7"),
+    (1, "0: idle, 0: idle, 0: active, 0: 1"),
+)
+"""(number of inputs, steps)."""
+
+
+def scripts(solution: Solution) -> None:
+    """Known scripts, and three hundred random ones."""
+    random = Random(11)
+    drawn: list[tuple[int, list[str]]] = []
+    for _ in range(300):
+        inputs, times = random.randrange(1, 5), [0] * 5
+        script: list[str] = []
+        for _ in range(random.randrange(4, 25)):
+            number = random.randrange(inputs)
+            if random.random() < 0.65:
+                times[number] += random.randrange(8)
+                script.append(f"{number}: {times[number]}")
+            else:
+                script.append(f"{number}: {'idle' if random.random() < 0.5 else 'active'}")
+        drawn.append((inputs, script))
+    for inputs, script in (*((inputs, text.split(", ")) for inputs, text in SCRIPTS), *drawn):
+        _compare(solution, inputs, script)
+
+
+ENDED = (
+    (2, "0: 5, 1: 5 -> 5, 0: MAX_TIME, 1: idle, 1: active, 1: 9 -> 9, 1: MAX_TIME -> MAX_TIME"),
+    (
+        2,
+        "0: 5, 1: 3 -> 3, 1: idle -> 5, 0: MAX_TIME, 1: active, 1: 4, 1: 8 -> 8, 1: MAX_TIME -> MAX_TIME",
+    ),
+    (
+        3,
+        "0: 4, 1: 6, 2: 7 -> 4, 0: MAX_TIME -> 6, 1: MAX_TIME -> 7, 2: 8 -> 8, 2: MAX_TIME -> MAX_TIME",
+    ),
+)
+"""(number of inputs, steps, each with the watermark that must follow, if one must)."""
+
+
+def ended(solution: Solution) -> None:
+    """Inputs end one by one. Only watermarks are compared: correct valves differ in when they are idle."""
+    for inputs, script in ENDED:
+        valve, told = solution.module("watermarks").Valve(inputs), list[str]()
+        for line in script.split(", "):
+            step, _, follows = line.partition(" -> ")
+            told.append(step)
+            expected = [_time(follows)] if follows else []
+            got = [e.time for e in _tell(valve, step) if isinstance(e, Watermark)]
+            if got == expected:
+                continue
+            reason = f"a valve of {inputs} inputs, after {', '.join(told)}"
+            if got == [MAX_TIME]:
+                reason += (
+                    ". MAX_TIME says that nothing will come any more, and one input has not ended. It is idle: when it "
+                    "comes back, all that it says is late (FLINK-38477)"
+                )
+            raise Wrong(reason, _watermark(expected), _watermark(got))
+
+
+def _watermark(times: list[int]) -> str:
+    """Watermarks in words: MAX_TIME has nineteen digits."""
+    names = ["MAX_TIME" if time == MAX_TIME else str(time) for time in times]
+    return f"watermark {', '.join(names)}" if names else "no watermark"
+
+
+def silence(solution: Solution) -> None:
+    """A partition becomes idle a while after its last record, or after the start; not after the first tick."""
+    steps: list[tuple[str, tuple[Any, ...], list[tuple[str, int]]]] = [
+        ("tick", (99,), []),
+        ("seen", (0, (50,), 100), []),
+        ("tick", (101,), [("watermark", 39)]),
+        ("seen", (0, (60,), 120), [("watermark", 49)]),
+        ("seen", (1, (15,), 130), []),
+        ("seen", (0, (70,), 150), [("watermark", 59)]),
+        ("tick", (229,), []),
+        ("tick", (231,), []),
+        ("tick", (251,), [("idle", 1)]),
+        ("tick", (900,), []),
+        ("seen", (1, (90,), 910), [("idle", 0), ("watermark", 79)]),
+    ]
+    clock = solution.module("watermarks").SourceClock(2, 10, 100, 0)
+    for number, (what, arguments, expected) in enumerate(steps, 1):
+        got = _said(getattr(clock, what)(*arguments))
+        if got != expected:
+            told = ", ".join(f"{name}{given}" for name, given, _ in steps[:number])
+            raise Wrong(
+                f"two partitions, bound 10, idle after 100, opened at 0; {told}", expected, got
+            )
+    _check_end(clock, False, "the end of a source with an active partition and an idle one")
+    late = solution.module("watermarks").SourceClock(1, 0, 100, 0)
+    late.seen(0, (5,), 10)
+    expect(
+        _said(late.tick(500)),
+        [("idle", 1)],
+        "heard at 10, idle after 100, looked at for the first time at 500",
+    )
+    young = solution.module("watermarks").SourceClock(1, 0, 100, 1000)
+    for now, expected in ((1099, []), (1100, [("idle", 1)])):
+        expect(
+            _said(young.tick(now)),
+            expected,
+            f"opened at 1000, idle after 100, never heard, looked at at {now}",
+        )
+    _check_end(late, True, "the end of an idle source")
+
+
+def _check_end(clock: Any, is_idle: bool, what: str) -> None:
+    """The last word is MAX_TIME, and the source is active then; correct sources differ in what they say before."""
+    got = _said(clock.end())
+    statuses = [is_idle, *(value for kind, value in got if kind == "idle")]
+    if statuses[-1] or got[-1:] != [("watermark", MAX_TIME)]:
+        raise Wrong(what, "active, then MAX_TIME", got)
+
+
+def every_channel(solution: Solution) -> None:
+    """Each channel is an input of its own, also where two come from one task, or two by one edge."""
+    job = Job(
+        (Vertex("from", "x:X", 2), Vertex("here", "eventtime:Relay"), Vertex("to", "x:X")),
+        (Edge("from", "here", "global"), Edge("from", "here", "key_by"), Edge("here", "to")),
+    )
+    solo = Bench(solution.module("timed").TimedTask, job.deploy(4)[Address("here-0")], "here-0")
+    for peer in ("from-0", "from-1", "to-0"):
+        solo.open_session(peer)
+    solo.deliver(Credit(4, edge=2), "to-0")
+    channels = [(edge, peer) for edge in (0, 1) for peer in ("from-0", "from-1")]
+    for time in (1, 2, 3, 4):
+        channels.append(channels.pop(0))
+        for count, (edge, peer) in enumerate(channels, 1):
+            effects = [*solo.deliver(Watermark(time, edge), peer), *solo.advance(SOON)]
+            expect(
+                [one.time for one in sent(effects, Watermark)],
+                [time] * (count == len(channels)),
+                f"two edges from two tasks; watermarks sent on when {count} of the four channels have said {time}",
+            )
+
+
+def sets_going(solution: Solution) -> None:
+    """A watermark fires a task's timers one by one, then reaches its operator, then the next tasks."""
+    job = Job(
+        (Vertex("from", "eventtime:Feed"), Vertex("here", "eventtime:Bells"), Vertex("to", "x:X")),
+        (Edge("from", "here", "forward"), Edge("here", "to", "forward")),
+    )
+    solo = Bench(solution.module("timed").TimedTask, job.deploy(4)[Address("here-0")], "here-0")
+    for peer in ("from-0", "to-0"):
+        solo.open_session(peer)
+    solo.deliver(Credit(4, edge=1), "to-0")
+    for time in (1, 11, 21):
+        solo.deliver(Batch(Records(("k",), (time,), ((),)), edge=0), "from-0")
+    for first, now in ((1, 5), (11, 20), (21, MAX_TIME)):
+        effects = [*solo.deliver(Watermark(now, edge=0), "from-0"), *solo.advance(SOON)]
+        expected = [
+            Struck(first, "first", now),
+            Struck(first + 1, "another", now),
+            Reached(now),
+            Watermark(now, edge=1),
+        ]
+        expect(
+            sent(effects, Struck, Reached, Watermark),
+            expected,
+            f"a timer is due at {first}; it sets one for {first + 1} and takes back that of {first + 2};"
+            f" the watermark comes to {now}",
+        )
+
+
+def rings(solution: Solution) -> None:
+    """Alarms that an operator sets for batches go off one after the other, though nothing more comes."""
+    job = Job((Vertex("from", "x:X"), Vertex("here", "tally:Tally")), (Edge("from", "here"),))
+    solo = Bench(solution.module("timed").TimedTask, job.deploy(4)[Address("here-0")], "here-0")
+    solo.open_session("from-0")
+    for key in "kl":
+        solo.deliver(Batch(Records((key,), (1,), (1,)), edge=0), "from-0")
+        solo.advance(PATIENCE // 2)
+    solo.advance(PATIENCE + SOON)
+    expect(
+        solo.said(Rang),
+        [Rang("k"), Rang("l")],
+        f"at each of two batches the operator sets an alarm for {PATIENCE // MS} ms later, and its input falls silent",
+    )

@@ -1,0 +1,333 @@
+"""Exams of partitioners, queues and the routing of a task: known values, and laws over many batches."""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import partial
+from random import Random
+
+from distlab.core import MS, Address, Message
+from distlab.core.effects import Sent
+from distlab.grade.limits.meters import entries_with_tables
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, expect, require
+from grading.lab5_streaming.flow.judges import SPARE
+from labs.lab5_streaming.graph import Edge, Job, Vertex
+from labs.lab5_streaming.stream import (
+    MAX_PARALLELISM,
+    Batch,
+    Credit,
+    EndOfInput,
+    Records,
+    Watermark,
+    Written,
+    key_group,
+)
+
+RANGES = {
+    1: [(0, 127)],
+    2: [(0, 63), (64, 127)],
+    3: [(0, 42), (43, 85), (86, 127)],
+    5: [(0, 25), (26, 51), (52, 76), (77, 102), (103, 127)],
+}
+"""Parallelism p -> first and last of each subtask's key groups. Subtask i owns those from ceil(128 i / p) on."""
+
+KEYS = 150_000
+"""Different keys that a partitioner gets: twice as many as ours ever remembers."""
+SAMPLE = 3000
+"""The first of them, which show whether it remembers keys at all, and with how many entries each."""
+
+
+def batch(first: int, count: int, keys: int) -> Records:
+    numbers = range(first, first + count)
+    return Records(tuple(f"k{n % keys}" for n in numbers), tuple(numbers), tuple(numbers))
+
+
+def owners(solution: Solution) -> None:
+    """Each key group has the owner that the formula gives it."""
+    owner_of = solution.module("partitioners").owner_of
+    for targets, ranges in RANGES.items():
+        for owner, (first, last) in enumerate(ranges):
+            for group in range(first, last + 1):
+                expect(
+                    owner_of(group, targets),
+                    owner,
+                    f"key group {group} of 128, with {targets} subtasks, has another owner",
+                )
+    for targets in range(1, MAX_PARALLELISM + 1):
+        starts = [-(-i * MAX_PARALLELISM // targets) for i in range(targets + 1)]
+        for owner in range(targets):
+            for group in (starts[owner], starts[owner + 1] - 1):
+                if owner_of(group, targets) != owner:
+                    raise Wrong(f"key group {group}, with {targets} subtasks, is not {owner}'s")
+
+
+def choices(solution: Solution) -> None:
+    """The two choices of a key are its owner and another subtask; the latter are spread evenly."""
+    two_choices = solution.module("partitioners").two_choices
+    for targets in (1, 2, 3, 8):
+        others: Counter[int] = Counter()
+        for n in range(400):
+            first, other = two_choices(f"k{n}", targets)
+            if first != key_group(f"k{n}") * targets // MAX_PARALLELISM:
+                raise Wrong(
+                    f"the first choice of 'k{n}' among {targets} is not its owner", got=first
+                )
+            if (first == other) != (targets == 1) or not 0 <= other < targets:
+                raise Wrong(f"the other choice of 'k{n}' among {targets} is no other", got=other)
+            others[other] += 1
+        if min(others[target] for target in range(targets)) < 400 // targets // 3:
+            raise Wrong(
+                f"the other choices of 400 keys crowd on some of {targets}", got=dict(others)
+            )
+
+
+def laws(solution: Solution) -> None:
+    """Every record goes somewhere, in order, and is spread as its partitioner promises."""
+    make = solution.module("partitioners").partitioner
+    random = Random(5)
+    for kind in ("forward", "key_by", "rebalance", "shuffle", "broadcast", "global", "partial_key"):
+        for targets in (1,) if kind == "forward" else (1, 2, 3, 7):
+            dealer = make(kind, 1, targets)
+            got: Counter[int] = Counter()
+            first = 0
+            for count in (1, 5, 0, 2, 300, 1, 1):
+                records = batch(first, count, 1 if kind == "partial_key" else 40)
+                dealt = dealer.deal(records, random)
+                where = f"{kind} of {count} records to {targets}"
+                copies = targets if kind == "broadcast" and count else 1
+                everything = sorted(value for share in dealt.values() for value in share.values)
+                if everything != sorted(copies * list(records.values)):
+                    raise Wrong(f"{where}: not every record went somewhere", got=everything)
+                for target, share in dealt.items():
+                    rows = list(zip(share.keys, share.times, share.values, strict=True))
+                    there = list(zip(records.keys, records.times, records.values, strict=True))
+                    if not 0 <= target < targets or rows != [r for r in there if r in set(rows)]:
+                        raise Wrong(f"{where}: target {target} has another order, or is none")
+                    got[target] += len(share)
+                first += count
+            _check_spread(kind, targets, [got[t] for t in range(targets)])
+
+
+def _check_spread(kind: str, targets: int, counts: list[int]) -> None:
+    """Check how 310 records were spread; those of partial_key all have one key."""
+    used = sum(count > 0 for count in counts)
+    is_right = {
+        "rebalance": max(counts) - min(counts) <= 1,
+        "shuffle": min(counts) > 310 // targets // 2,
+        "global": counts[0] == 310,
+        "key_by": used == targets,
+        "partial_key": used == min(2, targets) and max(counts) - min(c for c in counts if c) <= 1,
+    }
+    why = f"{kind} of 310 records to {targets}: badly spread"
+    require(is_right.get(kind, True), why, got=counts)
+
+
+def numbers_as_keys(solution: Solution) -> None:
+    """A key that is a number has an owner like any other."""
+    module = solution.module("partitioners")
+    for targets in (2, 3):
+        for key in (*range(-3, 12), 1 << 40):
+            records = Records((key,), (0,), (0,))
+            expect(
+                list(module.partitioner("key_by", 0, targets).deal(records, Random(1))),
+                [key_group(key) * targets // MAX_PARALLELISM],
+                f"key_by of the key {key}, a number, to {targets}",
+            )
+
+
+def by_load(solution: Solution) -> None:
+    """partial_key compares all records that a sender gave to each subtask, not only those of one key."""
+    module = solution.module("partitioners")
+    dealer, random = module.partitioner("partial_key", 0, 4), Random(2)
+    given: Counter[int] = Counter()
+    for count in (1, 30, 9):
+        keys = tuple(random.choice("abcdefgh") for _ in range(count))
+        records = Records(keys, (0,) * count, tuple(range(count)))
+        dealt = dealer.deal(records, random)
+        owners = {value: target for target, share in dealt.items() for value in share.values}
+        for number, key in enumerate(keys):
+            first, other = module.two_choices(key, 4)
+            target = owners[number]
+            rival = other if target == first else first
+            if given[target] > given[rival]:
+                raise Wrong(
+                    f"partial_key: {key!r} may go to {first} and {other}, and goes to {target}",
+                    f"the one that this sender has given less: {rival}",
+                    dict(sorted(given.items())),
+                )
+            given[target] += 1
+
+
+def beginnings(solution: Solution) -> None:
+    """Senders that rebalance do not all begin with the same target."""
+    make = solution.module("partitioners").partitioner
+    firsts = [next(iter(make("rebalance", n, 4).deal(batch(0, 1, 1), Random(n)))) for n in range(8)]
+    if len(set(firsts)) == 1:
+        raise Wrong(
+            "eight senders rebalance, and all give their first record to the same target",
+            got=firsts,
+        )
+
+
+def forgets_keys(solution: Solution) -> None:
+    """Whoever remembers where keys go forgets them, too: there may be more of them than fit into memory."""
+    module = solution.module("partitioners")
+    remembered = partial(solution.beside(entries_with_tables), module=module.__name__)
+    for kind in ("key_by", "partial_key"):
+        dealer = module.partitioner(kind, 0, 3)
+        before = remembered(dealer)
+        # Keys that the module cannot know from an earlier exam.
+        keys = tuple(range(KEYS + before, 2 * KEYS + before))
+        first, rest = keys[:SAMPLE], keys[SAMPLE:]
+        dealer.deal(Records(first, first, first), Random(3))
+        for_each = (remembered(dealer) - before) / SAMPLE
+        if for_each < 0.5:
+            continue
+        dealer.deal(Records(rest, rest, rest), Random(3))
+        if (kept := remembered(dealer) - before) > 0.75 * for_each * KEYS:
+            raise Wrong(
+                f"{kind} has dealt out records of {KEYS:,} keys",
+                "few are remembered",
+                f"{kept:,} entries",
+            )
+
+
+class Neighbours(Bench):
+    """Receivers that give credit back at once, but for a ``slow`` one."""
+
+    slow = ""
+
+    def reply(self, to: str, message: Message) -> Message | None:
+        return Credit(1, message.edge) if isinstance(message, Batch) and to != self.slow else None
+
+    def granted(self, edge: int, sender: str) -> int:
+        """All credit that the task has given on that input."""
+        return sum(one.batches for one in self.said(Credit, to=sender) if one.edge == edge)
+
+
+def _three_outputs(solution: Solution) -> Neighbours:
+    """A task with two ordinary outputs, one of them a broadcast, and one for records that are no numbers."""
+    names = ("one", "two", "bad")
+    job = Job(
+        (
+            Vertex("from", "operators:Rows"),
+            Vertex("here", "operators:Parse", 1, {"poison": "bad"}),
+            *(Vertex(name, "operators:Sink", 1 + (name == "two")) for name in names),
+        ),
+        (
+            Edge("from", "here", "forward"),
+            Edge("here", "one", "forward"),
+            Edge("here", "two", "broadcast"),
+            Edge("here", "bad", "forward", tag="bad"),
+        ),
+    )
+    config = job.deploy(4)[Address("here-0")]
+    solo = Neighbours(solution.module("task").Task, config, "here-0")
+    solo.open_session("from-0")
+    for end in config.outputs:
+        for target in end.targets:
+            solo.open_session(target)
+            solo.deliver(Credit(4, edge=end.edge), target)
+    return solo
+
+
+def by_its_tag(solution: Solution) -> None:
+    """A record goes by every output that carries its tag, and by no other."""
+    solo = _three_outputs(solution)
+    for value, tag, expected in (("7", "", ["one-0", "two-0", "two-1"]), ("x", "bad", ["bad-0"])):
+        effects = solo.deliver(Batch(Records(("k",), (1,), (value,)), edge=0), "from-0")
+        expect(
+            sorted(e.to for e in effects if isinstance(e, Sent) and isinstance(e.message, Batch)),
+            expected,
+            "two outputs without a tag, to one-0 and a broadcast to two-0 and two-1;"
+            f" one with the tag 'bad'; and a record of tag {tag!r}",
+        )
+
+
+def ends_everywhere(solution: Solution) -> None:
+    """The end of the input goes by every output, whatever its tag."""
+    effects = _three_outputs(solution).deliver(EndOfInput(edge=0), "from-0")
+    expect(
+        sorted(e.to for e in effects if isinstance(e, Sent) and isinstance(e.message, EndOfInput)),
+        ["bad-0", "one-0", "two-0", "two-1"],
+        "two outputs without a tag, one with the tag 'bad', and the input ends",
+    )
+
+
+def held_by_any(solution: Solution) -> None:
+    """Each output holds its task up, whichever edge it belongs to."""
+    most = 4 + SPARE * (1 + 4 + 1)  # the buffers; and spare for an input, four outputs and the task
+    for slow, value in (("one-0", "7"), ("two-1", "7"), ("bad-0", "x")):
+        solo, came = _three_outputs(solution), 0
+        solo.slow = slow
+        while came < solo.granted(0, "from-0"):
+            came += 1
+            solo.deliver(Batch(Records(("k",), (came,), (value,)), edge=0), "from-0")
+            solo.advance(10 * MS)
+            if (held := came - len(solo.said(Batch, to=slow))) > most:
+                reason = f"a task with three outgoing edges, and {slow} gives no more credit: batches in its hands"
+                raise Wrong(reason, f"at most {most}", held)
+            if came > 2 * most:  # it sends without credit, which every run shows
+                break
+
+
+def every_channel_in_turn(solution: Solution) -> None:
+    """Each channel has its turn, also where two come from one task."""
+    job = Job(
+        (Vertex("from", "x:X", 2), Vertex("here", "operators:Sink", 1, {"pace": 50 * MS})),
+        (Edge("from", "here", "global"), Edge("from", "here", "key_by")),
+    )
+    solo = Neighbours(solution.module("task").Task, job.deploy(2)[Address("here-0")], "here-0")
+    for peer in ("from-0", "from-1"):
+        solo.open_session(peer)
+    came = {(edge, peer): 0 for edge in (0, 1) for peer in ("from-0", "from-1")}
+    most, since = 2 * 2 * len(came), dict.fromkeys(came, 0)
+    """Channel -> number of batches that the sink had taken when this one began to wait."""
+    for _ in range(2 * most):
+        taken = [(one.edge, str(one.sender)) for one in solo.said(Written)]
+        for channel, count in came.items():
+            edge, peer = channel
+            if count == taken.count(channel):
+                since[channel] = len(taken)
+            if len(taken) - since[channel] > most and channel not in taken[-most:]:
+                raise Wrong(
+                    f"a slow sink, two edges from two tasks, 2 buffers; a batch of edge {edge} from {peer} waits",
+                    f"at most {most} others are taken before it",
+                    "more",
+                )
+            for _ in range(min(2, solo.granted(edge, peer) - count)):
+                came[channel] += 1
+                solo.deliver(Batch(batch(0, 1, 1), edge), peer)
+        solo.advance(50 * MS)
+
+
+def costs_nothing(solution: Solution) -> None:
+    """A watermark needs no credit, and keeps its place in the queue."""
+    output = solution.module("channels").Output()
+    output.grant(1)
+    line = [Watermark(1), Watermark(2), Batch(batch(0, 1, 1)), Watermark(3)]
+    for element in line:
+        output.put(element)
+    if (got := list(output.ready())) != line:
+        raise Wrong(
+            "one credit; two watermarks, a batch and a watermark are to leave",
+            "all four",
+            f"{len(got)} of them",
+        )
+
+
+def makes_no_room(solution: Solution) -> None:
+    """A watermark takes no room in a queue, so no credit is granted for it."""
+    end = solution.module("channels").Input(2)
+    granted = end.grant()
+    for time in range(5):
+        end.put(Watermark(time))
+        end.take()
+        granted += end.grant()
+    if granted > 2:
+        raise Wrong(
+            "room for 2 batches; five watermarks have come and were taken, and no batch",
+            "credit for 2 in all",
+            granted,
+        )

@@ -1,0 +1,231 @@
+"""Exams of the tree: stories of a few writes, then long random ones, each compared with ``facts.py`` at every step.
+
+Each promise compares its own fields of a result, and leaves out the writes of the others: so one mistake costs one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from itertools import accumulate, pairwise
+from random import Random
+from typing import Any
+
+from distlab.grade.lab import UnitTest
+from distlab.grade.smaller import without_chunks
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Wrong, require, unit_test
+from grading.lab6_coordination.tree.facts import EMPTY, looked_up, owned_in, updated
+from labs.lab6_coordination import protocol as p
+from labs.lab6_coordination.protocol import Create, Delete, SetData
+
+SESSIONS = (7, 8)
+PATHS = ("/", "/a", "/a", "/ab", "/B", "/a/a", "/a/b", "/a/b/c")
+"""Names that begin alike, a capital, and one name at two depths."""
+
+Write = tuple[p.Update, int, int]
+"""An operation, its session, and its zxid."""
+View = Callable[[p.Result], dict[str, Any]]
+"""The fields of a result that a promise is about."""
+
+
+def _shape(result: p.Result) -> dict[str, Any]:
+    stat = result.stat and {"children": result.stat.children, "owner": result.stat.owner}
+    fields = {"error": result.error, "path": result.path, "data": result.data, "stat": stat}
+    return {**fields, "children": result.children}
+
+
+def _names(result: p.Result) -> dict[str, Any]:
+    return {"error": result.error, "path": result.path, "children": sorted(result.children)}
+
+
+def _numbers(result: p.Result) -> dict[str, Any]:
+    names = ("czxid", "mzxid", "pzxid", "version", "cversion")
+    numbers = {name: getattr(result.stat, name) for name in names} if result.stat else {}
+    return {"error": result.error, **numbers}
+
+
+def _compare(solution: Solution, view: View, writes: Sequence[Write]) -> None:
+    """Raise ``Wrong`` at the first result, or read after it, that is not as specified."""
+    tree, nodes, steps = solution.module("tree").Tree(), EMPTY, list[str]()
+
+    def check(asked: object, got: Any, wanted: p.Result) -> None:
+        require(isinstance(got, p.Result), f"{asked} has no Result", wanted, got, steps=steps)
+        ours, theirs = view(wanted), view(got)
+        keys = [key for key in ours if ours[key] != theirs.get(key)]
+        shown = [{key: fields.get(key) for key in keys} for fields in (ours, theirs)]
+        require(not keys, f"{asked} has a wrong result", shown[0], shown[1], steps=steps)
+
+    def look_at(*paths: str) -> None:
+        for read in (kind(path) for path in paths for kind in (p.GetData, p.GetChildren, p.Exists)):
+            check(read, tree.read(read), looked_up(nodes, read))
+        for session in SESSIONS if view is _shape else ():
+            owned, got = owned_in(nodes, session), tree.owned_by(session)
+            require(got == owned, f"owned_by({session}) is wrong", owned, got, steps=steps)
+
+    for operation, session, zxid in writes:
+        nodes, wanted = updated(nodes, operation, session, zxid)
+        asked = f"{operation} of session {session} as zxid {zxid}"
+        check(asked, tree.write(operation, session, zxid), wanted)
+        steps.append(asked)
+        path = wanted.path or p.ROOT + operation.path.strip("/")
+        look_at(path, p.split(path)[0])
+    look_at(*nodes, *PATHS)
+
+
+def _story(name: str, view: View, *operations: p.Update) -> UnitTest:
+    """Deletions in a row are one entry, as at a session's end."""
+    are_one = [False, *(type(a) is type(b) is Delete for a, b in pairwise(operations))]
+    zxids = accumulate(0 if is_same else 10 for is_same in are_one)
+    writes = [(one, SESSIONS[0], zxid) for one, zxid in zip(operations, zxids, strict=True)]
+    return unit_test(name, lambda solution: _compare(solution, view, writes), "tree")
+
+
+def _walks(view: View, versions: Sequence[int] = (p.ANY,), sequential: float = 0) -> UnitTest:
+    def walk(random: Random) -> Iterator[Write]:
+        """Each walk has its own few paths and its own mixture, so that some repeat one thing very often."""
+        paths = random.sample(PATHS, random.choice([1, 2, len(PATHS)]))
+        ephemeral, weights = random.choice([0, 0.25, 0.9]), [random.randint(1, 4) for _ in range(3)]
+        zxid = 0
+        for n in range(60):
+            path, version = random.choice(paths), random.choice(versions)
+            if is_numbered := random.random() < sequential:
+                path = p.join(p.split(path)[0], random.choice(["", "n-", "m-"]))
+            data = random.choice(["", f"{n}"])
+            create = Create(path, data, random.random() < ephemeral, is_numbered)
+            if is_numbered:
+                path += f"{random.randrange(3):0{p.DIGITS}}"
+            changes: list[p.Update] = [create, Delete(path, version), SetData(path, data, version)]
+            (operation,) = random.choices(changes, weights)
+            is_same_entry = zxid and isinstance(operation, Delete) and random.random() < 0.3
+            zxid += not is_same_entry
+            yield operation, random.choice(SESSIONS), zxid
+
+    def failure(solution: Solution, writes: Sequence[Write]) -> Wrong | None:
+        try:
+            _compare(solution, view, writes)
+        except Wrong as wrong:
+            return wrong
+        return None
+
+    def check(solution: Solution) -> None:
+        for seed in range(24):
+            writes: Sequence[Write] = [*walk(Random(seed))]
+            if wrong := failure(solution, writes):
+                while fewer := next(
+                    (w for w in without_chunks(writes) if failure(solution, w)), None
+                ):
+                    writes = fewer
+                raise failure(solution, writes) or wrong
+
+    return unit_test("random writes", check, "tree")
+
+
+def _next(path: str) -> Create:
+    return Create(path, sequential=True)
+
+
+NODES = (
+    _story(
+        "a node's life", _shape, Create("/a", "1"), SetData("/a", "2"), Delete("/a"), Delete("/a")
+    ),
+    _story(
+        "parents", _shape, Create("/a/b"), Create("/a"), Create("/a/b"), Create("/a"), Delete("/a")
+    ),
+    _story(
+        "the root", _shape, Delete("/"), Create("/"), SetData("/", "1"), Create("/a"), Delete("/")
+    ),
+    _story(
+        "ephemeral nodes",
+        _shape,
+        *(Create(path, ephemeral=True) for path in ("/b", "/a", "/a/x")),
+        Delete("/a"),
+        Create("/a"),
+    ),
+    _story(
+        "names are sorted as text",
+        _shape,
+        *(
+            Create(f"/{name}")
+            for name in ("b", "a10", "a9", "B", "é", "a 1", "z-0000000001", "y-0000000002")
+        ),
+    ),
+    _walks(_shape),
+)
+
+VERSIONS = (
+    _story(
+        "compare and set",
+        _numbers,
+        Create("/a"),
+        *(SetData("/a", "x", version) for version in (0, 0, 2, 1, p.ANY)),
+        *(Delete("/a", version) for version in (0, 3)),
+    ),
+    _story(
+        "a parent's numbers",
+        _numbers,
+        *(Create(path) for path in ("/a", "/a/b", "/a/b/c")),
+        SetData("/a/b", "x"),
+        Delete("/a/b", 0),
+        Delete("/a/b/c"),
+    ),
+    _story(
+        "a node is made anew",
+        _numbers,
+        Create("/a"),
+        SetData("/a", "x"),
+        Delete("/a"),
+        Create("/a"),
+    ),
+    _story(
+        "one entry deletes two nodes",
+        _numbers,
+        *(kind(path) for kind in (Create, Delete) for path in ("/a", "/b")),
+    ),
+    _story(
+        "three hundred versions",
+        _numbers,
+        Create("/a"),
+        *(SetData("/a", "x", n) for n in range(300)),
+    ),
+    _walks(_numbers, versions=(p.ANY, 0, 0, 1, 2)),
+)
+
+SEQUENTIAL = (
+    _story(
+        "a queue",
+        _names,
+        Create("/q"),
+        *[_next("/q/n-")] * 2,
+        Delete("/q/n-0000000001"),
+        _next("/q/n-"),
+    ),
+    _story(
+        "other names count",
+        _names,
+        Create("/q"),
+        Create("/q/x"),
+        _next("/q/m-"),
+        _next("/q/"),
+        _next("/"),
+    ),
+    _story(
+        "a name is taken",
+        _names,
+        Create("/n-0000000001"),
+        _next("/n-"),
+        Create("/x/y"),
+        _next("/m-"),
+    ),
+    _story(
+        "a folder is made anew",
+        _names,
+        Create("/q"),
+        Create("/q/x"),
+        Delete("/q/x"),
+        Delete("/q"),
+        Create("/q"),
+        _next("/q/"),
+    ),
+    _story("a long queue", _names, *[_next("/n-")] * 12, *[_next("/m-")] * 2),
+    _walks(_names, sequential=0.4),
+)

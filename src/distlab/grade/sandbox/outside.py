@@ -1,0 +1,450 @@
+"""Outside: sends requests to the inside, carries out its effects, answers its questions.
+
+All data from the inside is validated. An exception of the student's code is raised here again, with its source line.
+Invalid data or a hang ends the process; the next run starts a new one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from collections.abc import Generator, Iterator
+from typing import Any
+
+import msgspec
+
+from distlab.core.codec import encode
+from distlab.core.errors import Halt, HarnessBug, ScenarioError
+from distlab.core.job import Job
+from distlab.core.log import Log
+from distlab.core.node import Node
+from distlab.core.values import Message, Operation, Timer
+from distlab.grade.limits.cpu_limit import RUN_LIMIT, Stuck, processor_time
+from distlab.grade.reports.result import Frame
+from distlab.grade.runs.perform import frame_at
+from distlab.grade.sandbox import frames as fr
+from distlab.grade.sandbox.affinity import on_this_processor
+from distlab.grade.sandbox.answers import answer_to, is_question
+from distlab.grade.sandbox.classes import Classes
+from distlab.grade.sandbox.errors import Crossed, Hung, IsolationBroken, crossed
+from distlab.grade.sandbox.link import Link
+from distlab.grade.sandbox.sketch import is_exact
+from distlab.grade.sandbox.spawn import ForkServer
+from distlab.grade.sandbox.values import CannotCross, Values
+from distlab.sim import ProgramError
+from distlab.sim.simulation import Calls
+
+_DEEPEST = 8
+"""Most nested requests."""
+
+_NOT_AN_ANSWER = (HarnessBug, ScenarioError, IsolationBroken, ProgramError)
+"""Exceptions that end the run, and are not passed to the program as the answer to its question."""
+
+
+class Outside:
+    """The outside's state for one submission."""
+
+    def __init__(
+        self,
+        prepare: fr.Prepare,
+        classes: Classes | None = None,
+        fork_server: ForkServer | None = None,
+    ) -> None:
+        self.lives_apart = False
+        """Whether each incarnation of a node has a process of its own (:mod:`distlab.grade.runs.hidden_state`)."""
+        self._lives: list[Outside] = []
+        """The outsides of these processes, in this run."""
+        self._fork_server: ForkServer | None = None
+        self._prepare = prepare
+        self.link = Link(prepare.students, fork_server)
+        hooks = (self._ref, self._named, self._give, self._take)
+        self.values = Values(*hooks, is_strict=True)
+        self._as_they_are = Values(*hooks, is_strict=False)
+        self.classes = classes or Classes(prepare.given, self.values.unpacked, self._run_inside)
+        self._depth = 0
+        self._actors: dict[int, Any] = {}
+        """Number -> context of a node or job, for requests of this run (``on``)."""
+        self._numbers: dict[int, int] = {}
+        """Identity of a context -> its number."""
+        self._alone: dict[int, _Only] = {}
+        """``id`` of a disk or a store -> its context. An exam may hand over thousands."""
+        self._numbered = 0
+        self._current = 0
+        """The number of the context that packed handles belong to."""
+        self._stands = (0, 0)
+        """(reply, index) of the effect that is being carried out; (0, 0) if none is."""
+        self._to_close: list[fr.Close] = []
+        """Requests to close generators that were garbage-collected during a request."""
+
+    # -- runs -------------------------------------------------------------------------------------------------------
+
+    @contextlib.contextmanager
+    def limited(self, limit: float = RUN_LIMIT) -> Iterator[None]:
+        """Context manager: a run, or an exam, with ``limit`` processor seconds, inside and outside together."""
+        with on_this_processor(), processor_time(limit):
+            self._actors.clear()
+            self._numbers.clear()
+            self._alone.clear()
+            self._to_close.clear()
+            if self.link.is_lost or self._depth:
+                self.close()
+            self._end_lives()
+            self.link.measure(limit)
+            if self.link.child is not None:
+                self.request(fr.Begin())
+            try:
+                yield
+            except Halt:  # a job in an exam has called ``stop``: there is no node to stop
+                raise IsolationBroken("isolation: it ends a process that is none") from None
+
+    def close(self) -> None:
+        """Kill the inside. The next request starts another one."""
+        self.link.forget()
+        self._depth = 0
+        self._end_lives()
+        if self._fork_server is not None:
+            self._fork_server.close()
+            self._fork_server = None
+
+    def for_life(self) -> Outside:
+        """The outside for a new incarnation of a node: this one, unless ``lives_apart``."""
+        if not self.lives_apart:
+            return self
+        if self._fork_server is None:
+            self._fork_server = ForkServer()
+        self._lives.append(Outside(self._prepare, self.classes, self._fork_server))
+        return self._lives[-1]
+
+    def _end_lives(self) -> None:
+        while self._lives:
+            self._lives.pop().close()
+
+    def actor(self, io: Any) -> int:
+        """Assign a number to a context, valid until the end of the run."""
+        if id(io) not in self._numbers:
+            self._numbered += 1
+            self._numbers[id(io)] = self._numbered
+            self._actors[self._numbered] = io
+        return self._numbers[id(io)]
+
+    # -- requests ---------------------------------------------------------------------------------------------------
+
+    def request(self, what: fr.Request, io: Any = None) -> fr.Outcome:
+        """Send a request, and serve the inside until its outcome. ``io`` is the context that it acts for.
+
+        If an effect raises an exception, it is raised here after the outcome.
+        """
+        link = self.link
+        if link.is_lost:
+            link.reject("the program's process has been ended")
+        if link.child is None:
+            link.open()
+            self.result(self.request(self._prepare))
+        if self._depth >= _DEEPEST:
+            self.link.reject("it makes the world ask within its questions without end")
+        while self._to_close and not isinstance(what, fr.Close):
+            self.request(self._to_close.pop())
+        self._depth += 1
+        is_orderly = False
+        failure: BaseException | None = None
+        try:
+            link.send(what)
+            while True:
+                said = link.receive()
+                stands = link.words, len(said.effects)
+                if failure is None:
+                    failure = self._failure_of(said.effects, io)
+                word = said.word
+                if isinstance(word, fr.Ask):
+                    answer, failure = self._answer(word, io, failure, stands)
+                    link.send(answer)
+                    continue
+                if isinstance(word, fr.Hung):
+                    self.link.reject("it says that it hangs, unasked")
+                is_orderly = True
+                break
+        except Hung:
+            raise
+        except Stuck:  # neither side alone: the inside asks questions without end
+            link.give_up()
+        finally:
+            self._depth -= 1
+            if not is_orderly:
+                link.kill()
+        if failure is not None:
+            raise failure
+        return word
+
+    # -- effects and questions --------------------------------------------------------------------------------------
+
+    def _failure_of(self, effects: list[fr.Effect], io: Any) -> BaseException | None:
+        """Carry out effects up to the first failure; returns its exception, with the student's line."""
+        before, word = self._stands, self.link.words
+        for index, effect in enumerate(effects):
+            self._stands = word, index
+            try:
+                self._carry_out(effect, io)
+            except Halt as halt:
+                return halt
+            except _NOT_AN_ANSWER:
+                raise
+            except Exception as error:
+                frames = error.frames if isinstance(error, Crossed) else self._where(word, index)
+                return crossed(type(error).__name__, str(error), frames)
+            finally:
+                self._stands = before
+        return None
+
+    def _where(self, word: int, index: int) -> tuple[Frame, ...]:
+        return tuple(frame_at(*line) for line in self._lines(word, index))
+
+    def _lines(self, word: int, index: int) -> tuple[tuple[str, int, str], ...]:
+        """The student's source line of an effect, if there is one."""
+        return self.link.lines(self._places(word, index))
+
+    def _places(self, word: int, index: int) -> tuple[fr.Place, ...]:
+        outcome = self.request(fr.Where(word, index))
+        return outcome.places if isinstance(outcome, fr.Raised) else ()
+
+    def calls(self) -> Calls:
+        """The student's call that causes the effect or question that is being processed."""
+        if not self._stands[0]:
+            return ()
+        places = self._places(*self._stands)
+        lines = self.link.lines(tuple(p for p in places if not p.is_asked_by_others))
+        return lines[:1]
+
+    def _carry_out(self, effect: fr.Effect, io: Any) -> None:
+        match effect:
+            case fr.Send(to, ref, blob):
+                io.send(to, self._decoded(ref, blob, Message))
+            case fr.SetTimer(ref, blob, after):
+                io.set_timer(self._decoded(ref, blob, Timer), after)
+            case fr.CancelTimer(ref, blob):
+                io.cancel_timer(self._decoded(ref, blob, Timer))
+            case fr.Line():
+                self._write_line(effect, io)
+            case fr.Sync(paths):
+                io.disk.sync(*paths)
+            case fr.Finish(ticket, outcome):
+                io.finish(ticket, self._unpacked(outcome))
+            case fr.RunJob(ref, blob):
+                io.run_job(self._decoded(ref, blob, Job))
+            case fr.CancelJob(ref, blob):
+                io.cancel_job(self._decoded(ref, blob, Job))
+            case fr.Delete(path):
+                io.disk.delete(path)
+            case fr.Connect(peer):
+                io.connect(peer)
+            case fr.Disconnect(peer):
+                io.disconnect(peer)
+            case fr.SetLevel(subsystem, level):
+                io.log.set_level(subsystem, level)
+            case fr.Print(text):
+                sys.stdout.write(text)
+            case fr.Introduce():
+                self._meet(effect)
+
+    def _write_line(self, line: fr.Line, io: Any) -> None:
+        fields = self._unpacked(line.fields)
+        name = {10: "debug", 20: "info", 30: "warning", 40: "error"}.get(line.level)
+        log: Log = io.log
+        if name is None or not isinstance(fields, dict) or not all(type(k) is str for k in fields):
+            self.link.reject("a line for the log that is none")
+        getattr(log, name)(line.subsystem, line.text, **fields)
+
+    def _answer(
+        self, asked: fr.Ask, io: Any, failure: BaseException | None, stands: tuple[int, int]
+    ) -> tuple[fr.Frame, BaseException | None]:
+        """(answer to a question, exception that the request ends with, if any)."""
+        if failure is not None:
+            return fr.Unwind(), failure
+        before, self._stands = self._stands, stands
+        try:
+            return fr.Answer(msgspec.Raw(msgspec.msgpack.encode(self._reply(asked, io)))), None
+        except Halt as halt:
+            return fr.Unwind(), halt
+        except _NOT_AN_ANSWER:
+            raise
+        except Exception as error:
+            return fr.Refuse(type(error).__name__, str(error)), None
+        finally:
+            self._stands = before
+
+    def _reply(self, asked: fr.Ask, io: Any) -> Any:
+        # These two questions contain values of classes, which the table does not support.
+        if asked.verb in ("send", "begin"):
+            try:
+                to, ref, blob = msgspec.msgpack.decode(asked.arguments, type=tuple[str, str, bytes])
+            except msgspec.DecodeError:
+                self.link.reject(f"it asks {asked.verb} with other arguments than there are")
+            if asked.verb == "begin":
+                return io.begin(self._decoded(ref, blob, Operation))
+            return io.send(to, self._decoded(ref, blob, Message))
+        if io is None and asked.verb != "flush":
+            self.link.reject("it asks what only a node or a job may ask")
+        if not is_question(asked.verb, asked.arguments):
+            self.link.reject(f"it asks what nobody can answer: {asked.verb[:100]!r}")
+        return answer_to(asked.verb, asked.arguments, io)
+
+    # -- values -----------------------------------------------------------------------------------------------------
+
+    def result(self, outcome: fr.Outcome) -> Any:
+        """The value of an outcome; raises its exception."""
+        if isinstance(outcome, fr.Raised):
+            raise crossed(outcome.kind, outcome.text, self.link.frames(outcome.places))
+        if isinstance(outcome, fr.Unwound):
+            raise Halt("this process has ended")
+        if not isinstance(outcome, fr.Value):
+            self.link.reject("a result that is none")
+        return self._unpacked(outcome.value)
+
+    def _decoded(self, ref: str, blob: bytes, kind: type) -> Any:
+        try:
+            if ref:
+                return self.classes.decoded(ref, blob, kind)
+            value = self._as_they_are.unpacked(blob)
+            if isinstance(value, kind):
+                return value
+            raise ValueError(type(value).__name__)
+        except (ValueError, TypeError, RecursionError, msgspec.MsgspecError) as error:
+            self.link.reject(f"a {kind.__name__} that is none: {error}")
+
+    def _unpacked(self, blob: bytes) -> Any:
+        try:
+            return self.values.unpacked(blob)
+        except ValueError as error:
+            self.link.reject(f"a value that is none: {error}")
+
+    def _meet(self, introduced: fr.Introduce) -> None:
+        try:
+            self.classes.meet(introduced)
+        except (ValueError, TypeError, KeyError, RecursionError, msgspec.MsgspecError) as error:
+            self.link.reject(f"a class that is none: {error}")
+
+    def crossing(self, value: Any) -> bytes:
+        """Encode a timer, job or operation, which need not fit its class."""
+        return encode(value) if is_exact(type(value)) else self._as_they_are.packed(value)
+
+    def _ref(self, cls: type) -> str:
+        try:
+            return self.classes.ref(cls)
+        except ValueError as error:
+            raise CannotCross(str(error)) from None
+
+    def _named(self, ref: str) -> type:
+        return self.classes.named(ref)
+
+    # -- calls, handles, generators -----------------------------------------------------------------------------------
+
+    def call(self, handle: int, name: str, arguments: Any, by_name: Any) -> Any:
+        """Call a function or method inside. Raises ``HarnessBug`` for arguments that cannot be sent."""
+        before, self._current = self._current, 0
+        try:
+            packed = self.values.packed((tuple(arguments), by_name))
+            on = self._current
+        except CannotCross as error:
+            raise HarnessBug(f"{name} is called with what cannot cross: {error}") from None
+        finally:
+            self._current = before
+        return self._handed(fr.Call(on, handle, name, packed), on)
+
+    def get(self, handle: int, name: str) -> Any:
+        """Read an attribute inside."""
+        return self.result(self.request(fr.Get(handle, name)))
+
+    def _handed(self, request: fr.Request, on: int) -> Any:
+        """The result of a request; generators in it act for ``on``."""
+        outcome = self.request(request, self._actors.get(on))
+        before, self._current = self._current, on
+        try:
+            return self.result(outcome)
+        finally:
+            self._current = before
+
+    def _run_inside(self, ref: str, job: Job, io: Any) -> Any:
+        on = self.actor(io)
+        return self._handed(fr.MakeJob(on, io.address, ref, self.crossing(job)), on)
+
+    def _give(self, value: Any) -> Any:
+        """Pack an object that is no value: a job's context, disk or store, or a stand-in of what is inside."""
+        if isinstance(value, Remote):
+            return ["h", value._handle]
+        if isinstance(value, Node):
+            return ["node", self.actor(value._context)]
+        for letter, looks_like in (
+            ("io", ("disk", "store")),
+            ("disk", ("sync",)),
+            ("store", ("keys",)),
+        ):
+            if all(hasattr(value, name) for name in looks_like):
+                io = value if letter == "io" else self._only(letter, value)
+                on = self.actor(io)
+                if self._current not in (0, on):
+                    raise CannotCross("a call can act as one context only")
+                self._current = on
+                return [letter, on, str(getattr(io, "address", ""))]
+        raise CannotCross(f"a {type(value).__name__}")
+
+    def _only(self, letter: str, part: Any) -> Any:
+        """A context with only a disk, or only a store."""
+        if id(part) not in self._alone:
+            self._alone[id(part)] = _Only(**{letter: part})
+        return self._alone[id(part)]
+
+    def _take(self, letter: str, rest: list[Any]) -> Any:
+        match letter, rest:
+            case "g", [int() as handle]:
+                return self._steps(self._current, handle)
+            case "h", [int() as handle]:
+                return Remote(self, handle)
+            case "T", [str() as ref]:
+                return self.classes.named(ref)
+        raise ValueError(f"nothing packed begins with {letter[:20]!r}")
+
+    def _steps(self, on: int, handle: int) -> Generator[Any, None, Any]:
+        """A generator that runs inside."""
+        try:
+            while True:
+                outcome = self.request(fr.Step(on, handle), self._actors.get(on))
+                if isinstance(outcome, fr.Yielded):
+                    yield self._unpacked(outcome.value)
+                elif isinstance(outcome, fr.Ended):
+                    handle = 0
+                    return self._unpacked(outcome.value)
+                else:
+                    handle = 0
+                    return self.result(outcome)
+        finally:
+            if handle and not self.link.is_lost:
+                close = fr.Close(on, handle)
+                if self.link.is_in_flight:  # collected during a request: close it later
+                    self._to_close.append(close)
+                else:
+                    self.request(close, self._actors.get(on))
+
+
+class _Only:
+    """A context with only a disk, or only a store."""
+
+    def __init__(self, **parts: Any) -> None:
+        vars(self).update(parts)
+
+
+class Remote:
+    """An object that stays inside: method calls and attribute reads are forwarded."""
+
+    _handle: int
+    _outside: Outside
+
+    def __init__(self, outside: Outside, handle: int) -> None:
+        vars(self).update(_outside=outside, _handle=handle)
+
+    def __getattr__(self, name: str) -> Any:
+        if name.startswith("_"):
+            raise AttributeError(name)
+        return self._outside.get(self._handle, name)
+
+    def __call__(self, *arguments: Any, **by_name: Any) -> Any:
+        """A method that was read as an attribute, or whatever else can be called there."""
+        return self._outside.call(self._handle, "__call__", arguments, by_name)

@@ -1,0 +1,221 @@
+"""Unit tests: one node, or one function, without a cluster.
+
+A unit test is a function of the solution. It raises :class:`Wrong` if a promise is broken::
+
+    >>> from distlab.core import Address, Node
+    >>> class Add(Message, frozen=True):
+    ...     amount: int
+    >>> class Total(Message, frozen=True):
+    ...     amount: int
+    >>> class Counter(Node):
+    ...     total: int
+    ...     def on_start(self) -> None:
+    ...         self.total = 0
+    ...     def on_add(self, add: Add, sender: Address) -> None:
+    ...         self.total += 1
+    ...         self.send(sender, Total(self.total))
+
+    >>> def adds(solution: Any) -> None:
+    ...     counter = Bench(Counter)
+    ...     counter.deliver(Add(2), "client")
+    ...     expect(counter.said(Total), [Total(2)], "2 is added to nothing")
+    >>> verdict = unit_test("a sum", adds).check(None)
+    >>> verdict.reason, verdict.expected, verdict.got
+    ('2 is added to nothing', '[Total(amount=2)]', '[Total(amount=1)]')
+
+In a lab the node comes from the solution: ``Bench(solution.module("counter").Counter)``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, ClassVar
+
+from distlab.check import Verdict, broken, kept
+from distlab.core import MS, Message, Operation, Outcome, Ticket
+from distlab.core.effects import Done, Effect, Sent, TimerSet
+from distlab.core.solo import Solo
+from distlab.grade.lab import UnitTest
+from distlab.grade.solution import Solution
+
+MOMENT = 20 * MS
+"""How long a node may take for an answer, where a unit test lets no time pass by itself."""
+
+STEPS_TOLD = 8
+"""Steps that a complaint repeats: two or three lines of a report."""
+
+STORY = 10
+"""Lines that a report shows of what the node was told and said."""
+
+
+class Wrong(Exception):
+    """Something is not as promised."""
+
+    def __init__(
+        self,
+        why: str,
+        wanted: object = "",
+        got: object = "",
+        code: str = "",
+        steps: Sequence[str] = (),
+    ) -> None:
+        super().__init__(why)
+        self.why, self.wanted, self.got = why, wanted, got
+        self.code = code
+        """The promise that is broken, where a unit test may come upon several."""
+        self.steps = steps
+        """What was done before, oldest first."""
+
+    @property
+    def verdict(self) -> Verdict:
+        """Broken, with the last steps that led there."""
+        why = self.why
+        if self.steps:
+            more = "... " if len(self.steps) > STEPS_TOLD else ""
+            why += f". Before it: {more}{'; '.join(self.steps[-STEPS_TOLD:])}"
+        return broken(why, expected=self.wanted, got=self.got)
+
+
+def require(
+    holds: object,
+    why: str,
+    wanted: object = "",
+    got: object = "",
+    code: str = "",
+    steps: Sequence[str] = (),
+) -> None:
+    """Raise :class:`Wrong` unless that holds."""
+    if not holds:
+        raise Wrong(why, wanted, got, code, steps)
+
+
+def expect(got: object, wanted: object, why: str, code: str = "") -> None:
+    """Raise :class:`Wrong` unless the two are equal."""
+    require(got == wanted, why, wanted, got, code)
+
+
+Check = Callable[[Solution], Verdict | None]
+"""Raises :class:`Wrong` where something is wrong; returns a verdict where it can say nothing (``unknown``)."""
+
+
+def unit_test(
+    name: str, check: Check, module: str = "", code: str = "", *, is_timed: bool = False
+) -> UnitTest:
+    """A unit test that is broken if ``check`` raises :class:`Wrong`.
+
+    ``module`` is what a failure is filed under. With a ``code``, the test reports only violations of that promise,
+    because the other promises have their own tests.
+    """
+
+    def checked(solution: Solution) -> Verdict:
+        Bench.latest = None
+        try:
+            verdict = check(solution)
+            return kept() if verdict is None else verdict
+        except Wrong as wrong:
+            is_anothers = code and wrong.code not in ("", code)
+            return kept() if is_anothers else wrong.verdict
+
+    return UnitTest(name, checked, module, is_timed)
+
+
+def last_story() -> tuple[str, ...]:
+    """What the node of the test that ran last was told and said, oldest first; empty if there was no node."""
+    return tuple(Bench.latest.story[-STORY:]) if Bench.latest is not None else ()
+
+
+def sent(effects: Iterable[Effect], *kinds: type[Message], to: str | None = None) -> list[Any]:
+    """The messages of these kinds (none: of all) among the effects; those to one neighbour, or to all."""
+    return [
+        effect.message
+        for effect in effects
+        if isinstance(effect, Sent)
+        and isinstance(effect.message, kinds or Message)
+        and to in (None, effect.to)
+    ]
+
+
+class Bench(Solo):
+    """One node, and neighbours that we play.
+
+    Most programs answer in the handler that was asked. Others collect what they have to say, or look round by a timer:
+    no handout forbids it, and a network would hide it. So a node that is told something has ``patience`` to answer:
+    the timers that it sets then are fired, until it says something. For one that answers at once no time passes.
+    """
+
+    patience = MOMENT
+    latest: ClassVar[Bench | None] = None
+    """The bench whose node has acted last."""
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        self.story: list[str] = []
+        """What the node was told, and below it what it said."""
+        super().__init__(*args, **kwargs)
+
+    def _run(self, handler: str, *arguments: Any) -> list[Effect]:
+        Bench.latest = self
+        what = "starts" if handler == "on_start" else " from ".join(map(str, arguments))
+        self.story.append(f"{self.time / MS:g} ms: {what}")
+        effects = super()._run(handler, *arguments)
+        for effect in effects:
+            if isinstance(effect, Sent):
+                self.story.append(f"   says {effect.message} to {effect.to}")
+            elif isinstance(effect, Done):
+                self.story.append(f"   ends {effect.ticket} with {effect.outcome}")
+        return effects
+
+    def reply(self, to: str, message: Message) -> Message | None:
+        """What the neighbour ``to`` answers, at once: nothing, unless a subclass says otherwise.
+
+        The node speaks already when it starts: a subclass sets what this needs before ``super().__init__``.
+        """
+        return None
+
+    def said(self, *kinds: type[Message], to: str | None = None) -> list[Any]:
+        """What it has sent since the beginning, whenever it came: see :func:`sent`."""
+        return sent(self.effects, *kinds, to=to)
+
+    def outcome(self, ticket: Ticket) -> Outcome | None:
+        """How that operation has ended; None: it has not."""
+        ends = (e.outcome for e in self.effects if isinstance(e, Done) and e.ticket == ticket)
+        return next(ends, None)
+
+    def start(self) -> list[Effect]:
+        return self._settled(self.time, super().start())
+
+    def deliver(self, message: Message, sender: str = "peer") -> list[Effect]:
+        return self._settled(self.time, super().deliver(message, sender))
+
+    def call(self, operation: Operation) -> tuple[Ticket, list[Effect]]:
+        since = self.time
+        ticket, effects = super().call(operation)
+        return ticket, self._settled(since, effects)
+
+    def advance(self, duration: int) -> list[Effect]:
+        """Let time pass, timer by timer; neighbours answer meanwhile."""
+        until, asked = self.time + duration, list[Effect]()
+        while (due := min(self.timers.values(), default=until + 1)) <= until:
+            asked += self._answered(super().advance(max(0, due - self.time)))
+        return asked + super().advance(max(0, until - self.time))
+
+    def _settled(self, since: int, effects: list[Effect]) -> list[Effect]:
+        return self._answered(self._awaited(since, effects))
+
+    def _answered(self, effects: list[Effect]) -> list[Effect]:
+        """What was asked for, and all that the neighbours' answers lead to."""
+        for effect in effects:  # grows
+            if isinstance(effect, Sent):
+                answer = self.reply(effect.to, effect.message)
+                if answer is not None:
+                    effects += self._awaited(self.time, super().deliver(answer, effect.to))
+        return effects
+
+    def _awaited(self, since: int, effects: list[Effect]) -> list[Effect]:
+        """What was asked for since ``since``, with what the timers lead to that were set meanwhile."""
+        while not any(isinstance(effect, Sent | Done) for effect in effects):
+            own = {effect.timer for effect in effects if isinstance(effect, TimerSet)}
+            due = min((at for timer, at in self.timers.items() if timer in own), default=None)
+            if due is None or due > since + self.patience:
+                break
+            effects = [*effects, *super().advance(due - self.time)]
+        return effects

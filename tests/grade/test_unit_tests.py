@@ -1,0 +1,94 @@
+"""Exams: checks with no run at all. What one cannot say is not counted as kept."""
+
+from collections.abc import Callable
+
+import pytest
+from msgspec import structs
+
+from distlab.check import Verdict, broken, kept, unknown
+from distlab.grade.engine.grading import Grading
+from distlab.grade.lab import Promise, UnitTest
+from distlab.grade.reports.result import PromiseResult, State
+from distlab.grade.solution import Solution, load_lab, load_solution
+from distlab.grade.unit_tests import Bench, last_story
+from tests.programs.echo import Server
+
+
+@pytest.mark.parametrize(
+    ("verdict", "state", "unseen"),
+    [
+        (kept(), State.PASSED, ()),
+        (broken("wrong"), State.FAILED, ()),
+        (unknown("no disk"), State.UNKNOWN, ("an exam (no disk)",)),
+    ],
+)
+def test_a_unit_test_that_cannot_say_earns_nothing(
+    verdict: Verdict, state: State, unseen: tuple[str, ...]
+) -> None:
+    lab = load_lab("lab0")
+    unit_tests = (
+        UnitTest("an exam", lambda solution: verdict),
+        UnitTest("another", lambda solution: kept()),
+    )
+    promise = Promise("X", "it holds", 1, unit_tests=unit_tests)
+    part = structs.replace(lab.parts[0], promises=(promise,), schedules=(), runs=0)
+    grading = Grading(lab, part, load_solution(lab, part, "reference"), keep=False)
+    found = grading.grade().promises[0]
+    assert (found.state, found.unseen) == (state, unseen)
+
+
+def graded_with(check: Callable[[Solution], Verdict]) -> PromiseResult:
+    """A correct program of a student's, with one exam."""
+    lab = load_lab("lab0")
+    promise = Promise("X", "it holds", 1, unit_tests=(UnitTest("an exam", check),))
+    part = structs.replace(lab.parts[0], promises=(promise,), schedules=(), runs=0)
+    solution = load_solution(lab, part, "reference")
+    solution.name = "own"
+    return Grading(lab, part, solution, keep=False).grade().promises[0]
+
+
+def test_an_answer_that_makes_no_sense_is_the_students_fault_and_names_the_function() -> None:
+    def check(solution: Solution) -> Verdict:
+        framing = solution.module("framing")
+        if solution.name == "own":
+            framing.unseal(b"")[0]  # it returned None
+        return kept()
+
+    found = graded_with(check)
+    assert found.state is State.CRASHED
+    assert found.broken is not None
+    assert "makes no sense: TypeError" in found.broken.reason
+    assert "unseal() returned None" in found.broken.reason
+    assert found.broken.problem is not None
+    assert found.broken.problem.frames[-1].code.startswith("def unseal(")
+
+
+def test_a_unit_test_that_falls_over_the_reference_too_is_our_fault() -> None:
+    def check(solution: Solution) -> Verdict:
+        solution.module("framing").unseal(b"")[0]
+        return kept()
+
+    with pytest.raises(TypeError):
+        graded_with(check)
+
+
+def test_a_failed_unit_test_says_what_was_asked_last_and_what_came() -> None:
+    def check(solution: Solution) -> Verdict:
+        solution.module("framing").unseal(b"no frame")
+        return broken("wrong")
+
+    lab = load_lab("lab0")
+    promise = Promise("X", "it holds", 1, unit_tests=(UnitTest("an exam", check),))
+    part = structs.replace(lab.parts[0], promises=(promise,), schedules=(), runs=0)
+    found = Grading(lab, part, load_solution(lab, part, "reference")).grade().promises[0].broken
+    assert found is not None
+    assert found.decisive[-1].code.startswith("def unseal(")
+    assert found.asked == ("data = b'no frame'", "returned None")
+
+
+def test_a_unit_test_without_a_node_does_not_tell_the_story_of_an_earlier_one() -> None:
+    Bench(Server)
+    assert last_story()
+    found = graded_with(lambda solution: broken("wrong")).broken
+    assert found is not None
+    assert found.story == ()

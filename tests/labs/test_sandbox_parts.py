@@ -1,0 +1,131 @@
+"""Every part, sealed, as a class is graded: the program is in another process, and its disk is here.
+
+An SQLite store has its databases in the memory of that process.
+"""
+
+from __future__ import annotations
+
+from contextlib import closing
+
+import pytest
+
+from distlab.check import Verdict
+from distlab.core.errors import HarnessBug
+from distlab.grade.costs import CostTest, count
+from distlab.grade.limits.cpu_limit import RUN_LIMIT
+from distlab.grade.runs.perform import perform
+from distlab.grade.sandbox.solution import UNIT_TEST_LIMIT, load_sandboxed
+from distlab.grade.solution import lab_names, load_lab, load_solution
+
+PARTS = [(lab.name, part.code) for lab in map(load_lab, lab_names()) for part in lab.parts]
+
+
+def broken_unit_tests(
+    whose: str, lab_name: str, code: str, promise: str = "", only: str = ""
+) -> dict[str, Verdict]:
+    """Sits exams as a grading does, each with a limit of its own; returns those that are not kept."""
+    lab = load_lab(lab_name)
+    part = lab.part(code)
+    promises = [known for known in part.promises if promise in ("", known.code)]
+    unit_tests = [
+        unit_test for known in promises for unit_test in known.unit_tests if only in unit_test.name
+    ]
+    assert unit_tests or not promise
+    failed = {}
+    with closing(load_sandboxed(lab, part, whose)) as solution:
+        for unit_test in unit_tests:
+            with solution.limited(solution.unit_test_limit(unit_test)):
+                for module in part.modules:
+                    solution.module(module)
+                verdict = unit_test.check(solution)
+            if not verdict.is_kept:
+                failed[unit_test.name] = verdict
+    return failed
+
+
+@pytest.mark.parametrize(("lab_name", "code"), PARTS)
+def test_the_reference_passes_every_unit_test_sealed(lab_name: str, code: str) -> None:
+    assert broken_unit_tests("reference", lab_name, code) == {}
+
+
+@pytest.mark.parametrize(("lab_name", "code"), PARTS)
+def test_runs_and_prices_are_the_same_sealed(lab_name: str, code: str) -> None:
+    lab = load_lab(lab_name)
+    part = lab.part(code)
+    loads = [
+        unit_test
+        for one in part.promises
+        for unit_test in one.unit_tests
+        if isinstance(unit_test, CostTest)
+    ]
+    found = []
+    for load in (load_solution, load_sandboxed):
+        with closing(load(lab, part, "reference")) as solution:
+            digests = [perform(part, solution, one.scenario).digest for one in part.schedules[:3]]
+            with solution.limited(UNIT_TEST_LIMIT):
+                counted = [
+                    count(solution, unit_test.cluster, unit_test.load) for unit_test in loads[:1]
+                ]
+        # Only growth is judged. What two objects share counts once, and twice where one has a copy.
+        grown = [
+            {k: large[k].total() - small[k].total() for k in large} for small, large in counted
+        ]
+        found.append((digests, grown))
+    assert found[0] == found[1]
+
+
+@pytest.mark.parametrize(
+    ("lab_name", "code", "promise", "mutant", "unit_test"),
+    [
+        ("lab0", "C", "RPC-S6", "moved-timer-keeps-its-span", "a timer that is moved"),
+        ("lab0", "C", "RPC-S6", "idle-timers-inherit", "a timer of no request"),
+        ("lab0", "C", "RPC-L3", "keeps-who-set", "the layer keeps nothing of what is over"),
+        ("lab5", "A1", "CH-C1", "remembers-all-keys", "keys without number"),
+        ("lab6", "B", "ZK-C2", "keeps-the-ended", "a calm load, and four times as much"),
+    ],
+)
+def test_a_unit_test_that_runs_code_beside_the_program_can_fail_sealed(
+    lab_name: str, code: str, promise: str, mutant: str, unit_test: str
+) -> None:
+    assert broken_unit_tests(f"mutant:{mutant}", lab_name, code, promise, unit_test)[
+        unit_test
+    ].is_broken
+
+
+@pytest.mark.parametrize("code", "BD")
+def test_a_unit_test_of_speed_gives_a_sealed_program_little_more_time(code: str) -> None:
+    lab = load_lab("lab3")
+    unit_test, *_ = next(one.unit_tests for one in lab.part(code).promises if one.code == "SC-L4")
+    with closing(load_sandboxed(lab, lab.part(code), "reference")) as solution:
+        assert solution.unit_test_limit(unit_test) < 2 * RUN_LIMIT
+
+
+def test_a_unit_test_cannot_subclass_a_sealed_program_unnoticed() -> None:
+    lab = load_lab("lab0")
+    with closing(load_sandboxed(lab, lab.part("C"), "reference")) as solution:
+        front = solution.module("traced").TracedFront
+        with pytest.raises(HarnessBug, match=r"Solution\.extended"):
+            type("Mine", (front,), {})
+
+
+@pytest.mark.parametrize(
+    "whose",
+    ["reference", "alternative", "variant:through-a-cursor", "variant:keeps-its-connection"],
+)
+def test_a_right_sqlite_store_passes_sealed(whose: str) -> None:
+    assert broken_unit_tests(whose, "lab4", "B", "DB-S1") == {}
+
+
+@pytest.mark.parametrize(
+    ("mutant", "unit_test"),
+    [
+        ("in-two-steps", "killed before every statement"),
+        ("half-when-full", "full at every statement"),
+        ("forgets-the-way", "what was forced"),
+        ("journal-in-memory", "on disk, and not in memory"),
+    ],
+)
+def test_a_wrong_sqlite_store_fails_sealed(mutant: str, unit_test: str) -> None:
+    assert broken_unit_tests(f"mutant:{mutant}", "lab4", "B", "DB-S1", unit_test)[
+        unit_test
+    ].is_broken
