@@ -10,6 +10,7 @@ from distlab.cli.paths import Typed
 from distlab.cli.program import COMMANDS, program
 from distlab.cli.state_folder import write
 from distlab.grade.reports.exports import WRITERS
+from distlab.grade.teaching.warmup_cache import recordings
 from tests.cli.test_commands import Toy, planted
 
 
@@ -91,7 +92,8 @@ def test_a_result_takes_the_place_of_its_like(toy: Toy) -> None:
 
 @pytest.mark.parametrize("kind", ["text", "shiviz", "perfetto", "jsonl"])
 def test_a_trace_takes_the_place_of_its_like_only(toy: Toy, kind: str) -> None:
-    run = Path(__file__).parents[2] / "grading/lab0_rpc/warmup/between-two-writes.jsonl"
+    run = toy.root / "recorded.jsonl"
+    run.write_bytes(recordings(Path(__file__).parents[2], "lab0_rpc")["between-two-writes"])
     command = ["trace", f"--input={run}", f"--format={kind}", "--out=run"]
     assert [toy.run(*command).returncode for _ in range(2)] == [0, 0]
     (toy.root / "run").write_text("mine")

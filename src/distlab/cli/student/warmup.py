@@ -26,7 +26,9 @@ from distlab.trace.text import diagram
 
 @click.command()
 @click.option("--lab", default="", help="which lab: 1, lab1 or lab1_mapreduce")
-@click.option("--record", "record_them", is_flag=True, help="for authors: record the runs anew")
+@click.option(
+    "--record", "record_them", is_flag=True, help="for authors: write the runs as trace files"
+)
 def warmup(lab: str, record_them: bool) -> int:
     """Look at recorded runs: what happens next, and which promise breaks?"""
     if not lab:

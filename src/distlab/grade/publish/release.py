@@ -28,6 +28,7 @@ from distlab.grade.publish.release_pages import (
 )
 from distlab.grade.publish.skeleton import Style, blocks, derived_tree, skeleton_of
 from distlab.grade.solution import solutions_folder
+from distlab.grade.teaching.warmup_cache import recordings
 
 MANIFEST = ".release.json"
 """The release's manifest: path -> SHA-256 of all its files."""
@@ -87,6 +88,7 @@ def release_tree(project: Path, through: int, style: Style = Style.GUIDED) -> Tr
         for layer in ("reference", "alternative"):
             if files := sorted((solutions_folder(lab, project) / layer).glob("*.py")):
                 tree[f"grading/{lab}/{layer}.pack"] = _packed(files)
+    tree |= _warmup_runs(project, labs)
     tree["Makefile"] = released((project / "Makefile").read_text(), through, "Makefile").encode()
     tree |= _stubs_and_packs(
         project, [*_known_bugs(project, labs), *_telling_judges(project, tree)]
@@ -100,6 +102,16 @@ from distlab.core.overlay import packed_code
 
 exec(packed_code(__file__), globals())
 '''
+
+
+def _warmup_runs(project: Path, labs: Iterable[str]) -> Tree:
+    """The recordings of the warm-ups, which a release cannot build because it has no witnesses."""
+    return {
+        f"grading/{lab}/warmup/{name}.jsonl": content
+        for lab in labs
+        if (project / "grading" / lab / "warmup" / "questions.toml").exists()
+        for name, content in recordings(project, lab).items()
+    }
 
 
 def _known_bugs(project: Path, labs: Iterable[str]) -> Iterator[Path]:

@@ -1,8 +1,8 @@
 """Warm-ups: questions about recorded runs, such as: what happens next? which promise breaks?
 
-Questions are in ``grading/<lab>/warmup/questions.toml``, the runs beside it in ``<name>.jsonl``. The runs are recorded
-in advance (:func:`record`), so that showing them needs no solution; a test records them again and compares. A
-``[[run]]`` there has no question: a page shows it (:mod:`distlab.grade.teaching.page_runs`).
+The questions are in ``grading/<lab>/warmup/questions.toml``. A ``[[run]]`` entry there has no question, and is shown on
+a page (:mod:`distlab.grade.teaching.page_runs`). The runs are recorded on demand (:mod:`.warmup_cache`). A release has
+no witnesses to record them from, so it contains each run next to the questions, as ``<name>.jsonl``.
 """
 
 from __future__ import annotations
@@ -18,7 +18,8 @@ from distlab.grade.lab import Lab
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.selfcheck.witnesses import load_witness
-from distlab.grade.solution import find_mutant, load_solution, root
+from distlab.grade.solution import find_mutant, load_solution, root, solutions_folder
+from distlab.grade.teaching.warmup_cache import recordings
 from distlab.trace import EVERYTHING, Trace
 from distlab.trace.files import Head, lines, read
 from distlab.trace.labels import name_of, plain
@@ -89,9 +90,12 @@ def _read(lab_name: str) -> _File:
 
 
 def run_of(lab_name: str, question: Recorded) -> tuple[Trace, Head]:
-    """Read the recorded run."""
+    """Return the recorded run. Raises ``HarnessBug`` if it cannot be recorded."""
     file = folder(lab_name) / f"{question.name}.jsonl"
-    return read(file.read_bytes(), file.name)
+    has_source = (solutions_folder(lab_name) / "reference").is_dir()
+    if file.exists() and not has_source:
+        return read(file.read_bytes(), file.name)
+    return read(recordings(root(), lab_name)[question.name], file.name)
 
 
 def asked(trace: Trace, question: Question) -> Trace:

@@ -1,0 +1,87 @@
+"""Builds the recordings of a lab's warm-up on demand, and caches them in ``.cache/warmup/``.
+
+A child process records the runs, so that the caller's loaded solution is neither used nor changed. A cache file is
+valid until a file of distlab or of the labs changes. It is replaced atomically, and it is optional: in a read-only
+project, each process records the runs once.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import subprocess
+import sys
+import tempfile
+from functools import lru_cache
+from pathlib import Path
+
+import msgspec
+
+from distlab.core.errors import HarnessBug
+from distlab.grade.solution import solutions_folder
+
+_PACKAGE = Path(__file__).resolve().parents[2]
+_RECORDER = "distlab.grade.teaching.warmup_recorder"
+
+Recordings = dict[str, bytes]
+"""The contents of each run's trace file, by the run's name."""
+
+
+def recordings(project: Path, lab_name: str) -> Recordings:
+    """Return the lab's current recordings. Raises ``HarnessBug`` if a run cannot be recorded."""
+    project = project.resolve()
+    return _load_or_record(project, lab_name, _fingerprint(project, lab_name))
+
+
+@lru_cache(maxsize=16)
+def _load_or_record(project: Path, lab_name: str, fingerprint: str) -> Recordings:
+    file = project / ".cache" / "warmup" / f"{lab_name}.msgpack"
+    with contextlib.suppress(OSError, ValueError, msgspec.DecodeError):
+        stored_for, stored = msgspec.msgpack.decode(file.read_bytes(), type=tuple[str, Recordings])
+        if stored_for == fingerprint:
+            return stored
+    runs = _record_in_child(project, lab_name)
+    is_installed = project.is_relative_to(_PACKAGE.parent)  # pip could not uninstall a cache there
+    if not is_installed:
+        with contextlib.suppress(OSError):
+            _write_atomically(file, msgspec.msgpack.encode((fingerprint, runs)))
+    return runs
+
+
+def _fingerprint(project: Path, lab_name: str) -> str:
+    """Return a hash that changes whenever a file that can affect a run is added, removed or written."""
+    lines = [sys.version, msgspec.__version__]
+    solutions = solutions_folder(lab_name, project).parent
+    for top in {_PACKAGE, solutions, project / "grading", project / "labs"}:
+        for directory, children, files in os.walk(top, followlinks=True):
+            children[:] = [name for name in children if name != "__pycache__"]
+            for name in files:
+                with contextlib.suppress(OSError):  # for example, an editor's temporary file
+                    status = os.stat(path := f"{directory}/{name}")  # noqa: PTH116 (Path is slower)
+                    lines.append(
+                        f"{path} {status.st_size} {status.st_mtime_ns} {status.st_ctime_ns}"
+                    )
+    return hashlib.sha256(os.fsencode("\n".join(sorted(lines)))).hexdigest()
+
+
+def _record_in_child(project: Path, lab_name: str) -> Recordings:
+    done = subprocess.run(
+        [sys.executable, "-P", "-m", _RECORDER, lab_name],
+        env={**os.environ, "DISTLAB_ROOT": str(project), "PYTHONHASHSEED": "0"},
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        check=False,
+    )
+    if done.returncode != 0:
+        reason = done.stderr.decode(errors="replace").strip()
+        raise HarnessBug(f"cannot record the warm-up of {lab_name}: {reason}")
+    return msgspec.msgpack.decode(done.stdout, type=Recordings)
+
+
+def _write_atomically(file: Path, content: bytes) -> None:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=file.parent) as directory:
+        draft = Path(directory, file.name)
+        draft.write_bytes(content)
+        draft.replace(file)
