@@ -5,7 +5,7 @@ A block of kind ``run`` becomes the picture of a recorded run (:mod:`distlab.gra
 question, and, folded, the answer with the rest of the run. ``<!-- museum: lab0_rpc -->`` becomes the list of the lab's
 known bugs, each with a page of its own beside the list, and ``<!-- museum: all -->`` the list of all labs' bugs. Making
 hundreds of pages takes minutes: they are kept until something changes that went into them, and ``DISTLAB_EXHIBITS=2``
-makes two for each lab.
+makes two for each lab. ``<!-- kill matrix summary -->`` becomes the number of known bugs for each promise.
 """
 
 import os
@@ -21,6 +21,7 @@ from mkdocs.structure.files import File, Files
 from distlab.cli.progress import last_report
 from distlab.core.errors import ScenarioError
 from distlab.grade import museum
+from distlab.grade.museum.summary import summary
 from distlab.grade.publish.release import MANIFEST
 from distlab.grade.solution import lab_names, load_lab, root
 from distlab.grade.teaching.page_runs import scene_of
@@ -32,6 +33,7 @@ from distlab.trace.svg import STYLE, figure
 _PLACE = re.compile(r"^<!-- (warmup|museum): (lab\w+) -->$", re.MULTILINE)
 _RUN = re.compile(r"^```run (\w+) (\S+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 _ALL = "<!-- museum: all -->"
+_SUMMARY = "<!-- kill matrix summary -->"
 ROWS = 24
 """Most rows of a drawn run."""
 _ROOMS: list[str] = []
@@ -72,6 +74,8 @@ def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     makers = {"warmup": _warmup, "museum": _room}
     if page.file.src_uri == "index.md":
         markdown = home.with_labs(markdown)
+    if _SUMMARY in markdown:
+        markdown = markdown.replace(_SUMMARY, summary(map(load_lab, lab_names())))
     markdown = _PLACE.sub(lambda found: makers[found[1]](found[2]), markdown)
     try:
         markdown = _RUN.sub(lambda found: _run(*found.groups()), markdown)

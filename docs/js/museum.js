@@ -1,10 +1,10 @@
-// Filters lists of bugs by words, lab, part, kind, system and paper. The page's address keeps what was asked for.
-const FILTERS = { lab: "Lab", part: "Part", kind: "Kind", system: "System", paper: "Paper" };
+// Filters lists of bugs by words, lab, part, promise, kind, system and paper. The page's address keeps what was asked for.
+const FILTERS = { lab: "Lab", part: "Part", promise: "Promise", kind: "Kind", system: "System", paper: "Paper" };
 const bugs = [...document.querySelectorAll(".bugs li")].map((item) => ({
   item,
   words: item.textContent.toLowerCase(),
   lab: [item.dataset.part[0]],
-  ...Object.fromEntries(["part", "kind", "system", "paper"].map((name) => [name, (item.dataset[name] ?? "").split("|")])),
+  ...Object.fromEntries(["part", "promise", "kind", "system", "paper"].map((name) => [name, (item.dataset[name] ?? "").split("|")])),
 }));
 
 const form = document.createElement("form");

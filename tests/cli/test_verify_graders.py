@@ -38,6 +38,18 @@ def test_the_page_keeps_what_it_says_of_other_labs(toy: Toy) -> None:
     assert page.read_text() == text
 
 
+def test_the_full_results_are_added_below_the_summary(toy: Toy) -> None:
+    summary = (Path(__file__).parents[2] / "docs/labs/kill-matrix.md").read_text()
+    page = toy.root / "docs/labs/kill-matrix.md"
+    page.parent.mkdir(parents=True)
+    page.write_text(summary)
+    for _ in range(2):
+        assert toy.run(*QUICK, "--page").returncode == 0
+    assert page.read_text().startswith(summary)
+    assert page.read_text().count("## Full results") == 1
+    assert page.read_text().count("**keeps-twice**") == 1
+
+
 def test_only_witnesses_that_are_missing_or_show_nothing_are_written(toy: Toy) -> None:
     file = toy.root / "grading/lab9_toy/witnesses.jsonl"
     other, good = map(json.loads, file.read_text().splitlines())

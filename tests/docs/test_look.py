@@ -61,7 +61,7 @@ def test_no_page_is_wider_than_a_phone(site: Path, phone: Page) -> None:
         (*site.glob("*.html"), *site.glob("[!mw]*/*.html"), *site.glob("museum/*.html"))
     ):
         found = re.search(r"<article.*</article>", file.read_text(encoding="utf-8"), re.DOTALL)
-        if found and file.name != "kill-matrix.html":
+        if found:
             width = phone.evaluate(
                 "(text) => { document.getElementById('text').innerHTML = text; return document.body.scrollWidth }",
                 found[0],

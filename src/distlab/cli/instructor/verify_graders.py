@@ -76,7 +76,7 @@ if TYPE_CHECKING:
     is_flag=True,
     help="grade solutions, variants and bugs as a class is graded",
 )
-@click.option("--page", is_flag=True, help="write docs/labs/kill-matrix.md, or its part on --lab")
+@click.option("--page", is_flag=True, help="add the full results to docs/labs/kill-matrix.md")
 def verify_graders(
     lab: str,
     part: str,
@@ -159,7 +159,7 @@ def verify_graders(
             for name in names
         ]
         file = root() / "docs/labs/kill-matrix.md"
-        before = file.read_text() if wanted.labs and file.exists() else ""
+        before = file.read_text() if file.exists() else ""
         write(file, kill_matrix_page(labs, whole=not quick, before=before))
     graded = sum(map(len, kills.values()))
     click.echo(f"{graded} mutants graded, {scenarios:,} scenarios with correct solutions")

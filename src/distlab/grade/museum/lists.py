@@ -56,6 +56,7 @@ def _entry(lab: Lab, bug: Mutant, has_page: bool) -> str:
     part = f"{lab.number}{bug.part}"
     found_by = {
         "part": [part],
+        "promise": [bug.breaks],
         "kind": [bug.kind],
         "system": systems_in(bug.source),
         "paper": papers_in(bug.source),

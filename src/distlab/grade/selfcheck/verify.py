@@ -151,7 +151,7 @@ def kill_matrix_page(
 ) -> str:
     """The kill matrix as a page: a row for each mutant, a column for each promise, the test that caught it.
 
-    Sections of other labs are copied from the page ``before``.
+    The summary and the sections of other labs are copied from the page ``before``.
     """
     lines = [
         "---\nsearch:\n  boost: 0.1\n---",  # it contains nearly all words: rank it below the other pages
@@ -161,12 +161,16 @@ def kill_matrix_page(
         "student's submission. A cell says how the promise first saw the bug: *schedule* by one that was written",
         "for it, *exam* by a vector or law, a number by that random run. Bold is the promise meant to catch it.",
     ]
+    summary, marker, _ = before.partition(_SUMMARY)
+    if marker:
+        lines[:2] = [f"{summary}{marker}\n", "## Full results"]
     sections = {int(one[2]): one[1] for one in _SECTION.finditer(before)}
     for lab, kills in kills_by_lab:
         sections[lab.number] = _section(lab, kills, whole)
     return "\n\n".join(["\n".join(lines), *(sections[n] for n in sorted(sections))]) + "\n"
 
 
+_SUMMARY = "<!-- kill matrix summary -->"
 _SECTION = re.compile(r"^(## Lab (\d+): .*?)\s*(?=^## Lab |\Z)", re.MULTILINE | re.DOTALL)
 
 
