@@ -49,7 +49,7 @@ class Step:
     """How far it lets others go first, where there are too few processors: 0 if it has a clock that goes on."""
 
 
-TYPES = Step("types", ("mypy", *TYPED))
+TYPES = Step("types", ("python", "-m", "tools.typecheck"))
 LAYERS = Step("layers", ("lint-imports",))
 PYTEST = ("pytest", "--quiet", f"--timeout={TIMEOUT}", "--timeout-method=signal")
 UNTIL_CHANGED = (*PYTEST, "-p", "tools.passed")

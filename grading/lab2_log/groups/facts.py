@@ -47,7 +47,7 @@ from labs.lab2_log.groups import (
 Life = tuple[str, int]
 """(node, incarnation)."""
 
-_QUESTION = {
+_QUESTION: dict[type, type] = {
     Joined: JoinGroup,
     Synced: SyncGroup,
     HeartbeatAnswer: Heartbeat,

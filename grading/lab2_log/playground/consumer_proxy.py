@@ -52,7 +52,7 @@ class ConsumerProxy(Leased, Member):
         if silence < (self.config.max_poll_interval + PAUSE if self.__token else PAUSE):
             self.finish(ticket, Fail(TAKEN))
             return
-        self.config = structs.replace(  # type: ignore[type-var]
+        self.config = structs.replace(
             self.config,
             group=op.group,
             topics=op.topics,

@@ -68,7 +68,7 @@ class ProducerProxy(Leased, Producer):
         if self.__token and self.monotonic() - self.__heard_at < IDLE:
             self.finish(ticket, Fail(TAKEN))
             return
-        self.config = structs.replace(  # type: ignore[type-var]
+        self.config = structs.replace(
             self.config, partitions=op.partitions, acks=op.acks, idempotent=op.acks == ALL
         )
         self.start_lease()

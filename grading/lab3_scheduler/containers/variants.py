@@ -7,6 +7,7 @@ from distlab.grade.mutants import Variants
 from labs.lab3_scheduler.cluster import (
     Allocate,
     Completed,
+    Denied,
     NodeAnswer,
     NodeHeartbeat,
     Resync,
@@ -14,9 +15,10 @@ from labs.lab3_scheduler.cluster import (
 )
 from labs.lab3_scheduler.failover import AppRecord
 from labs.lab3_scheduler.inheritance import applications
-from labs.lab3_scheduler.manager import Application, Ask, Denied, Recovered, ResourceManager
+from labs.lab3_scheduler.manager import Application, Recovered, ResourceManager
 from labs.lab3_scheduler.master import ApplicationMaster
 from labs.lab3_scheduler.node_manager import Beat, NodeManager
+from labs.lab3_scheduler.scheduling import Ask
 
 variant, failover = Variants("A"), Variants("E1")
 

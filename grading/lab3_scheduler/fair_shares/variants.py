@@ -6,8 +6,8 @@ from collections.abc import Sequence
 
 from distlab.grade.mutants import Variants
 from labs.lab3_scheduler.division import Division, Entry, Group, Machine, Member, Rest, Wish
-from labs.lab3_scheduler.fair import FairScheduler, Grant
-from labs.lab3_scheduler.scheduling import Ask, Refused
+from labs.lab3_scheduler.fair import FairScheduler
+from labs.lab3_scheduler.scheduling import Ask, Grant, Refused
 
 variant = Variants("B")
 

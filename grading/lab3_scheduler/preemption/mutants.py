@@ -185,7 +185,8 @@ class NotTheLeastOne(Draft):
     """Adds victims up until there is room, and does not look whether the first ones are needed at all."""
 
     def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
-        free, chosen = self.free[node], []
+        free = self.free[node]
+        chosen: list = []
         for one in sorted(among, key=lambda r: r.capability.memory + r.capability.vcores):
             if need.fits(free):
                 break

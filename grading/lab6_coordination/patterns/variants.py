@@ -270,7 +270,7 @@ class HedgesAheadOfTime(Root):
 class AnIdForEachQuery(Root):
     """Gives each query an id of its own, whose upper bits name the search."""
 
-    def send(self, to: Address, message: Query) -> None:
+    def send(self, to: Address, message) -> None:
         super().send(to, Query(message.id << 12 | self.random.getrandbits(12), message.term))
 
     def on_scores(self, scores: Scores, leaf: Address) -> None:

@@ -204,9 +204,9 @@ class AlwaysWatchesTheNodeToo(ChildrenWatch):
         super()._list(path)
 
     def answered(self, operation: Question, result: p.Result) -> None:
-        is_list = isinstance(operation, p.GetChildren) and result.error in ("", p.NO_NODE)
-        is_wanted = is_list and operation.path in self.followed
-        if is_wanted and not self.report(operation.path, result.children):
+        if not isinstance(operation, p.GetChildren) or result.error not in ("", p.NO_NODE):
+            return
+        if operation.path in self.followed and not self.report(operation.path, result.children):
             self.followed.remove(operation.path)
 
 

@@ -97,16 +97,16 @@ class TouchesTwice(Server):
 class TicksSlowly(Server):
     """Looks at pings and deadlines every second tick."""
 
-    def on_session_tick(self, timer: SessionTick):
+    def on_session_tick(self):
         super().on_session_tick()
-        self.set_timer(timer, 2 * self.config.tick)
+        self.set_timer(SessionTick(), 2 * self.config.tick)
 
 
 @variant()
 class ExpiresAgainAndAgain(Server):
     """Proposes an expiry with every tick, until it is applied."""
 
-    def on_session_tick(self, timer: SessionTick):
+    def on_session_tick(self):
         deadlines = dict(self.deadlines)
         super().on_session_tick()
         self.deadlines = deadlines
@@ -210,7 +210,7 @@ class HangsReadsOnTheirWrite(Server):
         session = write.session
         self._reply(session, write.xid, self.write(session, write.operation))
         for read in self.behind.get(session, {}).pop(write.xid, ()):
-            self._reply(session, read.xid, self.read(session, read.operation))
+            self._reply(session, read.xid, self.read(session, read.operation))  # type: ignore[arg-type]
 
     def forget_requests(self, session: int) -> None:
         self.behind.pop(session, None)

@@ -25,7 +25,7 @@ from labs.lab2_log.brokers import (
     Produce,
     Produced,
 )
-from labs.lab2_log.dealer import Dealer  # type: ignore[import-not-found]
+from labs.lab2_log.dealer import Dealer
 from labs.lab2_log.partitioner import partition_for
 from labs.lab2_log.producing import (
     MAX_EPOCH,

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from msgspec import Struct
 
 from distlab.core import Address, Node, Timer
-from labs.lab2_log.journal import Journal  # type: ignore[import-not-found]
+from labs.lab2_log.journal import Journal
 from labs.lab2_log.quorum import (
     AddServer,
     Answered,

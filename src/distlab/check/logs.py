@@ -388,5 +388,6 @@ def _is_offset(value: Any) -> bool:
 
 
 def _who(entry: Entry) -> str:
-    verb = {Send: "send", Poll: "poll", Commit: "commit"}.get(type(entry.operation), "operation")
+    verbs: dict[type, str] = {Send: "send", Poll: "poll", Commit: "commit"}
+    verb = verbs.get(type(entry.operation), "operation")
     return f"{verb} {entry.ticket} of {entry.client}"

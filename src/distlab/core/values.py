@@ -10,23 +10,16 @@ change cannot be shared by accident.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, ClassVar, NewType
+from typing import TYPE_CHECKING, Any, NewType
 
 from msgspec import Struct, field
 
 if TYPE_CHECKING:
     from typing import dataclass_transform
 
-    from msgspec.structs import StructConfig
-
     @dataclass_transform(frozen_default=True, field_specifiers=(field,))
-    class Value:
+    class Value(Struct, frozen=True):
         """For type checkers: a Struct whose subclasses are frozen without saying so."""
-
-        __struct_config__: ClassVar[StructConfig]
-        __struct_fields__: ClassVar[tuple[str, ...]]
-
-        def __init_subclass__(cls, *, frozen: bool = True, tag: bool = True) -> None: ...
 
 else:
     Value = Struct

@@ -241,7 +241,7 @@ def sizes_of_memory(order: RunMap, limits: Limits, io: JobContext) -> Steps:
 def no_empty_output(attempt: Any, spec: Any, files: Collection[str], limits: Any, io: Any) -> Steps:
     """Writes no object where there is no line to write: the reader of the outputs finds one missing."""
     if any(io.disk.size(path) for path in files):
-        yield from reduce_run(attempt, spec, files, limits, io)
+        yield from reduce_run(attempt, spec, files, limits, io)  # type: ignore[arg-type]
     yield NO_RECORD
 
 

@@ -159,7 +159,7 @@ class NeverForgives(Master):
         self.graveyard.add(timer.worker)
         super().on_worker_silent(timer)
 
-    def order_for(self, worker, request):  # type: ignore[no-untyped-def]
+    def order_for(self, worker, request):
         return None if worker in self.graveyard else super().order_for(worker, request)
 
 
@@ -260,7 +260,8 @@ class TooQuick(Master):
     """Takes whoever has not said for half a heartbeat that he is at it for dead."""
 
     def renew(self, attempt: p.Attempt) -> None:
-        self.set_timer(AttemptSilent(attempt), self.config.lease // 10)
+        if self.config.lease is not None:
+            self.set_timer(AttemptSilent(attempt), self.config.lease // 10)
 
 
 @mutant("MR-S1")

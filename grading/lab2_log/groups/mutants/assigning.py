@@ -8,7 +8,9 @@ from msgspec import structs
 
 from distlab.grade.mutants import Mutants
 from labs.lab2_log import assignors
-from labs.lab2_log.assignors import Assignment, Member, Part
+from labs.lab2_log.assignors import Assignment
+from labs.lab2_log.groups import Subscription as Member
+from labs.lab2_log.groups import TopicPartition as Part
 
 mutant = Mutants("G1")
 

@@ -157,7 +157,7 @@ class AnswersCommitsFirst(Coordinator):
     def on_offset_commit(self, ask: OffsetCommit, sender: Address) -> None:
         super().on_offset_commit(ask, sender)
         group = self.groups.get(ask.group)
-        if group is not None and group.unanswered.pop((ask.member, ask.id), None):
+        if group is not None and group.unanswered.pop((ask.member, ask.id), False):
             self.send(sender, OffsetCommitted(ask.id))
 
 
@@ -357,7 +357,7 @@ class LogsHeartbeats(Coordinator):
 class _First(dict[str, Group]):
     """Groups of which only the first is ever found."""
 
-    def setdefault(self, name: str, group: Group) -> Group:  # type: ignore[override]
+    def setdefault(self, name: str, group: Group) -> Group:
         return next(iter(self.values()), None) or super().setdefault(name, group)
 
     def get(self, name: str, default: Group | None = None) -> Group | None:  # type: ignore[override]

@@ -135,7 +135,7 @@ class ComesBack(CommitLog):
     """Deletes old segments and does not sync the folder: after a crash they are there again."""
 
     def retain(self, disk: Disk, now: int) -> None:
-        super().retain(NoSync(disk, lambda path: True), now)  # type: ignore[arg-type]
+        super().retain(NoSync(disk, lambda path: True), now)
 
 
 @mutant("LOG-S5", kind="liveness")
@@ -305,7 +305,7 @@ def renames_unsynced(
 ) -> None:
     """The cleaned file takes the old one's name before its bytes are on disk."""
     bare = NoSync(disk, lambda path: path.endswith(".cleaned"))
-    _rewrite(bare, segment, newest, horizon, interval)  # type: ignore[arg-type]
+    _rewrite(bare, segment, newest, horizon, interval)
 
 
 @mutant("LOG-S6", replaces="cleaner:rewrite")
@@ -321,11 +321,11 @@ def closes_the_gaps(
         )
         return _seal(structs.replace(found, records=moved))
 
-    cleaner.seal = packed
+    cleaner.seal = packed  # type: ignore[assignment, attr-defined]
     try:
         _rewrite(disk, segment, newest, horizon, interval)
     finally:
-        cleaner.seal = _seal
+        cleaner.seal = _seal  # type: ignore[attr-defined]
 
 
 class _Untidy(NoSync):
@@ -342,7 +342,7 @@ def writes_behind_what_is_left(
 ) -> None:
     """Writes the cleaned segment behind the remains of one that the power cut short."""
     untidy = _Untidy(disk, lambda path: False)
-    _rewrite(untidy, segment, newest, horizon, interval)  # type: ignore[arg-type]
+    _rewrite(untidy, segment, newest, horizon, interval)
 
 
 @mutant("LOG-S6", replaces="cleaner:clean", kind="liveness", source="KAFKA-3894")
@@ -397,5 +397,5 @@ def old_index_stays(
 ) -> None:
     """Renames the new segment while the old index is there. A crash keeps both, and reads pass over records."""
     bare = NoSync(disk, lambda path: False)
-    vars(bare)["delete"] = lambda path: path == segment.index_path or disk.delete(path)
+    vars(bare)["delete"] = lambda path: path == segment.index_path or disk.delete(path)  # type: ignore[func-returns-value]
     _rewrite(cast(Disk, bare), segment, newest, horizon, interval)

@@ -92,11 +92,11 @@ def launders_when_cleaning(blob: bytes) -> Batch:
 @mutant("LOG-S8", replaces="cleaner:clean")
 def cleans_unchecked(disk: Disk, segments: Sequence[Segment], horizon: int, interval: int) -> None:
     """The cleaner takes batches apart without a look at their CRC, and seals what it found: damage made sound."""
-    checked, cleaner.unseal = cleaner.unseal, launders_when_cleaning
+    checked, cleaner.unseal = cleaner.unseal, launders_when_cleaning  # type: ignore[attr-defined]
     try:
         _clean(disk, segments, horizon, interval)
     finally:
-        cleaner.unseal = checked
+        cleaner.unseal = checked  # type: ignore[attr-defined]
 
 
 # -- recovery ---------------------------------------------------------------------------------------------------------
@@ -112,21 +112,21 @@ def length_is_enough(disk: Disk, folder: str, base: int, safe: int, interval: in
             raise Corrupt("short")
         return head
 
-    segment.checked_head = whole
+    segment.checked_head = whole  # type: ignore[attr-defined]
     try:
         return _recover(disk, folder, base, safe, interval)
     finally:
-        segment.checked_head = _checked_head
+        segment.checked_head = _checked_head  # type: ignore[attr-defined]
 
 
 class NoSync:
     """A disk that does not sync what ``is_skipped`` says."""
 
-    def __init__(self, disk: Disk, is_skipped) -> None:  # type: ignore[no-untyped-def]
+    def __init__(self, disk: Disk, is_skipped) -> None:
         self._disk = disk
         self._is_skipped = is_skipped
 
-    def __getattr__(self, name: str):  # type: ignore[no-untyped-def]
+    def __getattr__(self, name: str):
         return getattr(self._disk, name)
 
     def sync(self, *paths: str) -> None:
@@ -139,7 +139,7 @@ class NoSync:
 def cut_not_synced(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
     """What recovery cuts off is not synced: after the next crash it is there again, behind newer batches."""
     unsynced = NoSync(disk, lambda path: True)
-    return _open_log(unsynced, folder, config)  # type: ignore[arg-type]
+    return _open_log(unsynced, folder, config)
 
 
 @mutant("LOG-S3", code="2A-m10")
@@ -148,10 +148,10 @@ class FileWithoutName(CommitLog):
     OSDI 2014)."""
 
     def flush(self, disk: Disk) -> None:
-        super().flush(NoSync(disk, lambda path: path.endswith("/")))  # type: ignore[arg-type]
+        super().flush(NoSync(disk, lambda path: path.endswith("/")))
 
     def _write_recovery_point(self, disk: Disk) -> None:
-        super()._write_recovery_point(NoSync(disk, lambda path: path.endswith("/")))  # type: ignore[arg-type]
+        super()._write_recovery_point(NoSync(disk, lambda path: path.endswith("/")))
 
 
 @mutant("LOG-S3")
@@ -206,7 +206,7 @@ def cut_in_memory(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
     """All is synced at a start but the segments: the tail that was cut off is on disk again after the next crash, and
     what was appended over it is not."""
     unsynced = NoSync(disk, lambda path: path.endswith(".log"))
-    return _open_log(unsynced, folder, config)  # type: ignore[arg-type]
+    return _open_log(unsynced, folder, config)
 
 
 @mutant("LOG-S3", replaces="segment:recover")

@@ -121,7 +121,7 @@ class OrdersForTheDead(Agent):
 class RevokedOnPaper(Agent):
     """Reports that an attempt was revoked, and lets it run."""
 
-    def cancel_job(self, job: RunAttempt) -> None:
+    def cancel_job(self, job) -> None:
         """Nothing."""
 
 
@@ -253,7 +253,7 @@ class FirstThatFits(JobScheduler):
 
     def place(self, node: str, room: Resources, label: str, most: int = MANY) -> list[Task]:
         before = dict(self.waiting)
-        placed = []
+        placed: list = []
         for name, task in before.items():
             if len(placed) < most and task.capability.fits(room):
                 self.waiting = {name: task}

@@ -98,7 +98,7 @@ class OneWriteAtATime(Server):
     def execute(self, write):
         super().execute(write)
         if requests := self.unanswered.get(write.session):
-            super()._propose_write(requests[0], requests[0].operation)
+            super()._propose_write(requests[0], requests[0].operation)  # type: ignore[arg-type]
 
 
 @mutant("ZK-L3")
@@ -156,4 +156,4 @@ class CachesUntilAWrite(Server):
     def read(self, session: int, operation: p.ReadOperation) -> p.Result:
         result = super().read(session, operation)
         is_plain = isinstance(operation, p.Lookup) and not operation.watch
-        return self.cached.setdefault(operation, result) if is_plain else result
+        return self.cached.setdefault(operation, result) if is_plain else result  # type: ignore[arg-type]
