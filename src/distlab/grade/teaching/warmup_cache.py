@@ -66,8 +66,10 @@ def _fingerprint(project: Path, lab_name: str) -> str:
 
 
 def _record_in_child(project: Path, lab_name: str) -> Recordings:
+    source = str(_PACKAGE.parent)  # the child must use the same copy of distlab
+    script = f"import sys; sys.path.insert(0, {source!r}); from {_RECORDER} import main; main(sys.argv[1])"
     done = subprocess.run(
-        [sys.executable, "-P", "-m", _RECORDER, lab_name],
+        [sys.executable, "-P", "-c", script, lab_name],
         env={**os.environ, "DISTLAB_ROOT": str(project), "PYTHONHASHSEED": "0"},
         stdin=subprocess.DEVNULL,
         capture_output=True,

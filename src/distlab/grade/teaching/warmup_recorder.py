@@ -20,7 +20,3 @@ def main(lab_name: str) -> None:
     except DistlabError as error:
         sys.exit(str(error))
     sys.stdout.buffer.write(msgspec.msgpack.encode(runs))
-
-
-if __name__ == "__main__":
-    main(sys.argv[1])
