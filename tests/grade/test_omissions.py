@@ -1,12 +1,14 @@
-"""Each statement of a correct program is missed by a promise, or is listed with the reason why it stands there."""
+"""`verify-graders --idle` removes each statement of a correct program, and reports those that no promise needs."""
 
 import ast
 from functools import cache
 
 import pytest
+from click.testing import CliRunner
 
-from distlab.grade.selfcheck.many_slips import try_slips
-from distlab.grade.selfcheck.omissions import Omission, idle_with_reason, omissions_of, outermost
+from distlab.cli.instructor.verify_graders import verify_graders
+from distlab.grade.selfcheck import many_slips
+from distlab.grade.selfcheck.omissions import Omission, omissions_of, outermost
 from distlab.grade.selfcheck.slips import written
 from distlab.grade.solution import lab_names, load_lab, root
 
@@ -36,14 +38,20 @@ def test_of_an_elif_its_own_branch_is_left_out() -> None:
     )
 
 
-def test_a_statement_that_nobody_misses_is_found() -> None:
+def test_an_idle_statement_is_reported_and_is_not_an_error(monkeypatch) -> None:
     lab = load_lab("lab0")
     (function,) = [f for f in written(lab) if f.name == "Asker.on_response"]
     needed = next(o for o in omissions_of(lab) if o.function == function)
     source = (root() / "solutions/lab0_rpc/reference/echo.py").read_text().splitlines()
     log_line = next(n for n, line in enumerate(source, 1) if "a damaged response" in line)
     idle = Omission(function, log_line, log_line, "self.log.warning(...)")
-    assert [told.is_noticed for told in try_slips([needed, idle])] == [True, False]
+    monkeypatch.setattr(many_slips, "chosen_omissions", lambda *_: [needed, idle])
+    done = CliRunner().invoke(verify_graders, ["--lab", "0", "--idle"], standalone_mode=False)
+    assert done.return_value == 0
+    assert done.output.splitlines() == [
+        f"  idle  lab0_rpc/echo.py:{log_line} Asker.on_response: self.log.warning(...)",
+        "2 statements removed, one at a time: 1 needed by a promise, 1 idle, 0 grader errors",
+    ]
 
 
 def test_of_omissions_inside_each_other_the_outer_one_is_told() -> None:
@@ -52,12 +60,12 @@ def test_of_omissions_inside_each_other_the_outer_one_is_told() -> None:
     assert list(outermost([inner, outer, after])) == [outer, after]
 
 
-@pytest.mark.parametrize("solution", ["reference", "alternative"])
-@pytest.mark.parametrize("name", lab_names())
-def test_each_listed_statement_is_one_statement_of_the_solution(name: str, solution: str) -> None:
-    lab = load_lab(name)
-    listed = idle_with_reason(lab, solution)
-    found = [omission for omission in omissions_of(lab, solution) if omission.key in listed]
-    assert sorted(omission.key for omission in found) == sorted(listed)
-    assert list(outermost(found)) == found
-    assert all(listed.values())
+def test_the_released_function_still_reads_a_list(tmp_path, monkeypatch) -> None:
+    from distlab.grade.omissions import idle_with_reason
+
+    lab = load_lab("lab0")
+    file = tmp_path / "solutions/lab0_rpc/reference/idle.toml"
+    file.parent.mkdir(parents=True)
+    file.write_text('[echo.run]\n"return #2" = "saves time"\n')
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+    assert idle_with_reason(lab) == {("echo", "run", "return #2"): "saves time"}

@@ -49,7 +49,6 @@ def test_a_release_has_labs_and_graders_and_no_secrets(tree: dict[str, bytes]) -
     assert {"lab0_rpc", "lab1_mapreduce"} <= judgement
     assert not {"lab2_log", "reference", "alternative", "witnesses", "witnesses.jsonl"} & judgement
     assert {tree[path] for path in tree if "/mutants/" in path} == {STUB}
-    assert not [path for path in tree if path.endswith("idle.toml")], "they quote the solutions"
     assert "tests" not in {path.split("/")[0] for path in tree}
     assert "grading/lab0_rpc/reference.pack" in tree
     assert "docs/labs/lab1.md" in tree

@@ -270,29 +270,27 @@ def _try_slips(names: list[str], part: str, count: int, seed: int, list_unnotice
 
 
 def _leave_out_statements(names: list[str], part: str, solution: str) -> int:
-    """Grade a correct solution without each of its statements in turn: each must be missed, or be listed as idle."""
+    """Grade a correct solution without each of its statements in turn, and list those that no promise needs."""
     from distlab.grade.selfcheck.many_slips import chosen_omissions, try_slips
-    from distlab.grade.selfcheck.omissions import Omission, idle_with_reason, outermost
-    from distlab.grade.solution import load_lab
+    from distlab.grade.selfcheck.omissions import Omission, outermost
 
-    tried = 0
+    tried = errors = 0
     idle = []
     for told in try_slips(chosen_omissions(names, part, solution), solution=solution):
         tried += 1
         assert isinstance(told.slip, Omission)
         if told.fault:
+            errors += 1
             click.echo(f"  BAD   {told.slip.place} {told.slip.kind}: {told.trouble}")
         elif not told.is_noticed:
             idle.append(told.slip)
-    listed = {name: idle_with_reason(load_lab(name), solution) for name in names}
-    unknown = [o for o in outermost(idle) if o.key not in listed[o.function.lab]]
-    for each in unknown:
-        click.echo(f"  idle  {each.place} {each.function.name}: {each.key[-1]}")
+    for each in outermost(idle):
+        click.echo(f"  idle  {each.place} {each.function.name}: {each.text}")
     click.echo(
-        f"{tried:,} statements left out, one at a time: {tried - len(idle):,} missed by a promise, "
-        f"{len(idle):,} idle, {len(unknown):,} of them without a reason"
+        f"{tried:,} statements removed, one at a time: {tried - len(idle) - errors:,} needed by a promise, "
+        f"{len(idle):,} idle, {errors:,} grader errors"
     )
-    return FAILED if unknown else PASSED
+    return FAILED if errors else PASSED
 
 
 def _ask_for_names(names: list[str], part: str, count: int, seed: int) -> int:

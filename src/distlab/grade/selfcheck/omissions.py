@@ -1,19 +1,12 @@
 """Omissions: statements left out of a correct program, one at a time.
 
-A statement whose omission keeps full points is *idle*: a promise is missing, or the statement has no effect, or only a
-reader sees the difference. A solution lists the last kind in its ``idle.toml``, with the reason::
-
-    [worker."Worker.on_idle"]
-    "self.spare = None" = "frees memory a little earlier"
-    "return #2" = "what follows finds nothing to do"
-
-The number tells equal statements of a function apart. A listed statement stands for those inside it, too.
+A statement is *idle* if the program still gets full points without it. Either a promise is missing, or the statement
+has no effect that a promise can observe.
 """
 
 from __future__ import annotations
 
 import ast
-import tomllib
 from collections import Counter
 from collections.abc import Iterator
 
@@ -50,7 +43,7 @@ class Omission(Struct, frozen=True, tag=True):
 
     @property
     def key(self) -> tuple[str, str, str]:
-        """(module, function, statement), as ``idle.toml`` names it."""
+        """(module, function, statement): identifies the statement without a line number."""
         statement = self.text if self.nth == 1 else f"{self.text} #{self.nth}"
         return self.function.module, self.function.name, statement
 
@@ -90,18 +83,6 @@ def omissions_of(lab: Lab, solution: str = "reference") -> list[Omission]:
                 seen[omission.text] += 1
                 found.append(structs.replace(omission, nth=seen[omission.text]))
     return found
-
-
-def idle_with_reason(lab: Lab, solution: str = "reference") -> dict[tuple[str, str, str], str]:
-    """:attr:`Omission.key` -> why the statement stands in the solution though no promise misses it."""
-    file = solutions_folder(lab.name) / solution / "idle.toml"
-    listed = tomllib.loads(file.read_text()) if file.exists() else {}
-    return {
-        (module, function, statement): reason
-        for module, functions in listed.items()
-        for function, statements in functions.items()
-        for statement, reason in statements.items()
-    }
 
 
 def outermost(omissions: list[Omission]) -> Iterator[Omission]:
