@@ -8,7 +8,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from benchmarks.checkers_load import appends, compare_and_set, register
+from benchmarks.checkers.load import appends, compare_and_set, register
 from distlab.check.linear import CAS, LIST, REGISTER, Cas, linearizable
 from tests.check.plain import precedes
 
@@ -37,9 +37,17 @@ def test_some_of_its_swaps_take_effect_and_some_do_not() -> None:
 
 def test_it_measures_every_kind_and_draws_it(tmp_path: Path) -> None:
     figures, picture = tmp_path / "figures.json", tmp_path / "plot.svg"
-    script = ROOT / "benchmarks/checkers.py"
-    command = [sys.executable, script, "--quick", "--json", figures, "--svg", picture]
-    done = subprocess.run(command, capture_output=True, check=True, text=True)
+    command = [
+        sys.executable,
+        "-m",
+        "benchmarks.checkers",
+        "--quick",
+        "--json",
+        figures,
+        "--svg",
+        picture,
+    ]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, check=True, text=True)
     result = json.loads(figures.read_text())
     words = " ".join(ElementTree.fromstring(picture.read_text()).itertext())
     for row in [*result["by_length"], *result["by_clients"]]:

@@ -316,7 +316,7 @@ def long_register(operations: int) -> list[Entry]:
 
 @pytest.mark.parametrize("spoil", [None, -1])
 def test_a_long_history_takes_time_in_proportion(spoil: int | None) -> None:
-    """200,000 operations; benchmarks/checkers.py measures a million."""
+    """200,000 operations; benchmarks/checkers/main.py measures a million."""
     entries = long_register(200_000)
     if spoil is not None:
         entries[spoil] = replace(entries[spoil], outcome=Ok(7))

@@ -1,6 +1,6 @@
 """Kazoo's own recipes, each run while an ensemble is hurt, with what must be true of it afterwards.
 
-For any ensemble that speaks ZooKeeper's protocol: ``benchmarks/coordination_judged.py`` runs them on a real one. No
+For any ensemble that speaks ZooKeeper's protocol: ``benchmarks/coordination/judged.py`` runs them on a real one. No
 claim is about time. All paths are below ``/recipes``.
 """
 

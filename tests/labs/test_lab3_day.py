@@ -11,10 +11,18 @@ ROOT = Path(__file__).parents[2]
 
 def test_every_way_runs_every_task_of_the_day_and_is_drawn(tmp_path: Path) -> None:
     figures, picture = tmp_path / "figures.json", tmp_path / "day.svg"
-    script = ROOT / "benchmarks/scheduler_day.py"
     size = ["--jobs", "400", "--machines", "2"]
-    command = [sys.executable, script, *size, "--json", figures, "--svg", picture]
-    subprocess.run(command, capture_output=True, check=True)
+    command = [
+        sys.executable,
+        "-m",
+        "benchmarks.scheduler.day",
+        *size,
+        "--json",
+        figures,
+        "--svg",
+        picture,
+    ]
+    subprocess.run(command, cwd=ROOT, capture_output=True, check=True)
     results = json.loads(figures.read_text())
     assert [result["way"] for result in results] == ["requests", "with reservations", "offers"]
     assert len({(result["jobs"], result["containers"]) for result in results}) == 1

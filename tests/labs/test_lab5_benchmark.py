@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from benchmarks.streaming_events import batches, drawn
-from benchmarks.streaming_peers import plain
+from benchmarks.streaming.events import batches, drawn
+from benchmarks.streaming.peers import plain
 from distlab.core import MS, SECOND
 from distlab.faults import At, Crash, Fault, Plan
 from distlab.sim import Simulation
@@ -21,8 +21,8 @@ lab, reference = fixtures("5")
 
 @pytest.mark.parametrize("query", ["visits", "q1", "q2", "q5", "q8"])
 def test_its_jobs_find_what_a_plain_loop_finds_whoever_dies(reference: Modules, query: str) -> None:
-    from benchmarks.streaming import Load, cluster
-    from benchmarks.streaming_load import Finish
+    from benchmarks.streaming.load import Finish
+    from benchmarks.streaming.main import Load, cluster
 
     load = Load(query, parallelism=2, count=20_000, size=250)
     victim = next(

@@ -5,7 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from benchmarks.simulator_raft import cluster_of, run_schedule
+from benchmarks.simulator.raft import cluster_of, run_schedule
 
 ROOT = Path(__file__).parents[2]
 
@@ -27,8 +27,8 @@ def test_its_schedules_elect_replicate_and_keep_rafts_promises() -> None:
 
 def test_it_measures_every_simulator_or_says_why_not(tmp_path: Path) -> None:
     file = tmp_path / "figures.json"
-    command = [sys.executable, ROOT / "benchmarks/simulator.py", "--quick", "--json", file]
-    done = subprocess.run(command, capture_output=True, check=True, text=True)
+    command = [sys.executable, "-m", "benchmarks.simulator", "--quick", "--json", file]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, check=True, text=True)
     result = json.loads(file.read_text())
     assert len(result["messages"]) == 8
     for row in result["messages"]:

@@ -1,9 +1,10 @@
-"""``distlab bench``: runs the scripts in ``benchmarks/``."""
+"""``distlab bench``: runs the programs in ``benchmarks/``."""
 
 from __future__ import annotations
 
 import subprocess
 import sys
+from pathlib import Path
 
 import click
 
@@ -16,17 +17,26 @@ from distlab.grade.solution import find_lab_name, root
 def bench(lab: str) -> int:
     """Run the benchmarks in benchmarks/, one after the other."""
     subject = find_lab_name(lab).partition("_")[2] if lab else ""
-    scripts = sorted(
-        script
-        for script in (root() / "benchmarks").glob("*.py")
-        if script.stem.startswith(subject) and "\ndef main(" in script.read_text()
-    )  # scripts without ``main`` are modules of the others
-    if not scripts:
+    commands = {name: args for name, args in _benchmarks().items() if name.startswith(subject)}
+    if not commands:
         raise NotReady(f"there are no benchmarks{f' for {subject}' if lab else ''} in this tree")
     codes = []
-    for script in scripts:
-        click.echo(f"-- {script.name}")
-        codes.append(
-            subprocess.run([sys.executable, str(script)], cwd=root(), check=False).returncode
-        )
+    for name, arguments in sorted(commands.items()):
+        click.echo(f"-- {name}")
+        done = subprocess.run([sys.executable, *arguments], cwd=root(), check=False)
+        codes.append(done.returncode)
     return FAILED if any(codes) else PASSED
+
+
+def _benchmarks() -> dict[str, list[str]]:
+    """Return Python's arguments for each benchmark, by its name. A benchmark is a file that defines ``main``."""
+    directory = root() / "benchmarks"
+    found = {file.stem: [str(file)] for file in directory.glob("*.py") if _has_main(file)}
+    for file in filter(_has_main, directory.glob("*/*.py")):
+        name = f"{file.parent.name}.{file.stem}".removesuffix(".main")
+        found[name] = ["-m", f"benchmarks.{name}"]
+    return found
+
+
+def _has_main(file: Path) -> bool:
+    return "\ndef main(" in file.read_text()

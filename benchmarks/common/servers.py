@@ -1,46 +1,77 @@
-"""etcd or ZooKeeper, three nodes of it, under the load of benchmarks/quorum.py: prints one line of JSON.
-
-    python benchmarks/quorum_peers.py {etcd,zookeeper} PROGRAM CLIENTS SECONDS VALUE_SIZE FOLDER
-
-``PROGRAM`` is the etcd binary, or the folder with ZooKeeper's jars. The nodes keep their data below ``FOLDER``, with
-their ordinary settings: both sync before they acknowledge. The load goes to the leader, through the library that each
-is used with from Python, on one connection, with so many writes under way at a time.
-"""
+"""Starts etcd and ZooKeeper clusters and generates load for them. Client libraries are passed in by the caller."""
 
 from __future__ import annotations
 
+import argparse
 import asyncio
 import itertools
-import json
+import shutil
 import signal
 import socket
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-
-import measuring
-from contest import Clock
+from benchmarks.common import measuring
+from benchmarks.common.contest import Clock
 
 KEYS = 1_000
 WARM_UP = 3.0
 """Seconds of load that do not count: ZooKeeper's machine compiles what is used much."""
 PATIENCE = 60.0
 """Seconds until a cluster has a leader."""
+LIBRARY = {"etcd": "aetcd", "zookeeper": "kazoo"}
+JARS = (
+    "zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-nop", "metrics-core", "snappy-java", "commons-cli", "commons-io",
+    "netty-all", "netty-buffer", "netty-common", "netty-handler", "netty-transport", "netty-resolver", "netty-codec",
+    "jackson-annotations", "jackson-core", "jackson-databind", "findbugs-annotations",
+)  # fmt: skip
 
 
-def measure() -> int:
-    system, program, clients, seconds, size, folder = sys.argv[1:]
-    run = {"etcd": run_etcd, "zookeeper": run_zookeeper}[system]
-    figures = run(program, int(clients), float(seconds), b"x" * int(size), Path(folder))
-    print(json.dumps(figures))
-    return 0
+def missing(system: str, options: argparse.Namespace) -> str:
+    """Why a system cannot take part; empty where it can."""
+    if system == "etcd" and shutil.which(options.etcd) is None:
+        return "there is no etcd here (Debian: etcd-server)"
+    if system == "zookeeper":
+        if shutil.which("java") is None:
+            return "it needs Java, and there is none"
+        if not Path(options.zookeeper, "zookeeper.jar").exists():
+            return f"there is no zookeeper.jar in {options.zookeeper} (Debian: libzookeeper-java)"
+    if system in LIBRARY:
+        look = [options.peers, "-c", f"import {LIBRARY[system]}"]
+        if subprocess.run(look, capture_output=True, check=False).returncode:
+            return f"{LIBRARY[system]} is not installed"
+    return ""
+
+
+class Server:
+    def __init__(self, command: list[str]) -> None:
+        self._start = partial(
+            subprocess.Popen, command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        )
+        self._process = self._start()
+
+    @property
+    def pid(self) -> int:
+        return self._process.pid
+
+    def pause(self) -> None:
+        self._process.send_signal(signal.SIGSTOP)
+        time.sleep(1.5)
+        self._process.send_signal(signal.SIGCONT)
+
+    def crash(self) -> None:
+        self.close()
+        self._process = self._start()
+
+    def close(self) -> None:
+        self._process.kill()
+        self._process.wait()
 
 
 def free_ports(count: int) -> list[int]:
@@ -73,9 +104,6 @@ def timed(seconds: float, servers: list[int]) -> Clock:
     return Clock(WARM_UP, seconds, lambda: sum(map(measuring.processor_time, servers)))
 
 
-# -- etcd --------------------------------------------------------------------------------------------
-
-
 def etcd_servers(binary: str, folder: Path) -> tuple[list[list[str]], list[int]]:
     """The commands of three servers, and their ports for clients."""
     ports = free_ports(6)
@@ -94,28 +122,6 @@ def etcd_servers(binary: str, folder: Path) -> tuple[list[list[str]], list[int]]
             ]
         )  # fmt: skip
     return commands, ports[3:]
-
-
-def run_etcd(
-    binary: str, clients: int, seconds: float, value: bytes, folder: Path
-) -> dict[str, Any]:
-    commands, ports = etcd_servers(binary, folder)
-    with running(commands, folder) as servers:
-        return asyncio.run(_load_etcd(ports, servers, clients, seconds, value))
-
-
-async def _load_etcd(
-    ports: list[int], servers: list[int], clients: int, seconds: float, value: bytes
-) -> dict[str, Any]:
-    import aetcd
-
-    leader = await etcd_leader(aetcd, ports)
-    async with aetcd.Client(host="127.0.0.1", port=leader) as etcd:
-        for number in range(KEYS):
-            await etcd.put(b"k%d" % number, value)
-        clock = timed(seconds, servers)
-        await load_etcd(clock, clients, lambda number: etcd.put(b"k%d" % number, value))
-        return clock.figures()
 
 
 async def load_etcd(clock: Clock, clients: int, ask: Callable[[int], Awaitable[Any]]) -> None:
@@ -146,15 +152,6 @@ async def etcd_leader(aetcd: Any, ports: list[int]) -> int:
     raise SystemExit("etcd has no leader")
 
 
-# -- ZooKeeper ---------------------------------------------------------------------------------------
-
-JARS = (
-    "zookeeper", "zookeeper-jute", "slf4j-api", "slf4j-nop", "metrics-core", "snappy-java", "commons-cli", "commons-io",
-    "netty-all", "netty-buffer", "netty-common", "netty-handler", "netty-transport", "netty-resolver", "netty-codec",
-    "jackson-annotations", "jackson-core", "jackson-databind", "findbugs-annotations",
-)  # fmt: skip
-
-
 def zookeeper_servers(jars: str, folder: Path) -> tuple[list[list[str]], list[int]]:
     """The commands of three servers, and their ports for clients."""
     ports = free_ports(9)
@@ -176,15 +173,6 @@ def zookeeper_servers(jars: str, folder: Path) -> tuple[list[list[str]], list[in
     return commands, ports[6:]
 
 
-def run_zookeeper(
-    jars: str, clients: int, seconds: float, value: bytes, folder: Path
-) -> dict[str, Any]:
-    commands, ports = zookeeper_servers(jars, folder)
-    with running(commands, folder) as processes:
-        leader = _zookeeper_leader(ports)
-        return _load_zookeeper(leader, processes, clients, seconds, value)
-
-
 def zookeeper_mode(port: int) -> str:
     """``leader`` or ``follower``; empty while the server does not serve."""
     try:
@@ -193,32 +181,6 @@ def zookeeper_mode(port: int) -> str:
             return asking.makefile().read().partition("Mode: ")[2].partition("\n")[0]
     except OSError:
         return ""
-
-
-def _zookeeper_leader(ports: list[int]) -> int:
-    deadline = time.monotonic() + PATIENCE
-    while time.monotonic() < deadline:
-        for port in ports:
-            if zookeeper_mode(port) == "leader":
-                return port
-        time.sleep(0.2)
-    raise SystemExit("ZooKeeper has no leader")
-
-
-def _load_zookeeper(
-    port: int, servers: list[int], clients: int, seconds: float, value: bytes
-) -> dict[str, Any]:
-    from kazoo.client import KazooClient
-
-    zookeeper = KazooClient(hosts=f"127.0.0.1:{port}")
-    zookeeper.start(timeout=PATIENCE)
-    for number in range(KEYS):
-        zookeeper.create(f"/k{number}", value)
-    clock = timed(seconds, servers)
-    load_kazoo(clock, clients, lambda number: zookeeper.set_async(f"/k{number}", value))
-    figures = clock.figures()
-    zookeeper.stop()
-    return figures
 
 
 def load_kazoo(clock: Clock, clients: int, ask: Callable[[int], Any]) -> None:
@@ -241,7 +203,3 @@ def load_kazoo(clock: Clock, clients: int, ask: Callable[[int], Any]) -> None:
         begin()
     for _ in range(clients):
         left.acquire()
-
-
-if __name__ == "__main__":
-    sys.exit(measure())

@@ -12,8 +12,8 @@ from html import escape
 from statistics import fmean
 from typing import Any, NamedTuple
 
-from checkers_plot import COLOURS, STYLE
-from scheduler_trace import DAY
+from benchmarks.common.plot import COLOURS, STYLE
+from benchmarks.scheduler.workload import DAY
 
 WIDTH, HEIGHT, LEFT, TOP, BELOW = 300, 170, 70, 30, 26
 DASHES = ("none", "7 3", "2 3", "9 3 2 3")
@@ -32,7 +32,7 @@ class Panel(NamedTuple):
 
 
 def plot(results: Sequence[dict[str, Any]], window: int) -> str:
-    """The picture of what ``scheduler_day.py`` found; a point of a line stands for ``window`` seconds."""
+    """The picture of what ``benchmarks/scheduler/day.py`` found; a point of a line stands for ``window`` seconds."""
     ways = [result["way"] for result in results]
     queues = list(results[0]["waits"])
     parts = [(n / 4, f"{n * 25} %") for n in range(5)]

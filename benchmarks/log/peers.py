@@ -1,6 +1,6 @@
 """The log benchmark's peers: three replicas of NATS JetStream, of a RabbitMQ stream, of a Redis stream.
 
-    python benchmarks/log_peers.py SYSTEM RECORDS SIZE [synced]     prints its figures as JSON
+    python -m benchmarks.log.peers SYSTEM RECORDS SIZE [synced]     prints its figures as JSON
 
 Servers are found on the path; they listen on the loopback device only, keep their files in a temporary folder, and
 end with this program. (Debian's wrappers of RabbitMQ's scripts change the user: put /usr/lib/rabbitmq/bin in front.)
@@ -26,7 +26,9 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-import measuring
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))  # run as a script, by any interpreter
+
+from benchmarks.common import measuring
 
 PACED = 2_000
 EVERY = 0.002

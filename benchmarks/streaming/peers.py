@@ -1,6 +1,6 @@
-"""The streaming benchmark's queries elsewhere: ``python streaming_peers.py SYSTEM QUERY SOURCES COUNT SIZE``.
+"""The streaming benchmark's queries elsewhere: ``python peers.py SYSTEM QUERY SOURCES COUNT SIZE``.
 
-Run by benchmarks/streaming.py, perhaps under another Python. Prints JSON: what the sink has added up, and what it took.
+Run by ``main.py``, perhaps under another Python. Prints JSON: what the sink has added up, and what it took.
 The clock starts when the events have been drawn and the system is set up.
 """
 
@@ -18,10 +18,10 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))  # run as a script, by any interpreter
 
-from measuring import processor_time_of_all
-from streaming_events import batches, drawn
+from benchmarks.common.measuring import processor_time_of_all
+from benchmarks.streaming.events import batches, drawn
 
 SIZE, SLIDE = 10_000, 2_000
 Row = tuple[Any, int, int]

@@ -1,6 +1,6 @@
-"""PostgreSQL's two-phase commit over two databases, under the load of benchmarks/transactions.py; prints JSON.
+"""PostgreSQL's two-phase commit over two databases, under the load of benchmarks/transactions/main.py; prints JSON.
 
-    python benchmarks/transactions_peers.py {steps,packed,driver} SOCKET_FOLDER PORT SERVER_PID CLIENTS SECONDS ACCOUNTS
+    python -m benchmarks.transactions.peers {steps,packed,driver} SOCKET_FOLDER PORT SERVER_PID CLIENTS SECONDS ACCOUNTS
 
 A client is the coordinator of its own transfers, and has one connection to each database. It keeps no log, so that what
 it had decided is lost when it dies.
@@ -25,10 +25,10 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))  # run as a script, by any interpreter
 
-import measuring
-from contest import Clock
+from benchmarks.common import measuring
+from benchmarks.common.contest import Clock
 
 WARM_UP = 2.0
 DATABASES = ("rm1", "rm2")

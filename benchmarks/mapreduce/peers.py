@@ -1,4 +1,4 @@
-"""The three jobs of ``benchmarks/mapreduce.py`` in other systems: ``mapreduce_peers.py SYSTEM JOB FOLDER OUTPUT``.
+"""The three jobs of this benchmark in other systems: ``peers.py SYSTEM JOB FOLDER OUTPUT``.
 
 Each as somebody who knows the system would write it, for a machine with two processors. The systems that only spread
 work over processes (Pool, Dask, Ray) run the same three functions below, written as such programs are: batch-wise, a
@@ -259,7 +259,7 @@ def spark(job: str, files: list[str], output: str) -> None:
 def mrjob(job: str, files: list[str], output: str) -> None:
     subprocess.run(
         [
-            sys.executable, f"{Path(__file__).parent}/mapreduce_mrjob.py", "--what", job,
+            sys.executable, f"{Path(__file__).parent}/mrjob_program.py", "--what", job,
             "-r", "local", "--num-cores", str(WORKERS), "--output-dir", f"{output}/parts", "--no-cat-output", *files,
         ],
         check=True,

@@ -109,8 +109,8 @@ def job(query: str, parallelism: int, count: int, size: int) -> Job:
     """One of them; each source has ``count`` events, and emits ``size`` at a time."""
     arguments = {"load": QUERIES[query].load, "count": count, "size": size}
     vertices = [
-        Vertex("source", "benchmarks.streaming_load:Replay", parallelism, arguments),
-        Vertex("sink", "benchmarks.streaming_load:Sum"),
+        Vertex("source", "benchmarks.streaming.load:Replay", parallelism, arguments),
+        Vertex("sink", "benchmarks.streaming.load:Sum"),
     ]
     match query:
         case "visits":
@@ -118,18 +118,18 @@ def job(query: str, parallelism: int, count: int, size: int) -> Job:
             edges = [Edge("source", "count", "key_by"), Edge("count", "sink", "global")]
         case "q1" | "q2":
             operator = "Euros" if query == "q1" else "Selected"
-            vertices.append(Vertex("map", f"benchmarks.streaming_jobs:{operator}", parallelism))
+            vertices.append(Vertex("map", f"benchmarks.streaming.jobs:{operator}", parallelism))
             edges = [Edge("source", "map", "forward", "bids"), Edge("map", "sink", "global")]
         case "q5":
             vertices.append(Vertex("count", "counting:Counts", parallelism, {"size": SLIDE}))
-            vertices.append(Vertex("hottest", "benchmarks.streaming_jobs:Hottest"))
+            vertices.append(Vertex("hottest", "benchmarks.streaming.jobs:Hottest"))
             edges = [
                 Edge("source", "count", "key_by", "bids"),
                 Edge("count", "hottest", "global"),
                 Edge("hottest", "sink"),
             ]
         case _:
-            vertices.append(Vertex("sellers", "benchmarks.streaming_jobs:NewSellers", parallelism))
+            vertices.append(Vertex("sellers", "benchmarks.streaming.jobs:NewSellers", parallelism))
             edges = [
                 Edge("source", "sellers", "key_by", "persons"),
                 Edge("source", "sellers", "key_by", "auctions"),

@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 from msgspec import Struct
 
-from benchmarks.streaming_events import Streams, batches
+from benchmarks.streaming.events import Streams, batches
 from distlab.core import SECOND, Message, Ok, Operation, Ticket
 from labs.lab5_streaming.hosting import Console
 from labs.lab5_streaming.operators import Operator

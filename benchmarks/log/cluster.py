@@ -3,21 +3,17 @@
 from __future__ import annotations
 
 import statistics
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT), str(ROOT / "benchmarks")]
-
-import measuring  # noqa: E402
-
-from distlab.core import MS, SECOND, Ok, Operation  # noqa: E402
-from distlab.core.cluster import Cluster, Member  # noqa: E402
-from distlab.core.overlay import overlay  # noqa: E402
-from distlab.live import Live  # noqa: E402
+from benchmarks import ROOT
+from benchmarks.common import measuring
+from distlab.core import MS, SECOND, Ok, Operation
+from distlab.core.cluster import Cluster, Member
+from distlab.core.overlay import overlay
+from distlab.live import Live
 
 BROKERS = ("b1", "b2", "b3")
 BATCH, UNDER_WAY = 256, 16
@@ -32,8 +28,7 @@ def running(folder: Path, *, synced: bool) -> Iterator[Live]:
     """The cluster, up and in sync; ``synced``: every broker syncs before it says that it has something."""
     grading = ROOT / "grading" / "lab2_log"
     overlay("labs.lab2_log", [grading / "given", ROOT / "solutions" / "lab2_log" / "reference"])
-    from log_nodes import PARTITION, ClientConfig, Consumer, Idempotent, Producer
-
+    from benchmarks.log.nodes import PARTITION, ClientConfig, Consumer, Idempotent, Producer
     from grading.lab2_log.producer.fakes import Registry, RegistryConfig
     from labs.lab2_log.broker import Broker
     from labs.lab2_log.brokers import BrokerConfig, LogConfig
@@ -75,7 +70,7 @@ def running(folder: Path, *, synced: bool) -> Iterator[Live]:
 
 def measure(folder: Path, records: int, size: int, *, synced: bool) -> dict[str, Any]:
     """All figures of one run: records a second, milliseconds, seconds."""
-    from log_nodes import Load, Pace, Persist, Scan, Watch
+    from benchmarks.log.nodes import Load, Pace, Persist, Scan, Watch
 
     figures: dict[str, Any] = {}
     with running(folder / "load", synced=synced) as live:
@@ -108,7 +103,7 @@ def measure(folder: Path, records: int, size: int, *, synced: bool) -> dict[str,
 
 def measure_idempotent(folder: Path, records: int, size: int, *, synced: bool) -> dict[str, Any]:
     """Part 2F's producer, record after record: how many a second, and at what cost. The rest is as in ``measure``."""
-    from log_nodes import Load
+    from benchmarks.log.nodes import Load
 
     figures: dict[str, Any] = dict.fromkeys(("fetch", "p50", "p99", "recovery"), "-")
     with running(folder / "load", synced=synced) as live:

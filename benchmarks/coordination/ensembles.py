@@ -16,9 +16,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from quorum_peers import zookeeper_mode, zookeeper_servers
-from real_systems_setups import Server
-
+from benchmarks.common.servers import Server, zookeeper_mode, zookeeper_servers
 from distlab.core import SECOND, Ok
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.solution import load_lab, load_whole
@@ -28,8 +26,7 @@ from tests.cli.kept_log import PATIENCE, until
 
 LAB = load_lab("6")
 
-from coordination_scribe import ReadLog, Scribe  # noqa: E402
-
+from benchmarks.coordination.scribe import ReadLog, Scribe  # noqa: E402
 from grading.lab6_coordination.playground import jute, records  # noqa: E402
 from grading.lab6_coordination.playground.quorum import QUORUM  # noqa: E402
 from grading.lab6_coordination.service.facts.log import steps_in  # noqa: E402

@@ -23,7 +23,7 @@ from heapq import heappop, heappush
 from random import Random
 from typing import Any, Final, NamedTuple
 
-from scheduler_trace import DAY, NODE, QUEUES, SIZES, Job
+from benchmarks.scheduler.workload import DAY, NODE, QUEUES, SIZES, Job
 
 LARGE: Final = SIZES[-1]
 REFUSAL: Final = 5

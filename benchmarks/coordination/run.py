@@ -19,10 +19,10 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from coordination_ensembles import BEGIN, END, WRITE, Transaction
-from coordination_recording import Link, Said
 from msgspec.structs import replace
 
+from benchmarks.coordination.ensembles import BEGIN, END, WRITE, Transaction
+from benchmarks.coordination.recording import Link, Said
 from distlab.check import History
 from distlab.core import Address, Node
 from distlab.core.cluster import Cluster, Member

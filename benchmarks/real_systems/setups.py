@@ -1,4 +1,4 @@
-"""The systems of real_systems.py: how each is started, asked, and hurt."""
+"""The systems of benchmarks/real_systems/main.py: how each is started, asked, and hurt."""
 
 from __future__ import annotations
 
@@ -6,9 +6,7 @@ import base64
 import http.client
 import json
 import logging
-import signal
 import sqlite3
-import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing, contextmanager, suppress
@@ -16,8 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from quorum_peers import etcd_servers, free_ports, zookeeper_servers
-
+from benchmarks.common.servers import Server, etcd_servers, free_ports, zookeeper_servers
 from distlab.check import transactions as tx
 from distlab.check.linear import Write
 from distlab.check.recorder import Errors
@@ -35,31 +32,6 @@ class Setup(NamedTuple):
     doubts: Errors
     refusals: Errors = ()
     has_transactions: bool = False
-
-
-class Server:
-    def __init__(self, command: list[str]) -> None:
-        self._start = partial(
-            subprocess.Popen, command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
-        )
-        self._process = self._start()
-
-    @property
-    def pid(self) -> int:
-        return self._process.pid
-
-    def pause(self) -> None:
-        self._process.send_signal(signal.SIGSTOP)
-        time.sleep(1.5)
-        self._process.send_signal(signal.SIGCONT)
-
-    def crash(self) -> None:
-        self.close()
-        self._process = self._start()
-
-    def close(self) -> None:
-        self._process.kill()
-        self._process.wait()
 
 
 @contextmanager

@@ -1,0 +1,1 @@
+"""Benchmarks of lab 6, compared with ZooKeeper and etcd."""

@@ -1,0 +1,1 @@
+"""Benchmarks of lab 2's replicated log."""

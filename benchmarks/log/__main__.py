@@ -1,0 +1,6 @@
+"""Runs this benchmark."""
+
+from benchmarks.log.main import main
+
+if __name__ == "__main__":
+    raise SystemExit(main())

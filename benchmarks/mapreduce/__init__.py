@@ -1,0 +1,1 @@
+"""Benchmarks of lab 1's MapReduce."""

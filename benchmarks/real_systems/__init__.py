@@ -1,0 +1,1 @@
+"""Checks the consistency of real systems under faults."""

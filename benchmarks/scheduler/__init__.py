@@ -1,0 +1,1 @@
+"""Benchmarks of lab 3's schedulers."""

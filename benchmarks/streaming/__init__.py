@@ -1,0 +1,1 @@
+"""Benchmarks of lab 5's streaming runtime."""

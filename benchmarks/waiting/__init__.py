@@ -1,0 +1,1 @@
+"""Benchmarks of how long students wait for results."""
