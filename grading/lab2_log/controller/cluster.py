@@ -17,6 +17,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
+from distlab.grade.stability import healed_at
 from distlab.sim import Simulation
 from grading.lab2_log.controller import model
 from grading.lab2_log.storage.cluster import log_config
@@ -45,10 +46,9 @@ def client_of(partition: str) -> str:
     return "client" if partition == PARTITION else f"client-{partition}"
 
 
-def well_from(scenario: Scenario) -> int:
-    """Since when nothing is wrong any more, or nothing that counts."""
-    at: int = scenario.shape.get("well_from", 0)
-    return max(at * MS, scenario.plan.heal_at or 0)
+def recovers_from(scenario: Scenario) -> int:
+    """Return the time from which the cluster can recover. A schedule may set it in its shape, in milliseconds."""
+    return healed_at(scenario, not_before=scenario.shape.get("well_from", 0) * MS)
 
 
 def stage(solution: Solution, scenario: Scenario) -> Stage:
@@ -84,7 +84,7 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
         **{name: Member(broker, broker_config, "broker") for name in names},
     }
     last = max((call.at for call in scenario.calls), default=0)
-    until = max(last, well_from(scenario) + IN_TIME) + shape.get("rest", 250) * MS
+    until = max(last, recovers_from(scenario) + IN_TIME) + shape.get("rest", 250) * MS
     return Stage(
         cluster=Cluster(cast),
         operations=(Append, Poll, Drain, ShutDown, ElectPreferred),

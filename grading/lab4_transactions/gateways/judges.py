@@ -8,7 +8,7 @@ from __future__ import annotations
 from distlab.check import Verdict, bounded_liveness, broken, kept
 from distlab.grade.lab import Judge, Run
 from distlab.trace import Event, Kind
-from grading.lab4_transactions.twophase.facts import facts, is_quiet
+from grading.lab4_transactions.twophase.facts import facts, must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import expected, shown_by, words
 from labs.lab4_transactions.databases import (
     Force,
@@ -56,7 +56,7 @@ def mixes_are_reported(run: Run) -> Verdict:
                 "where both agree",
                 got=event.what,
             )
-    if not is_quiet(run):
+    if not must_be_clean(run):
         return kept()
     boards = [probe for probe in run.probes.values() if isinstance(probe, Noticeboard)]
     known = {report.txn for board in boards for report in board.reports}

@@ -10,6 +10,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
+from distlab.grade.stability import healed_at
 from grading.lab4_transactions.logtx.fakes import Elect, KeeperConfig, LogKeeper
 from labs.lab4_transactions.logtx import (
     MAX_EPOCH,
@@ -64,13 +65,13 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     return Stage(
         cluster=Cluster(members),
         operations=(Transact, Elect),
-        until=shape.get("until", well_at(scenario) + IN_TIME + SECOND),
+        until=shape.get("until", writes_end_at(scenario) + IN_TIME + SECOND),
         settle=None,
     )
 
 
-def well_at(scenario: Scenario) -> int:
-    """Time from which on all is well: faults are over, and applications have nothing more to write."""
+def writes_end_at(scenario: Scenario) -> int:
+    """Return the time from which all faults have ended and the applications have nothing more to write."""
     calls = [call for call in scenario.calls if call.client != READER]
     thinking = sum(call.arguments.get("think", 0) for call in calls)
-    return max([scenario.plan.heal_at or 0, *(call.at for call in calls)]) + thinking
+    return healed_at(scenario, not_before=max((call.at for call in calls), default=0)) + thinking

@@ -21,7 +21,7 @@ from grading.lab4_transactions.logtx.cluster import (
     PARTITIONS,
     PROCESSORS,
     READER,
-    well_at,
+    writes_end_at,
 )
 from labs.lab4_transactions.logtx import MAX_EPOCH
 
@@ -122,7 +122,7 @@ def _drawn(random: Random, calls: list[Call], more: list[str], shape: dict[str, 
     calls.sort(key=lambda call: call.at)
     plan = draw.draw_plan(random, swarm)
     drawn = Scenario(tuple(calls), plan, draw.draw_noise(random, swarm), shape)
-    last = look((well_at(drawn) + IN_TIME) // MS)
+    last = look((writes_end_at(drawn) + IN_TIME) // MS)
     return structs.replace(drawn, calls=(*drawn.calls, last))
 
 

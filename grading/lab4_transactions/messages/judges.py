@@ -6,6 +6,7 @@ from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.grade.lab import Run
 from distlab.grade.runs.one_more_fault import stated
+from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.messages.cluster import (
     BROKER,
@@ -76,8 +77,8 @@ def settled_in_time(run: Run) -> Verdict:
                 expected=f"by {deadline // MS} ms",
                 got=f"at {taken_at[entry.operation.id] // MS} ms",
             )
-    is_calm = not run.scenario.plan.faults and not run.scenario.noise.loss
-    is_fine = is_calm or stated(run, "fine")
+    is_lossless = is_fault_free(run, allow_duplicates=True, allow_stragglers=True)
+    is_fine = is_lossless or stated(run, "fine")
     for entry in run.history.of_type(Sell):
         op: Sell = entry.operation
         if is_fine and entry.is_failed and not op.fails:

@@ -23,7 +23,7 @@ def committed(run: Run) -> dict[str, tuple[Leg, ...]]:
     }
 
 
-def is_quiet(run: Run) -> bool:
+def is_finished(run: Run) -> bool:
     """Whether all banks are up, all calls answered, and no branch is TRIED."""
     there = statements(run)
     return (

@@ -16,6 +16,7 @@ from distlab.core import MS, Address
 from distlab.core.disk import folder_of
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.stability import has_settled
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.twophase.cluster import CLEAN_IN
 from labs.lab4_transactions import twophase as m
@@ -209,9 +210,6 @@ def opening(run: Run) -> dict[str, int]:
     return dict(item for config in configs for item in getattr(config, "accounts", ()))
 
 
-def is_quiet(run: Run) -> bool:
-    """Whether ``CLEAN_IN`` has passed since the last fault and the last answer. (``is_over`` in the shape: yes.)"""
-    if run.scenario.shape.get("is_over"):
-        return True
-    ends = [entry.ended for entry in run.history if entry.ended is not None]
-    return run.time >= max([run.well_from, *ends]) + CLEAN_IN - MS
+def must_be_clean(run: Run) -> bool:
+    """Return whether the nodes have had ``CLEAN_IN`` to clean up, or the shape declares so with ``is_over``."""
+    return bool(run.scenario.shape.get("is_over")) or has_settled(run, CLEAN_IN - MS)

@@ -54,7 +54,7 @@ def all_or_nothing(run: Run) -> Verdict:
                 f"{'committed' if is_paid else 'not committed'}",
                 entry.ret,
             )
-    is_quiet = not initiator.pending and not any(s.tried for s in banks.values())
+    is_finished = not initiator.pending and not any(s.tried for s in banks.values())
     expected = Counter({("initiator", name): balance for name, balance in BUYERS})
     for payment in initiator.committed:
         if payment not in asked:
@@ -73,7 +73,7 @@ def all_or_nothing(run: Run) -> Verdict:
                 expected=expected["initiator", account.name],
                 got=f"{account.available} available, {account.frozen} frozen",
             )
-    for bank, statement in banks.items() if is_quiet else ():
+    for bank, statement in banks.items() if is_finished else ():
         for account in statement.accounts:
             if account.available != expected[bank, account.name]:
                 return broken(

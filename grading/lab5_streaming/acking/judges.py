@@ -7,6 +7,7 @@ from collections import Counter, defaultdict
 from distlab.check import Verdict, bounded_liveness, broken, kept
 from distlab.core import MS
 from distlab.grade.lab import Run
+from distlab.grade.stability import is_fault_free
 from distlab.grade.uptime import held_since
 from distlab.trace import Kind
 from labs.lab5_streaming.tuples import Ack, Emit, Init, Tuple, Work, Worked
@@ -22,16 +23,9 @@ def tree_of(message: int, fan: tuple[int, ...]) -> set[tuple[int, ...]]:
     return paths
 
 
-def is_quiet(run: Run) -> bool:
-    """Whether nothing fails in this run, and nothing is slow."""
-    noise, shape = run.scenario.noise, run.scenario.shape
-    return not (
-        run.scenario.plan.faults
-        or noise.loss
-        or noise.duplicate
-        or noise.straggle
-        or shape.get("pace")
-    )
+def _runs_at_full_speed(run: Run) -> bool:
+    """Return whether the run is fault-free and no task is slowed down."""
+    return is_fault_free(run) and not run.scenario.shape.get("pace")
 
 
 def done_means_done(run: Run) -> Verdict:
@@ -84,7 +78,7 @@ def no_message_is_lost(run: Run) -> Verdict:
 
 def done_without_delay(run: Run) -> Verdict:
     """SM-L1: where nothing is lost, a message is done as soon as its last Ack is at the acker."""
-    if not is_quiet(run):
+    if not _runs_at_full_speed(run):
         return kept()
     for entry in run.history:
         op: Emit = entry.operation
@@ -153,6 +147,6 @@ def ack_came_first(run: Run) -> bool:
 
 
 def quiet_and_deep(run: Run) -> bool:
-    return is_quiet(run) and any(
+    return _runs_at_full_speed(run) and any(
         len(entry.operation.fan) > 1 for entry in run.history if isinstance(entry.operation, Emit)
     )

@@ -47,7 +47,7 @@ class Story:
         for note, ended in zip(
             changes, [*(n.event.time for n in changes[1:]), self.end], strict=False
         ):
-            due = max(since, note.event.time, known.well_from) + bound
+            due = max(since, note.event.time, known.stable_from) + bound
             if note.status == CONNECTED and due < min(until, ended):
                 return due
         return None

@@ -13,6 +13,7 @@ from distlab.check import Entry, Verdict, broken, kept
 from distlab.core import MS, SECOND, Address
 from distlab.faults import Pause, SlowNode
 from distlab.grade.lab import Run
+from distlab.grade.stability import stable_from
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab0_rpc.calls.facts import Requests, asked, role
@@ -192,11 +193,7 @@ def answered_in_time(run: Run) -> Verdict:
     if (verdict := _none_turned_away(run)).is_broken:
         return verdict
     disturbed = _disturbed(run)
-    heal = run.well_from
-    # A run without noise or faults is as good as healed from the start.
-    noise = run.scenario.noise
-    if not run.scenario.plan.faults and not (noise.loss or noise.straggle):
-        heal = 0
+    heal = stable_from(run)
     for entry in run.history.of_type(Add):
         deadline = entry.began + _time_given(run, entry)
         if any(

@@ -7,7 +7,7 @@ from itertools import pairwise
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS
 from distlab.grade.lab import Run
-from grading.lab2_log.controller.cluster import IN_TIME, PARTITION, well_from
+from grading.lab2_log.controller.cluster import IN_TIME, PARTITION, recovers_from
 from grading.lab2_log.controller.facts import Facts, Lived, Said, elr_of, facts, is_model, isr_of
 from labs.lab2_log.brokers import LeaderAndIsr, PartitionState
 from labs.lab2_log.metadata import ControllerProbe
@@ -94,7 +94,7 @@ def _trusted(run: Run, found: Facts) -> Verdict:
                 continue
             if (verdict := _without(found, life, said.state, event.id)).is_broken:
                 return verdict
-    if run.time >= well_from(run.scenario) + IN_TIME:
+    if run.time >= recovers_from(run.scenario) + IN_TIME:
         for address, probe in run.probes.items():
             if not isinstance(probe, ControllerProbe) or not probe.is_active:
                 continue

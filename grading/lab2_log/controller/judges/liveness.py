@@ -5,7 +5,7 @@ from __future__ import annotations
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, Address
 from distlab.grade.lab import Run
-from grading.lab2_log.controller.cluster import IN_TIME, brokers, newest, well_from
+from grading.lab2_log.controller.cluster import IN_TIME, brokers, newest, recovers_from
 from grading.lab2_log.controller.facts import elr_of, facts, is_model, isr_of
 from grading.lab2_log.controller.judges.per_partition import partitions_of
 from grading.lab2_log.replication.facts import views
@@ -15,7 +15,7 @@ from labs.lab2_log.quorum import AppendEntries
 
 def is_late(run: Run) -> bool:
     """Whether all has been well for long enough."""
-    return not is_model(run) and run.time >= well_from(run.scenario) + IN_TIME
+    return not is_model(run) and run.time >= recovers_from(run.scenario) + IN_TIME
 
 
 def led(run: Run) -> Verdict:
@@ -85,7 +85,7 @@ def in_sync_again(run: Run) -> Verdict:
     if len(state.isr) < len(brokers(run.scenario.shape)):
         return kept()
     for entry in run.history:
-        is_last = entry.began >= well_from(run.scenario) + IN_TIME
+        is_last = entry.began >= recovers_from(run.scenario) + IN_TIME
         if is_last and not entry.is_ok:
             return broken(
                 f"{when}, {type(entry.operation).__name__} is not answered",
@@ -96,14 +96,14 @@ def in_sync_again(run: Run) -> Verdict:
     return kept()
 
 
-def is_calm(run: Run) -> bool:
-    """Whether nothing befalls anybody."""
+def _is_fault_free_workload(run: Run) -> bool:
+    """Return whether the scenario was written to be fault-free, and the grader has added no fault to it."""
     return "calm" in run.scenario.shape and not run.scenario.plan.faults
 
 
 def nobody_is_thrown_out(run: Run) -> Verdict:
     """Where nothing befalls a broker, the ISR never shrinks, however fast records come, and whoever decides."""
-    if not (is_calm(run) or run.scenario.shape.get("untouched")):
+    if not (_is_fault_free_workload(run) or run.scenario.shape.get("untouched")):
         return kept()
     everybody = set(brokers(run.scenario.shape))
     for said in facts(run).said:
@@ -138,7 +138,7 @@ def written_seldom(run: Run) -> Verdict:
             expected=f"at most {limit}",
             got=len(entries),
         )
-    if is_calm(run):
+    if _is_fault_free_workload(run):
         told = [s.event.id for s in found.said if isinstance(s.event.what, LeaderAndIsr)]
         limit = 4 * decided * len(brokers(run.scenario.shape)) + 12
         if len(told) > limit:

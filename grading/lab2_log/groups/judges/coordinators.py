@@ -9,6 +9,7 @@ from distlab.check import Verdict, broken, kept
 from distlab.core import MS
 from distlab.grade.lab import Run
 from distlab.grade.runs.one_more_fault import stated
+from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab2_log.groups.facts import Answer, Facts, facts, is_cooperative, settings
 from labs.lab2_log.groups import (
@@ -257,12 +258,6 @@ def _disturbed(run: Run, node: str, start: int, end: int) -> bool:
     )
 
 
-def calm(run: Run) -> bool:
-    """Whether nothing went wrong: no faults, no noise but delays."""
-    noise = run.scenario.noise
-    return not run.scenario.plan.faults and not noise.loss and not noise.duplicate
-
-
 def change_times(run: Run) -> list[int]:
     """When members or partitions changed, in milliseconds."""
     members = run.scenario.shape.get("members", ({}, {}))
@@ -303,7 +298,9 @@ def _crossed(run: Run) -> int:
 
 def few_rebalances(run: Run) -> Verdict:
     """CG-L2: in a run without faults each change costs one rebalance, two if cooperative; a fail-over costs none."""
-    if not calm(run) or any(call.operation == "Stall" for call in run.scenario.calls):
+    if not is_fault_free(run, allow_stragglers=True) or any(
+        call.operation == "Stall" for call in run.scenario.calls
+    ):
         return kept()
     allowed = changes(run) * (2 if is_cooperative(run) else 1)
     found = facts(run)
@@ -323,7 +320,7 @@ def few_rebalances(run: Run) -> Verdict:
 def joins_once(run: Run) -> Verdict:
     """CG-L2, for members: in a run without faults a member joins no more often than there are changes. One that is
     refused may try again, at its pace."""
-    is_fine = calm(run) or stated(run, "fine")
+    is_fine = is_fault_free(run, allow_stragglers=True) or stated(run, "fine")
     if not is_fine or any(call.operation == "Stall" for call in run.scenario.calls):
         return kept()
     allowed = changes(run) * (2 if is_cooperative(run) else 1)

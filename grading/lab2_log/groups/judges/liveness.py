@@ -8,11 +8,12 @@ from distlab.check import Verdict, broken, kept, never
 from distlab.check.history import Entry
 from distlab.core import MS
 from distlab.grade.lab import Run
+from distlab.grade.stability import healed_at, is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab2_log.groups.facts import Facts, ends_of, facts, is_down, settings
 from grading.lab2_log.groups.fakes import Ends
 from grading.lab2_log.groups.judges.absences import absences
-from grading.lab2_log.groups.judges.coordinators import SLACK, calm, change_times, names
+from grading.lab2_log.groups.judges.coordinators import SLACK, change_times, names
 from labs.lab2_log.groups import (
     COOPERATIVE,
     NONE,
@@ -35,7 +36,7 @@ def over_at(run: Run) -> int:
     for call in run.scenario.calls:
         times.append(call.at + call.arguments.get("duration", 0))
     plan = run.scenario.plan
-    times.append(plan.heal_at or 0)
+    times.append(healed_at(run.scenario))
     for event in run.trace.of(Kind.FAULT):
         action = event.what
         length = getattr(action, "duration", None) or getattr(action, "restart_after", None) or 0
@@ -227,7 +228,7 @@ def _stood_still(run: Run, node: str, since: int) -> bool:
 
 def polls_end(run: Run) -> Verdict:
     """CG-L1: a poll lasts no longer than the program wants to wait."""
-    for poll in run.history.of_type(Poll) if calm(run) else ():
+    for poll in run.history.of_type(Poll) if is_fault_free(run, allow_stragglers=True) else ():
         wait = poll.operation.wait
         lasted = _end_of(run, poll) - poll.began
         if lasted > wait + SLACK:
@@ -276,7 +277,7 @@ def commits_on_the_way(run: Run) -> Verdict:
     if is_eventful or any(call.operation == "ElectCoordinator" for call in run.scenario.calls):
         return kept()
     if (
-        not calm(run)
+        not is_fault_free(run, allow_stragglers=True)
         or not (config.auto_commit or config.commits)
         or any(call.operation == "Stall" for call in run.scenario.calls)
     ):

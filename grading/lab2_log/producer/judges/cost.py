@@ -8,6 +8,7 @@ from itertools import pairwise
 from distlab.check import Entry, Verdict, broken, kept
 from distlab.core import MS
 from distlab.grade.lab import Run
+from distlab.grade.stability import is_fault_free
 from grading.lab2_log.producer.cluster import CALM
 from grading.lab2_log.producer.facts import Facts, Life, Sealed, facts
 from labs.lab2_log.batches import HEADER
@@ -234,7 +235,7 @@ def _questions(run: Run, found: Facts) -> Verdict:
 
 def _prompt(run: Run, found: Facts) -> Verdict:
     """In quiet weather nobody waits longer than the linger asks for."""
-    if not _is_quiet(run):
+    if not _has_fast_reliable_network(run):
         return kept()
     room = BEHIND_A_BURST if run.scenario.shape.get("burst") else PROMPT
     for entry in found.sends:
@@ -254,7 +255,7 @@ def _prompt(run: Run, found: Facts) -> Verdict:
 
 def _abreast(run: Run, found: Facts) -> Verdict:
     """In quiet weather numbered batches do not all wait for the answer to the one before."""
-    if not _is_quiet(run):
+    if not _has_fast_reliable_network(run):
         return kept()
     by_place: dict[tuple[Life, int], list[Sealed]] = defaultdict(list)
     for batch in found.batches.values():
@@ -281,9 +282,8 @@ FEW = 3
 """Batches that wait for an answer from which on it is no accident."""
 
 
-def _is_quiet(run: Run) -> bool:
-    noise = run.scenario.noise
-    return not (run.scenario.plan.faults or noise.loss or noise.straggle or noise.delay[1] > 1 * MS)
+def _has_fast_reliable_network(run: Run) -> bool:
+    return is_fault_free(run, allow_duplicates=True) and run.scenario.noise.delay[1] <= 1 * MS
 
 
 # -- PR-C2 ------------------------------------------------------------------------------------------------------------

@@ -7,6 +7,7 @@ from distlab.check import Verdict, broken, kept, unknown
 from distlab.core import MS, Address
 from distlab.grade.lab import Run
 from distlab.grade.runs.one_more_fault import stated
+from distlab.grade.stability import has_settled, healed_at
 from grading.lab2_log.quorum.facts import facts
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (
@@ -29,16 +30,16 @@ CAUGHT_UP = 2_000 * MS
 """Time within which all servers have caught up once all is well (RF-L3)."""
 
 
-def well_from(run: Run) -> int:
-    """Since when a majority has been up and connected."""
-    return max(run.scenario.shape.get("well_from", 0), run.well_from)
+def _majority_from(run: Run) -> int:
+    """Return the time from which a majority is up and connected. A schedule may set it in its shape."""
+    return healed_at(run.scenario, not_before=run.scenario.shape.get("well_from", 0))
 
 
 def answered_in_time(run: Run) -> Verdict:
     """RF-L1: what is asked once all is well is answered within ten election time-outs."""
     if "play" in run.scenario.shape:
         return kept()
-    well = well_from(run)
+    well = _majority_from(run)
     for call in run.history:
         deadline = max(call.began, well) + IN_TIME
         if call.is_ok and call.ended is not None and call.ended <= deadline:
@@ -82,8 +83,8 @@ def has_caught_up(run: Run) -> Verdict:
     """RF-L3: some time after all is well, all servers have executed all that was answered."""
     if "play" in run.scenario.shape or not run.scenario.calls:
         return kept()
-    ends = [call.ended for call in run.history if call.ended is not None]
-    if run.time < max([well_from(run), *ends]) + CAUGHT_UP or run.scenario.shape.get("never_well"):
+    is_settled = has_settled(run, CAUGHT_UP, not_before=_majority_from(run))
+    if not is_settled or run.scenario.shape.get("never_well"):
         return kept()
     members = members_in_the_end(run)
     states = {a: s for a, s in run.probes.items() if isinstance(s, Status) and a in members}
@@ -119,8 +120,8 @@ def in_force(run: Run) -> Verdict:
     """RF-M2: who was added last is a member, who was removed is none, and leads no more."""
     if "play" in run.scenario.shape:
         return kept()
-    ends = [call.ended for call in run.history if call.ended is not None]
-    if not ends or run.time < max(well_from(run), *ends) + CAUGHT_UP:
+    has_completed_call = any(call.ended is not None for call in run.history)
+    if not has_completed_call or not has_settled(run, CAUGHT_UP, not_before=_majority_from(run)):
         return kept()
     members = members_in_the_end(run)
     changes = [c for c in run.history if isinstance(c.operation, AddServer | RemoveServer)]

@@ -6,6 +6,7 @@ from distlab.check import Entry, Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Fail
 from distlab.grade.lab import Run
 from distlab.grade.runs.one_more_fault import stated
+from distlab.grade.stability import is_fault_free
 from distlab.grade.unit_tests import MOMENT
 from grading.lab3_scheduler.containers.judges.liveness import down_in_the_end
 from grading.lab3_scheduler.master_restart.cluster import deadline, hosts, workers
@@ -96,9 +97,9 @@ def ends_in_time(run: Run) -> Verdict:
         if verdict.is_broken:
             return verdict
         allowed = isinstance(entry.outcome, Fail) and entry.outcome.reason == p.TOO_MANY_ATTEMPTS
-        is_quiet = not run.scenario.plan.faults and not run.scenario.noise.loss
-        is_quiet |= bool(stated(run, "ends_well")) and len(hosts(shape)) > 1
-        if entry.value != len(entry.operation.tasks) and (is_quiet or not allowed):
+        must_succeed = is_fault_free(run, allow_duplicates=True, allow_stragglers=True)
+        must_succeed |= bool(stated(run, "ends_well")) and len(hosts(shape)) > 1
+        if entry.value != len(entry.operation.tasks) and (must_succeed or not allowed):
             return broken(
                 f"the application ended as {entry.outcome!r}",
                 entry.ret,

@@ -7,7 +7,7 @@ from distlab.core import MS
 from distlab.grade.lab import Run
 from distlab.grade.runs.one_more_fault import stated
 from distlab.trace import Kind
-from grading.lab4_transactions.logtx.cluster import IN_TIME, READER, well_at
+from grading.lab4_transactions.logtx.cluster import IN_TIME, READER, writes_end_at
 from grading.lab4_transactions.logtx.facts import facts, is_all_there
 from grading.lab4_transactions.logtx.judges.safety import end_of, shown
 from grading.lab4_transactions.twophase.judges.expected import expected, late
@@ -24,7 +24,7 @@ from labs.lab4_transactions.logtx import (
 
 def nothing_hangs(run: Run) -> Verdict:
     """TX-L1: once all is well, every transaction has an answer in time, and none is open."""
-    deadline = well_at(run.scenario) + IN_TIME
+    deadline = writes_end_at(run.scenario) + IN_TIME
     by = f"by {deadline // MS} ms"
     crashes = {str(e.node): e.id for e in run.trace.of(Kind.CRASH)}
     for entry in run.history.of_type(Transact):

@@ -17,7 +17,7 @@ from grading.lab4_transactions.logtx.cluster import (
     INPUTS,
     LOG,
     OUTPUTS,
-    well_at,
+    writes_end_at,
 )
 from grading.lab4_transactions.logtx.generate import HORIZON, look, transact
 from grading.lab4_transactions.twophase.judges.expected import signed
@@ -32,7 +32,7 @@ def schedule(
     found = scenario(*calls, faults=faults, heal_at=heal_at, noise=noise, **shape)
     if "until" in shape:
         return found
-    last = look((well_at(found) + IN_TIME) // MS)
+    last = look((writes_end_at(found) + IN_TIME) // MS)
     found = structs.replace(found, calls=(*found.calls, last))
     return signed(found) if shape.keys() & {"replaced", "overdue"} else found
 

@@ -10,7 +10,7 @@ from distlab.check.money import never_negative
 from distlab.grade.lab import Run, all_of
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.tcc.cluster import OPENING, banks_of
-from grading.lab4_transactions.tcc.facts import committed, is_quiet, statements
+from grading.lab4_transactions.tcc.facts import committed, is_finished, statements
 from labs.lab4_transactions import tcc as m
 
 # -- TX2-S4 -----------------------------------------------------------------------------------------------------------
@@ -32,7 +32,7 @@ def money_is_conserved(run: Run) -> Verdict:
                     expected="0 or more",
                     got=f"{least}",
                 )
-    if not is_quiet(run):
+    if not is_finished(run):
         return kept()
     expected: Counter[tuple[str, str]] = Counter()
     for bank in banks_of(run.scenario.shape):

@@ -9,7 +9,7 @@ from distlab.check.transactions import Read, Transaction, Write
 from distlab.check.transactions import Step as Access
 from distlab.core import Ok
 from distlab.grade.lab import Run
-from grading.lab4_transactions.twophase.facts import facts, is_quiet, opening
+from grading.lab4_transactions.twophase.facts import facts, must_be_clean, opening
 from grading.lab4_transactions.twophase.judges.expected import words
 from labs.lab4_transactions.twophase import Holdings, Seen, Transact, Txn
 
@@ -52,7 +52,7 @@ def _total(run: Run) -> Verdict:
                 views.append((f"{words(entry)} saw", looked, (entry.call, entry.ret)))
     holdings = [h for h in run.probes.values() if isinstance(h, Holdings)]
     shown = tuple(seen for h in holdings for seen in h.accounts)
-    is_over = is_quiet(run) and not any(h.in_doubt for h in holdings)
+    is_over = must_be_clean(run) and not any(h.in_doubt for h in holdings)
     if is_over and {s.account for s in shown} == start.keys():
         views.append(("at the end there is", shown, ()))
     for who, seens, events in views:

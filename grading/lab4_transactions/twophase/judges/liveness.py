@@ -9,7 +9,7 @@ from distlab.grade.lab import Run
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.twophase.cluster import ANSWERED_IN, CLEAN_IN
-from grading.lab4_transactions.twophase.facts import is_quiet
+from grading.lab4_transactions.twophase.facts import must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import (
     are_committed,
     expected,
@@ -48,7 +48,7 @@ def ends_in_time(run: Run) -> Verdict:
             if entry.ended is None or entry.ended > entry.began + most:
                 goal = f"an answer to {words(entry)}"
                 return shown_by(bounded_liveness(entry.ended, entry.began + most, goal), entry.call)
-    return _nothing_is_left(run) if is_quiet(run) else kept()
+    return _nothing_is_left(run) if must_be_clean(run) else kept()
 
 
 def _gave_up(entry: Entry) -> bool:

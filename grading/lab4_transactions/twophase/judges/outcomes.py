@@ -6,7 +6,7 @@ from distlab.check import Verdict, broken, kept
 from distlab.faults import Survival
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
-from grading.lab4_transactions.twophase.facts import Disks, Facts, TxnFacts, facts, is_quiet
+from grading.lab4_transactions.twophase.facts import Disks, Facts, TxnFacts, facts, must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import are_committed, expected
 from labs.lab4_transactions.twophase import Ack, Decision, Holdings, Outcome, Vote
 
@@ -68,7 +68,7 @@ def _all_agreed(known: TxnFacts) -> Verdict:
 def _everywhere(run: Run, found: Facts) -> Verdict:
     """Once all is well, a committed transaction has written all its accounts."""
     up = {a for a, h in run.probes.items() if isinstance(h, Holdings)}
-    if not is_quiet(run):
+    if not must_be_clean(run):
         return kept()
     done = {(account, txn) for account, txn, _ in found.effects()}
     for txn, known in found.txns.items():

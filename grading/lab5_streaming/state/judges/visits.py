@@ -9,6 +9,7 @@ from typing import Any
 from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.grade.lab import Run
+from distlab.grade.stability import is_fault_free
 from distlab.trace import Kind
 from grading.lab5_streaming.state.facts import (
     Output,
@@ -184,7 +185,7 @@ def _rang(run: Run, output: Output, began: int) -> Verdict | None:
     if now < output.time:
         return _early(output, f"it is {now}")
     late = now - max(output.time, began)
-    if late > SOON and not run.scenario.plan.faults and not run.scenario.noise.straggle:
+    if late > SOON and is_fault_free(run, allow_loss=True, allow_duplicates=True):
         return broken(
             f"{_timer(output)} was due {late / 1000} ms after its time",
             output.event.id,

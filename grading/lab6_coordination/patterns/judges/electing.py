@@ -11,6 +11,7 @@ from distlab.core import MS, SECOND
 from distlab.faults import QUIET, Crash
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run, Situation
+from distlab.grade.stability import healed_at
 from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import after, end_of
 from distlab.trace import Event, Kind
@@ -72,11 +73,11 @@ def _lease_at(run: Run, time: int) -> Written:
     return [write for write in writes(run) if write.time <= time][-1]
 
 
-def _well_from(run: Run) -> int:
+def _reachable_from(run: Run) -> int:
     """The time from which the service is within every pod's reach. Crashes of pods do not count."""
     faults = (fault.do for fault in run.scenario.plan.faults)
     only_pods = all(isinstance(do, Crash) and do.node.startswith("p") for do in faults)
-    return 0 if only_pods and run.scenario.noise == QUIET else run.well_from + RECOVERY
+    return 0 if only_pods and run.scenario.noise == QUIET else healed_at(run.scenario) + RECOVERY
 
 
 def under_lease(run: Run) -> Verdict:
@@ -132,9 +133,9 @@ def steps_down(run: Run) -> Verdict:
         ]
         if late and told < end_of(known.run, life(resign)):
             return broken(f"{pod} has resigned, and lets its app run", resign.id, late[0].id)
-        due = max(told, _well_from(run), *(e.time for e in states)) + RELEASE
+        due = max(told, _reachable_from(run), *(e.time for e in states)) + RELEASE
         held = _lease_at(run, due)
-        is_owed = resign.time >= _well_from(run) and due < end_of(known.run, life(resign))
+        is_owed = resign.time >= _reachable_from(run) and due < end_of(known.run, life(resign))
         if is_owed and held.lease.holder == pod and due < held.time + held.lease.duration:
             text = f"{pod} has resigned, and does not release the lease"
             return never(text, held.event, resign.id, expected=f"by {ms(due)}")
@@ -143,11 +144,11 @@ def steps_down(run: Run) -> Verdict:
 
 def somebody_leads(run: Run) -> Verdict:
     pods = [event for event in run.trace.of(Kind.START) if event.what == "pod"]
-    news = {_well_from(run), run.time, *(end for _, end in terms(run))}
+    news = {_reachable_from(run), run.time, *(end for _, end in terms(run))}
     news |= {time for e in pods for time in (e.time, end_of(run, life(e)))}
     news |= {event.time for event in noted(run, c.Resign)}
     news |= {new.time for old, new in pairwise(writes(run)) if old.by and not new.lease.holder}
-    for since, until in pairwise(sorted(time for time in news if time >= _well_from(run))):
+    for since, until in pairwise(sorted(time for time in news if time >= _reachable_from(run))):
         held = _lease_at(run, since + IN_FLIGHT)
         wait = min(held.lease.duration, config(run, held.by).lease) if held.by else 0
         due = since + TAKE_OVER + (wait if held.lease.holder else 0)
@@ -170,7 +171,11 @@ def steady(run: Run) -> Verdict:
         case _:
             is_mild = False
     for stop in noted(run, c.App, state=c.STOPPING):
-        resign, lease, well = _resigned(run, stop), config(run, stop.node).lease, _well_from(run)
+        resign, lease, well = (
+            _resigned(run, stop),
+            config(run, stop.node).lease,
+            _reachable_from(run),
+        )
         is_well = not well or stop.time > well + lease or (is_mild and lease >= LONG_LEASE)
         if is_well and (resign is None or resign.id > stop.id):
             text = f"{stop.node} stops its app, though it could have kept the lease"
@@ -179,7 +184,7 @@ def steady(run: Run) -> Verdict:
 
 
 def frugal(run: Run) -> Verdict:
-    sent = [event for event in run.trace.sent(Request) if event.time >= _well_from(run)]
+    sent = [event for event in run.trace.sent(Request) if event.time >= _reachable_from(run)]
     for pod in run.cluster.with_role("pod"):
         own = [event for event in sent if event.node == pod]
         for first, last in zip(own, own[REQUESTS:], strict=False):

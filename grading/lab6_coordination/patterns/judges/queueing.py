@@ -10,6 +10,7 @@ from distlab.core import MS
 from distlab.faults import QUIET
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run, Situation
+from distlab.grade.stability import is_fault_free
 from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import end_of, held_since
 from distlab.trace import Event, Kind
@@ -44,8 +45,8 @@ def _decided(run: Run, send: Event) -> int:
     return min(time - MOMENT, held_since(run, send.node, time))
 
 
-def _is_calm(run: Run) -> bool:
-    return not run.scenario.plan.faults and run.scenario.noise == QUIET
+def _has_ideal_network(run: Run) -> bool:
+    return is_fault_free(run) and run.scenario.noise == QUIET
 
 
 def effect_once(run: Run) -> Verdict:
@@ -118,7 +119,7 @@ def attempts_bounded(run: Run) -> Verdict:
 
 
 def keeps_moving(run: Run) -> Verdict:
-    if not _is_calm(run):
+    if not _has_ideal_network(run):
         return kept()
     waits = []
     for call in noted(run, Submit):

@@ -13,6 +13,7 @@ from functools import cached_property
 from distlab.core import MS
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.stability import stable_from
 from distlab.grade.uptime import Life
 from distlab.trace import Event
 from grading.lab6_coordination.service.facts.connections import Stay, stays_in
@@ -29,9 +30,7 @@ class Facts:
         self.log: list[Step] = steps_in(run.trace)
         """Zxid -> its entry and the state after it; at 0 the empty state."""
         self._commits = [step.commit for step in self.log]
-        noise = run.scenario.noise
-        is_troubled = run.scenario.plan.faults or noise.loss or noise.straggle
-        self.well_from: int = run.well_from + RECOVERY if is_troubled else 0
+        self.stable_from = stable_from(run, recovery=RECOVERY)
         """Time from which bounds of time hold."""
 
     def committed_before(self, event: int) -> int:

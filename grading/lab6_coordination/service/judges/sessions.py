@@ -232,7 +232,7 @@ def _late_expiries(known: Facts) -> Iterator[Verdict]:
         ]
         timeout = _timeout_of(known, session)
         for since, until in pairwise([*sorted(time for time in signs if time <= end), end]):
-            if until > (due := max(since, known.well_from) + timeout + EXPIRED_IN):
+            if until > (due := max(since, known.stable_from) + timeout + EXPIRED_IN):
                 why = f"session {session}, with a time-out of {ms(timeout)}, is silent from {ms(since)} on, and lives"
                 yield never(
                     why,
@@ -309,12 +309,12 @@ def _unserved(known: Facts) -> Iterator[Verdict]:
             events, [*(e.time for e in events[1:]), end_of(known.run, life)], strict=True
         ):
             status = event.what[1].status if event.kind == Kind.CALL else ""
-            calm = max((known.well_from, *(time for time in leads if time <= until)))
-            if status != CONNECTED and until > (due := max(event.time, calm) + CONNECTED_IN):
+            stable = max((known.stable_from, *(time for time in leads if time <= until)))
+            if status != CONNECTED and until > (due := max(event.time, stable) + CONNECTED_IN):
                 why = f"{event.node} has had no connection since {ms(event.time)}"
                 yield never(why, event.id, expected=f"a Welcome by {ms(due)}", got="none")
-            is_calm = not calm or event.time > calm + CONNECTED_IN
-            if status == SUSPENDED and is_calm and (event.node, event.time) not in moves:
+            is_stable = not stable or event.time > stable + CONNECTED_IN
+            if status == SUSPENDED and is_stable and (event.node, event.time) not in moves:
                 yield never(
                     f"{event.node} loses its connection, and nothing is wrong",
                     event.id,
