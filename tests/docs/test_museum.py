@@ -22,3 +22,16 @@ def test_bugs_are_filtered_and_the_address_keeps_it(site: Path, browser: Browser
     assert shown.inner_text().startswith("cuts-to-the-watermark")
     assert page.input_value("select[name=lab]") == "2"
     page.close()
+
+
+def test_a_promise_in_the_kill_matrix_links_to_exactly_its_bugs(
+    site: Path, browser: Browser
+) -> None:
+    page = browser.new_page()
+    page.goto((site / "labs" / "kill-matrix.html").as_uri())
+    link = page.get_by_role("link", name="ZK-S1", exact=True).first  # a prefix of ZK-S10
+    count = int(link.evaluate("link => link.nextSibling.textContent.match(/[0-9]+/)[0]"))
+    link.click()
+    expect(page.locator("select[name=promise]")).to_have_value("ZK-S1")
+    expect(page.locator(".bugs li:visible")).to_have_count(count)
+    page.close()
