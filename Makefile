@@ -44,7 +44,7 @@ submit: ## make the file to hand in
 update: ## bring in a new release without losing work  [INPUT=]
 
 docs: .venv/stamp-docs ## serve this documentation at http://127.0.0.1:8000  [PORT= WORKBENCH=1]
-	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(BIN)/python tools/serve.py $(if $(value PORT),$(call quoted,$(value PORT)))
+	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(DISTLAB) $@ $(if $(value PORT),--port $(call quoted,$(value PORT)))
 
 clean: ## remove .venv, caches and the built site; your labs and saved runs stay
 	rm -rf .venv $(if $(wildcard site/.built site/sitemap.xml),site) .cache .mypy_cache .ruff_cache .pytest_cache .hypothesis .import_linter_cache

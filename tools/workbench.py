@@ -21,12 +21,15 @@ from pathlib import Path
 from markdown.extensions.toc import slugify
 from packaging.requirements import Requirement
 
+import distlab
 from distlab.core.overlay import modules_in
 from distlab.grade.lab import Lab, Part
 from distlab.grade.publish.skeleton import derived_tree
 from distlab.grade.solution import lab_names, load_lab
 from tools.cache import ROOT, kept
 
+SOURCE = Path(distlab.__file__).parent
+"""The package: in a course directory from ``distlab init``, it is not below ``ROOT``."""
 HERE = ROOT / "workbench"
 NODE = ROOT / ".cache" / "node"
 PYODIDE = (
@@ -59,7 +62,7 @@ class CannotBeMade(Exception):
 
 def made() -> Path:
     """What a site with a workbench has more: the folder ``workbench``, and ``offline.js``. Raises ``CannotBeMade``."""
-    folders = (HERE, ROOT / "src", ROOT / "grading", ROOT / "solutions")
+    folders = (HERE, SOURCE, ROOT / "grading", ROOT / "solutions")
     inputs = [Path(__file__), LOCK, *(file for folder in folders for file in _files(folder))]
     return kept("workbench", _digest(inputs), _make)
 
@@ -83,7 +86,7 @@ def _make(site: Path) -> None:
     )
     packages = _python_packages()
     light = [f for f in _python(packages) if f.relative_to(packages).parts[0] != HEAVY]
-    _pack(target / "packages.zip", {packages: light, ROOT / "src": _python(ROOT / "src")})
+    _pack(target / "packages.zip", {packages: light, SOURCE.parent: _python(SOURCE)})
     for lab in lab_names():
         own = [
             f
@@ -198,7 +201,7 @@ def _files(folder: Path) -> list[Path]:
 def _digest(files: Iterable[Path]) -> str:
     digest = hashlib.sha256()
     for file in files:
-        digest.update(bytes(file.relative_to(ROOT)) + b"\0" + file.read_bytes())
+        digest.update(os.fsencode(os.path.relpath(file, ROOT)) + b"\0" + file.read_bytes())
     return digest.hexdigest()
 
 

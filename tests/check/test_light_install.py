@@ -40,4 +40,6 @@ def test_the_command_says_what_it_needs() -> None:
         "import sys; sys.modules['click'] = None\nfrom distlab.cli import main; sys.exit(main())"
     )
     assert said.returncode == 3
-    assert said.stderr == "distlab: the command needs click: install distlab[labs]\n"
+    assert (
+        said.stderr == "distlab: the command needs click: install distlab with its dependencies\n"
+    )

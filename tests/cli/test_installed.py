@@ -9,7 +9,7 @@ from pathlib import Path
 import distlab
 from distlab.cli.program import SETUP
 
-COMMANDS = ["update --input ../release", "grade", "doctor", "log topics", "submit", "hint"]
+COMMANDS = ["update --input ../release", "grade", "doctor", "log topics", "submit", "hint", "docs"]
 
 
 def test_commands_write_nothing_outside_a_project(tmp_path: Path) -> None:
@@ -30,6 +30,9 @@ def test_commands_write_nothing_outside_a_project(tmp_path: Path) -> None:
         assert str(packages.parent) not in done.stdout + done.stderr, command
         assert "a fault of our own" not in done.stderr, command
         assert set(tmp_path.rglob("*")) == before, command
+        if command in ("grade", "docs"):
+            assert done.returncode == SETUP
+            assert "distlab init" in done.stderr
         if command.startswith("update"):
             assert done.returncode == SETUP
             assert "is not in a distlab project" in done.stderr

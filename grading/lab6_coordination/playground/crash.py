@@ -10,6 +10,7 @@ from pathlib import Path
 import click
 
 from distlab.core import SECOND
+from distlab.grade.commands import adapt_commands
 from distlab.grade.solution import root
 from distlab.live.supervision.control_socket import ControlClient, NotRunning
 
@@ -35,7 +36,9 @@ def crash(nodes: tuple[str, ...], seconds: int) -> None:
                 control.crash(node, seconds * SECOND)
     except (FileNotFoundError, NotRunning):
         raise click.ClickException(
-            "no ensemble is running here. Start one in another terminal: make live LAB=6 KEEP=1"
+            adapt_commands(
+                "no ensemble is running here. Start one in another terminal: make live LAB=6 KEEP=1"
+            )
         ) from None
     click.echo(f"killed {', '.join(nodes)}; back in {seconds} s")
 

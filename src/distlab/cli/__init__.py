@@ -12,7 +12,9 @@ def main() -> int:
     except ModuleNotFoundError as error:
         if (error.name or "").startswith("distlab"):
             raise
-        sys.stderr.write(f"distlab: the command needs {error.name}: install distlab[labs]\n")
+        sys.stderr.write(
+            f"distlab: the command needs {error.name}: install distlab with its dependencies\n"
+        )
         return 3  # distlab.cli.program.SETUP, which cannot be imported
 
     return run()

@@ -8,6 +8,7 @@ too.
 
 from __future__ import annotations
 
+import contextlib
 import difflib
 import errno
 import importlib
@@ -34,6 +35,7 @@ MORE_FILES = "ulimit -n 4096, or ask whoever runs the machine (Docker: --ulimit 
 """Advice if the limit of open files is too low."""
 
 COMMANDS = {
+    "init": "create a course directory with all labs",
     "demo": "catch a bug in Raft, grade the fix, run a live cluster",
     "grade": "grade what is in labs/",
     "watch": "grade quickly on every save, last counterexample first",
@@ -48,6 +50,7 @@ COMMANDS = {
     "log": "use lab 2's log while it runs: topics, produce, consume",
     "check": "judge a recorded history, of any system",
     "record": "record a history of any Kafka-compatible broker",
+    "docs": "serve the handouts to your browser",
     "doctor": "is this machine fit?",
     "submit": "make the file to hand in",
     "update": "bring in a new release without losing work",
@@ -116,7 +119,7 @@ class _Commands(click.Group):
 @click.group(
     cls=_Commands,
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
-    epilog="Each command has its own --help. The same words work with make: make grade LAB=2 PART=c.",
+    epilog="Each command has its own --help. With a Makefile, the same words work: make grade LAB=2 PART=c.",
 )
 @click.version_option(package_name="distlab", message="distlab %(version)s")
 def program() -> None:
@@ -162,6 +165,7 @@ def _failed(error: BaseException) -> int:
         _say(f"  see: {context.command_path if context else 'distlab'} --help")
         return USAGE
     from distlab.grade.failures.counterexample import DamagedCounterexample
+    from distlab.grade.publish.course import NoCourse
     from distlab.grade.publish.install import DamagedManifest
     from distlab.grade.solution import NoSuchThing
 
@@ -170,7 +174,7 @@ def _failed(error: BaseException) -> int:
         text = error.name if error.name.startswith("there is no ") else str(error)
         _say(f"distlab: {text}.{did_you_mean(error.name, error.known)}")
         return USAGE
-    if isinstance(error, NotReady):
+    if isinstance(error, (NotReady, NoCourse)):
         _say(f"distlab: {error}")
         return SETUP
     if isinstance(error, OSError) and (text := _environment(error)):
@@ -246,6 +250,10 @@ def _first_line(error: BaseException) -> str:
 
 
 def _say(text: str) -> None:
+    with contextlib.suppress(ImportError, OSError):  # the error may be that nothing can be read
+        from distlab.grade.commands import adapt_commands
+
+        text = adapt_commands(text)
     click.echo(text, err=True)
 
 

@@ -19,7 +19,8 @@ def require_project() -> Path:
     """The project's folder. Raises ``NotReady`` if there is none."""
     if not is_in_project():
         raise NotReady(
-            f"{root()} is not in a distlab project: run this command in the folder that contains labs/ and grading/"
+            f"{root()} is not in a distlab project: run this command in the directory that contains labs/ and "
+            "grading/, or create one with `distlab init DIR`"
         )
     return root()
 

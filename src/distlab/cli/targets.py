@@ -36,7 +36,8 @@ def chosen(
     names = lab_names()
     if not names:
         raise NotReady(
-            f"there are no labs to grade in {root()}: give the command in the project's folder"
+            f"there are no labs to grade in {root()}: give the command in the project's folder, "
+            "or create one with `distlab init DIR`"
         )
     if (both := re.fullmatch(r"(?:lab)?(\d+)([A-Za-z]\d*)", lab)) and not part:
         lab, part = both[1], both[2]

@@ -16,10 +16,11 @@ from pathlib import Path
 import click
 
 from distlab.cli.paths import Typed
-from distlab.cli.program import PASSED
+from distlab.cli.program import PASSED, NotReady
 from distlab.cli.state_folder import shown, spared, write
 from distlab.cli.targets import chosen
 from distlab.cli.terminal.screen import Screen, plural
+from distlab.grade.commands import is_course_directory
 from distlab.grade.publish.skeleton import derived_tree
 from distlab.grade.solution import root
 
@@ -100,6 +101,8 @@ def gradescope(
 ) -> int:
     """Make the autograder that Gradescope wants."""
     chosen(lab, part, "", seed, "own", "reference")  # validates the options
+    if is_course_directory():
+        raise NotReady("an autograder needs distlab's source: run this command in a checkout")
     spared(out, b"run_autograder")
     options = [*(("--lab", lab) if lab else ()), *(("--part", part) if part else ())]
     options += ["--secret", "secret"] if secret else ["--seed", str(seed)]

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import difflib
-import os
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -17,7 +16,6 @@ from msgspec.structs import replace
 
 from distlab.cli.program import FAILED, PASSED, NotReady
 from distlab.cli.progress import evidence_for, of_one_promise
-from distlab.cli.state_folder import require_project
 from distlab.cli.student.grade import Progress, all_passed
 from distlab.cli.student.live import Ending, Head, painter, prepare_machine
 from distlab.cli.terminal.screen import Screen, rule, styled
@@ -25,12 +23,22 @@ from distlab.cli.views.failure import FailureScreen
 from distlab.cli.views.lab_page import PartPage
 from distlab.core.errors import HarnessBug
 from distlab.core.overlay import is_packed
+from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.runner import Request, grade
 from distlab.grade.lab import Lab
 from distlab.grade.live import live_module, perform, staged
 from distlab.grade.museum.difference import ADDED, GONE, SAME, differences
+from distlab.grade.publish.course import as_project, installed_course
 from distlab.grade.reports.result import Report, State
-from distlab.grade.solution import find_mutant, lab_names, layers_of, load_lab, load_whole, root
+from distlab.grade.solution import (
+    find_mutant,
+    is_in_project,
+    lab_names,
+    layers_of,
+    load_lab,
+    load_whole,
+    root,
+)
 
 LAB = "lab2_log"
 PART = "D1"
@@ -39,13 +47,34 @@ BUG = "mutant:stale-votes"
 PROMISE = "RF-S1"
 """The promise that :data:`BUG` breaks."""
 
+_GRADE_BUG = f"make grade LAB=2 PART={PART.lower()} PROMISE={PROMISE} SOLUTION={BUG}"
 _DIFF_STYLES = {SAME: "", GONE: "good", ADDED: "bad"}
 
 
 @click.command()
 def demo() -> int:
     """Catch a bug in Raft, grade the fix, and run a live cluster. Your work is not changed."""
-    require_project()
+    if is_in_project():
+        code = _run_demo()
+        steps = [
+            ("To get a failure report that you can replay and view as a diagram:", _GRADE_BUG),
+            ("To start the first lab:", "make grade LAB=0"),
+        ]
+    else:
+        with installed_course():
+            code = _run_demo()
+        steps = [("To get the labs and their handouts:", "distlab init my-course")]
+    screen = Screen()
+    if code != PASSED:
+        screen.say(adapt_commands("To check this machine: make doctor"), "bad")
+        return code
+    for purpose, command in steps:
+        screen.say(purpose)
+        screen.lines([styled(f"  {adapt_commands(command)}", "link")])
+    return code
+
+
+def _run_demo() -> int:
     if LAB not in lab_names():
         raise NotReady(
             "the demo uses the Raft of lab 2, which is not in this release. "
@@ -61,14 +90,9 @@ def demo() -> int:
         is_passed = step(screen, lab)
         screen.say("")
         if not is_passed:
-            screen.say(f"The demo failed: {problem}. To check this machine: make doctor", "bad")
+            screen.say(f"The demo failed: {problem}.", "bad")
             return FAILED
     screen.say("The grader caught the bug, the fix passed, and the live cluster survived.", "good")
-    screen.say("To get a failure report that you can replay and view as a diagram:")
-    command = f"make grade LAB=2 PART={PART.lower()} PROMISE={PROMISE} SOLUTION={BUG}"
-    screen.lines([styled(f"  {command}", "link")])
-    screen.say("To start the first lab:")
-    screen.lines([styled("  make grade LAB=0", "link")])
     return PASSED
 
 
@@ -170,16 +194,9 @@ def _temporary_project() -> Iterator[None]:
 
     A grading saves its counterexamples there. In the real project, ``replay`` and ``watch`` would pick them up.
     """
-    previous = os.environ.get("DISTLAB_ROOT")
     with tempfile.TemporaryDirectory(prefix="distlab-demo-") as folder:
         for entry in root().iterdir():
             if not entry.name.startswith("."):
                 Path(folder, entry.name).symlink_to(entry)
-        os.environ["DISTLAB_ROOT"] = folder
-        try:
+        with as_project(Path(folder)):
             yield
-        finally:
-            if previous is None:
-                del os.environ["DISTLAB_ROOT"]
-            else:
-                os.environ["DISTLAB_ROOT"] = previous

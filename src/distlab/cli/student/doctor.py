@@ -17,9 +17,12 @@ import click
 from msgspec import Struct
 from rich.text import Text
 
+from distlab import __version__
 from distlab.cli.program import MORE_FILES, PASSED, SETUP
 from distlab.cli.state_folder import own_folder
 from distlab.cli.terminal.screen import Screen, joined, styled, wrapped
+from distlab.grade.commands import adapt_commands, is_course_directory
+from distlab.grade.publish.course import read_settings
 from distlab.grade.solution import is_in_project, lab_names, root
 from distlab.live.system import durable
 from distlab.live.system.rlimits import FEWEST_FILES, allow_many_files
@@ -57,7 +60,10 @@ class Diagnosis:
             lines.append(joined("  ", (f"{found.level:<6}", style), f"{found.name:<14}", texts[0]))
             lines += [styled(" " * 22 + text) for text in texts[1:]]
             if found.advice:
-                lines += [styled(line, style) for line in wrapped(found.advice, width, " " * 22)]
+                lines += [
+                    styled(line, style)
+                    for line in wrapped(adapt_commands(found.advice), width, " " * 22)
+                ]
         bad = sum(found.level == "fail" for found in self.findings)
         odd = sum(found.level == "warn" for found in self.findings)
         verdict = (
@@ -100,6 +106,11 @@ def _python() -> tuple[str, str, str]:
 
 
 def _environment() -> tuple[str, str, str]:
+    if is_course_directory() and (written := read_settings(root()).version) != __version__:
+        text = f"distlab {__version__} is installed, but this directory is from {written}"
+        return "warn", text, "run distlab update"
+    if is_course_directory() or not is_in_project():
+        return "ok", f"distlab {__version__}", ""
     here = root() / ".venv"
     if Path(sys.prefix).resolve() != here.resolve():
         return (
@@ -113,7 +124,11 @@ def _environment() -> tuple[str, str, str]:
 def _labs() -> tuple[str, str, str]:
     names = lab_names()
     if not names:
-        return "warn", f"none found in {root()}", "give the command in the project's folder"
+        return (
+            "warn",
+            f"none found in {root()}",
+            "change to your course directory, or run distlab init DIR",
+        )
     return "ok", ", ".join(names), ""
 
 
@@ -224,10 +239,11 @@ def _terminal() -> tuple[str, str, str]:
     return "ok", text, ""
 
 
+_REINSTALL = "reinstall distlab; in a project with a Makefile: make clean, then make setup"
 _FOLDER = "is the project on a network disk that does not answer? Work on one of this machine"
 CHECKS: dict[str, tuple[Callable[[], tuple[str, str, str]], str]] = {
-    "python": (_python, "make clean, then make setup"),
-    "environment": (_environment, "make clean, then make setup"),
+    "python": (_python, _REINSTALL),
+    "environment": (_environment, _REINSTALL),
     "labs": (_labs, _FOLDER),
     "files": (_writable, _FOLDER),
     "disk space": (_space, _FOLDER),

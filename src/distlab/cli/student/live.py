@@ -27,6 +27,7 @@ from distlab.cli.state_folder import own_folder
 from distlab.cli.terminal.screen import Screen, joined, styled, wrapped
 from distlab.core import source
 from distlab.core.errors import StudentError, headline
+from distlab.grade.commands import adapt_commands
 from distlab.grade.lab import Lab, Part
 from distlab.grade.live import (
     BadInput,
@@ -107,7 +108,7 @@ def _run(module: str, known: Lab, solution: str, source: Path | None, folder: Pa
     except NotFit as error:
         raise NotReady(str(error)) from error
     except Exception as error:
-        screen.say(f"{known.name} cannot begin: {why_not(error, known)}", "bad")
+        screen.say(f"{known.name} cannot begin: {adapt_commands(why_not(error, known))}", "bad")
         return FAILED
     screen.show(Head(f"{known.name} live", solution, [*stage.head, *_stand_ins(missing)]))
     _forget_earlier(folder)
@@ -151,7 +152,7 @@ def _keep(module: str, known: Lab, solution: str, folder: Path) -> int:
         loaded, missing = load_whole(known, solution)
         playground = importlib.import_module(f"{module}.cluster").playground(loaded)
     except Exception as error:
-        screen.say(f"{known.name} cannot begin: {why_not(error, known)}", "bad")
+        screen.say(f"{known.name} cannot begin: {adapt_commands(why_not(error, known))}", "bad")
         return FAILED
     screen.show(Head(f"{known.name} running", solution, [*playground.about, *_stand_ins(missing)]))
     _forget_earlier(folder)
@@ -217,7 +218,7 @@ class Head:
     def render(self, width: int) -> list[Text]:
         title = self.title + (f" - {self.solution}" if self.solution != "own" else "")
         lines = [styled(title, "head")]
-        for text in self.about:
+        for text in map(adapt_commands, self.about):
             lines += [styled(line) for line in wrapped(text, width, "    ", "  ")]
         return lines
 

@@ -19,6 +19,7 @@ from distlab.cli.state_folder import shown, spared, write
 from distlab.cli.terminal.screen import Screen, plural
 from distlab.grade.classroom.entries import is_passed_over
 from distlab.grade.classroom.submissions import ARCHIVES, read
+from distlab.grade.commands import adapt_commands
 from distlab.grade.lints.import_lint import submission_warnings
 from distlab.grade.publish.install import MANIFEST
 from distlab.grade.solution import find_lab_name, root
@@ -64,7 +65,7 @@ def submit(lab: str, output: Path | None) -> int:
     for text in submission_warnings(folders):
         screen.say(f"  {text}", "bad")
     if report is None:
-        screen.say("  it has not been graded here; make grade does it", "odd")
+        screen.say(adapt_commands("  it has not been graded here; make grade does it"), "odd")
     else:
         screen.say(
             f"  last graded here: {report.earned}/{report.points} points with practice seeds", "dim"

@@ -8,10 +8,13 @@ from pathlib import Path
 
 import click
 
+from distlab import __version__
 from distlab.cli.paths import Typed
 from distlab.cli.program import PASSED, NotReady, usage
 from distlab.cli.state_folder import require_project, shown, write
 from distlab.cli.terminal.screen import Screen, plural
+from distlab.grade.commands import is_course_directory
+from distlab.grade.publish.course import course_tree, read_settings
 from distlab.grade.publish.install import apply, changes, read_manifest
 from distlab.grade.publish.release import MANIFEST
 from distlab.grade.solution import has_readable_solutions, root
@@ -25,7 +28,7 @@ _OURS = ("__pycache__", ".distlab", ".venv")
     "--input",
     "source",
     type=Typed(exists=True, file_okay=False, path_type=Path),
-    help="the folder of the new release",
+    help="the folder of the new release; default after `distlab init`: the installed course",
 )
 def update(source: Path | None) -> int:
     """Bring in a new release without losing work."""
@@ -34,6 +37,11 @@ def update(source: Path | None) -> int:
             "this is the whole project and not a student's release, so there is nothing to update: use git. "
             "In a release, update replaces everything but what you changed"
         )
+    if source is None and is_course_directory():
+        screen = Screen()
+        done, kept = deliver(course_tree(read_settings(root()).style), root(), screen)
+        screen.say(f"distlab {__version__}: {plural(done, 'file')} brought up to date, {kept} kept")
+        return PASSED
     if source is None or not (source / MANIFEST).exists():
         usage(
             f"which release? make update INPUT=folder, where it is unpacked (it has a {MANIFEST})"

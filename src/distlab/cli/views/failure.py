@@ -13,6 +13,7 @@ from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, plural, rule, styled, wrapped
 from distlab.cli.views.lab_page import first_step
+from distlab.grade.commands import adapt_commands
 from distlab.grade.reports.result import (
     Break,
     Frame,
@@ -394,6 +395,7 @@ def _code_line(number: str, text: str, width: int, style: str) -> Text:
 
 def _steps(steps: Sequence[tuple[str, str, str]], width: int) -> list[Text]:
     lines = []
+    steps = [(word, adapt_commands(command), adapt_commands(note)) for word, command, note in steps]
     across = max((len(command) for _, command, _ in steps), default=0)
     for word, command, note in steps:
         line = joined(f"  {word:<9}", (command, "link"))

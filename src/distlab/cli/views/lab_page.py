@@ -6,6 +6,7 @@ from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, plural, seconds, styled, wrapped
 from distlab.cli.views.states import BROKEN, WORDS, broken, short_name
+from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.together import failing_together
 from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, State, found_by
 
@@ -118,6 +119,7 @@ class PartPage:
             f"{'; '.join(self.part.refused)}. Classes are graded in a sandbox, where this fails: see "
             f"make grade LAB={self.lab.number} PART={self.part.code.lower()} SANDBOX=1"
         )
+        text = adapt_commands(text)
         return [styled(line, "bad") for line in wrapped(text, width, "          ", "  refused ")]
 
     def _troubles(self, width: int) -> list[Text]:

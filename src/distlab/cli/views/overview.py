@@ -12,6 +12,7 @@ from distlab.cli.views.states import (
     short_name,
     with_state,
 )
+from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.together import failing_together
 from distlab.grade.reports.result import LabResult, PartResult, Report, State
 
@@ -100,7 +101,7 @@ def next_step(report: Report, lab: LabResult, part: str = "") -> str:
     """The next command for a lab, or a part, that is not done."""
     which = f" PART={part.lower()}" if part else ""
     together = " PRIOR=own" if is_graded_apart(report, lab) else ""
-    return f"make grade LAB={lab.number}{which}{together}"
+    return adapt_commands(f"make grade LAB={lab.number}{which}{together}")
 
 
 class NextStep:

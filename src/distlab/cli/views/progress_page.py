@@ -9,6 +9,7 @@ from distlab.cli.terminal.screen import plural, seconds
 from distlab.cli.views.lab_page import how_looked, why_unknown
 from distlab.cli.views.overview import status
 from distlab.cli.views.states import WORDS, is_graded_apart, short_name
+from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.together import failing_together
 from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 
@@ -80,7 +81,7 @@ def _row(promise: PromiseResult, pictures: Container[str]) -> str:
     elif promise.broken is not None and promise.state is not State.NOT_STARTED:
         more = f'<br><span class="bad">{escape(promise.broken.reason)}</span>'
         if name := promise.broken.counterexample:
-            more += f" <code>make replay ID={escape(name)}</code>"
+            more += adapt_commands(f" <code>make replay ID={escape(name)}</code>")
             if name in pictures:
                 more += f' <a href="pictures/{escape(name)}.html">picture</a>'
     return (

@@ -5,6 +5,7 @@ from __future__ import annotations
 from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, plural, styled, wrapped
+from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.replay import Outcome, Replayed
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.lab import Lab
@@ -20,7 +21,7 @@ class ReplayVerdict:
 
     def render(self, width: int) -> list[Text]:
         number = self.saved.lab.split("_")[0].removeprefix("lab")
-        word, style, text = self.words(self.saved.id, f"make grade LAB={number}")
+        word, style, text = self.words(self.saved.id, adapt_commands(f"make grade LAB={number}"))
         lines = wrapped(text, width, " " * (len(word) + 2), f"{word}: ")
         first = joined((word, style), lines[0][len(word) :])
         missed = [

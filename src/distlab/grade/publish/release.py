@@ -51,7 +51,7 @@ _TOOLS = (
     "site_hooks.py",
     "home.py",
     "docstrings.py",
-    "serve.py",
+    "build_backend.py",
     "workbench.py",
     "cache.py",
 )

@@ -15,6 +15,7 @@ from xml.etree import ElementTree
 
 import msgspec
 
+from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.together import failing_together
 from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 
@@ -175,7 +176,7 @@ def in_words(promise: PromiseResult) -> str:
     frames = broken.decisive or (broken.problem.frames if broken.problem else ())
     lines += [f"{frame.file}:{frame.line}: {frame.code}" for frame in frames]
     if broken.counterexample:
-        lines.append(f"replay: make replay ID={broken.counterexample}")
+        lines.append(adapt_commands(f"replay: make replay ID={broken.counterexample}"))
     return "\n".join(lines)
 
 

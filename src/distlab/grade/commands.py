@@ -1,0 +1,41 @@
+"""Spells the commands in messages and pages as the reader must type them.
+
+Texts are written for a project with a Makefile: ``make grade LAB=0``. In a course directory from ``distlab init``, and
+outside any project, the same command is ``distlab grade --lab 0``.
+"""
+
+from __future__ import annotations
+
+import re
+
+from distlab.grade.solution import is_in_project, root
+
+COURSE_FILE = ".course.json"
+"""Marks a course directory from ``distlab init``."""
+
+_COMMAND = re.compile(
+    r"\bmake (?=(?:demo|grade|watch|replay|show|trace|hint|warmup|own|live|doctor|submit|update|docs)\b)"
+)
+_VENV = re.compile(r", with \.venv/bin/ in front|(?<![^\s`(])\.venv/bin/")
+_FLAG = re.compile(r"(?<![^\s`(])(KEEP|SANDBOX|WORKBENCH)=1\b")
+_OPTION = re.compile(
+    r"(?<![^\s`(])(LAB|PART|PROMISE|SEED|SOLUTION|PRIOR|ID|STEP|INPUT|OUT|FORMAT|BESIDE|PORT)=([^\s`:]?)"
+)
+
+
+def is_course_directory() -> bool:
+    """Whether the project was created by ``distlab init``."""
+    return (root() / COURSE_FILE).is_file()
+
+
+def adapt_commands(text: str) -> str:
+    """``text`` with its ``make`` commands spelled for the current project."""
+    return text if is_in_project() and not is_course_directory() else without_make(text)
+
+
+def without_make(text: str) -> str:
+    """``text`` with each ``make`` command and variable replaced by the ``distlab`` command and option."""
+    text = _COMMAND.sub("distlab ", text).replace("make help", "distlab --help")
+    text = _VENV.sub("", text)
+    text = _FLAG.sub(lambda found: f"--{found[1].lower()}", text)
+    return _OPTION.sub(lambda found: f"--{found[1].lower()} {found[2]}".rstrip(), text)

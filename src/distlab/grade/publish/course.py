@@ -1,0 +1,146 @@
+"""The course that comes with the installed distlab, and the files of a course directory.
+
+A course directory is a release of all labs without the framework's source and without the files that set it up.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import shutil
+import tempfile
+import zipfile
+from collections.abc import Iterator
+from importlib import metadata
+from pathlib import Path
+
+import msgspec
+from msgspec import Struct
+
+import distlab
+from distlab.core.errors import DistlabError
+from distlab.grade.commands import COURSE_FILE, without_make
+from distlab.grade.publish.install import DamagedManifest
+from distlab.grade.publish.release import MANIFEST, release_tree
+from distlab.grade.publish.release_pages import Tree, lab_number
+from distlab.grade.publish.skeleton import Style
+from distlab.grade.solution import lab_names
+
+_PACKAGE = Path(distlab.__file__).resolve().parent
+_ARCHIVE = "share/distlab/course.zip"
+"""Written by ``tools/build_backend.py``."""
+
+_LEFT_OUT = (
+    "src/",
+    ".devcontainer/",
+    "Makefile",
+    "pyproject.toml",
+    "requirements-docs.lock",
+    "tools/bootstrap.py",
+    "tools/build_backend.py",
+)
+_MAKE_ONLY = re.compile(r"^<!-- BEGIN MAKE -->\n.*?^<!-- END MAKE -->\n", re.MULTILINE | re.DOTALL)
+"""A passage that applies only to a project with a Makefile."""
+
+_README = b"""# Your distlab course
+
+Write your code in `labs/`. The graders are in `grading/`, and the handouts are in [`docs/labs/`](docs/labs/index.md).
+
+```sh
+distlab docs            # serves the handouts at http://127.0.0.1:8000
+distlab grade --lab 0   # grades the first lab
+distlab update          # after you upgrade distlab: updates this directory and keeps your work
+```
+
+Begin with [Start here](docs/start.md). `distlab --help` lists all commands.
+"""
+
+
+class NoCourse(DistlabError):
+    """The installed distlab does not include the course. Exit code 3."""
+
+
+class Settings(Struct, frozen=True):
+    """The content of :data:`~distlab.grade.commands.COURSE_FILE`."""
+
+    style: Style
+    version: str
+    """The version of distlab that wrote the directory's files."""
+
+
+def read_settings(directory: Path) -> Settings:
+    """The settings of a course directory. Raises ``DamagedManifest``."""
+    file = directory / COURSE_FILE
+    try:
+        return msgspec.json.decode(file.read_bytes(), type=Settings)
+    except (msgspec.DecodeError, UnicodeDecodeError) as error:
+        raise DamagedManifest(
+            f"{file} is damaged ({error}): copy it from a new directory made by `distlab init`"
+        ) from None
+
+
+def course_tree(style: Style) -> Tree:
+    """All files of a course directory. Raises :class:`NoCourse`."""
+    with installed_course() as project:
+        release = release_tree(project, max(map(lab_number, lab_names())), style)
+    tree = {path: content for path, content in release.items() if not path.startswith(_LEFT_OUT)}
+    for path, content in tree.items():
+        if path.startswith("docs/") and path.endswith(".md"):
+            tree[path] = without_make(_MAKE_ONLY.sub("", content.decode())).encode()
+    settings = msgspec.json.encode(Settings(style, distlab.__version__)) + b"\n"
+    return tree | {"README.md": _README, COURSE_FILE: settings}
+
+
+@contextlib.contextmanager
+def installed_course() -> Iterator[Path]:
+    """Make the installed course the current project, and yield its directory. Raises :class:`NoCourse`.
+
+    That is the checkout from which distlab runs, or else a temporary copy of the course in its wheel.
+    """
+    checkout = _PACKAGE.parents[1]
+    if (checkout / "grading").is_dir() and _PACKAGE.parent.name == "src":
+        if (checkout / MANIFEST).exists():
+            raise NoCourse(
+                f"this distlab runs from the student release in {checkout}: work in that directory"
+            )
+        with as_project(checkout):
+            yield checkout
+        return
+    with tempfile.TemporaryDirectory(prefix="distlab-course-") as temporary:
+        project = Path(temporary).resolve()
+        try:
+            with zipfile.ZipFile(_find_archive()) as archive:
+                archive.extractall(project)
+        except (FileNotFoundError, zipfile.BadZipFile):
+            raise NoCourse(
+                "this installation has no course, or a damaged one: reinstall distlab from a wheel or "
+                "from the full repository, not from a student release"
+            ) from None
+        shutil.copytree(
+            _PACKAGE, project / "src" / "distlab", ignore=shutil.ignore_patterns("__pycache__")
+        )
+        with as_project(project):
+            yield project
+
+
+@contextlib.contextmanager
+def as_project(directory: Path) -> Iterator[None]:
+    """Make ``directory`` the project of this process and of the processes that it starts."""
+    previous = os.environ.get("DISTLAB_ROOT")
+    os.environ["DISTLAB_ROOT"] = str(directory)
+    try:
+        yield
+    finally:
+        if previous is None:
+            del os.environ["DISTLAB_ROOT"]
+        else:
+            os.environ["DISTLAB_ROOT"] = previous
+
+
+def _find_archive() -> Path:
+    for distribution in metadata.distributions(name="distlab", path=[str(_PACKAGE.parent)]):
+        for file in distribution.files or ():
+            if file.match(_ARCHIVE) and Path(file.locate()).is_file():
+                return Path(file.locate())
+    return _PACKAGE.parent / _ARCHIVE  # where ``pip install --target`` puts it
