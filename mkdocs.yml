@@ -78,6 +78,7 @@ nav:
       - reference/faults.md
       - reference/judges.md
       - reference/explore.md
+      - reference/api.md
       - architecture.md
   - Benchmarks:
       - benchmarks/index.md

@@ -5,6 +5,7 @@ import subprocess
 import sys
 
 import msgspec
+import pytest
 
 from distlab.faults import At, Crash, Plan
 from distlab.grade.engine.request import Answer, Graded, GradePart
@@ -13,6 +14,7 @@ from distlab.grade.runs.perform import Performance
 from distlab.grade.solution import load_lab, load_solution
 
 
+@pytest.mark.filterwarnings("ignore:.* is deprecated")
 def test_structs_accept_their_old_keywords():
     assert LiveReport((), (), stuck="no progress").given_up == "no progress"
     lines = {7: ("echo.py", 3, "on_query")}

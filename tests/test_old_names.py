@@ -11,6 +11,7 @@ import pytest
 from distlab.old_names.tables import KEYWORDS, MEMBERS, MODULES
 
 
+@pytest.mark.filterwarnings("ignore:distlab.* is deprecated")
 @pytest.mark.parametrize(("old", "new"), MODULES.items())
 def test_an_old_name_is_the_module_itself(old: str, new: str) -> None:
     module = import_module(f"distlab.{new}")
@@ -93,3 +94,53 @@ with tempfile.TemporaryDirectory() as folder:
 def test_a_program_of_the_first_release_runs() -> None:
     done = subprocess.run([sys.executable, "-c", OLD_PROGRAM], capture_output=True, check=False)
     assert done.returncode == 0, done.stderr.decode()
+
+
+def run_python(source: str) -> str:
+    done = subprocess.run([sys.executable, "-c", source], capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    return done.stderr
+
+
+SET_UP = (
+    "from distlab.grade import lab, solution; from distlab.grade.runs import known_failures; "
+    "part = solution.load_lab('0').parts[0]; "
+)
+
+
+@pytest.mark.parametrize(
+    ("use", "advice"),
+    [
+        ("import distlab.grade.exams", "use distlab.grade.unit_tests instead"),
+        ("from distlab.grade import prices", "use distlab.grade.costs instead"),
+        ("from distlab.grade.sealed.link import Link", "use distlab.grade.sandbox.link instead"),
+        ("import grading.lab0_rpc.clocks.exams", "use grading.lab0_rpc.clocks.unit_tests instead"),
+        ("from distlab.grade.lab import Exam", "use distlab.grade.lab.UnitTest instead"),
+        ("solution.own_folder_first", "has no replacement"),
+        ("assert part.directed is part.schedules", "use Part.schedules instead"),
+        (
+            "assert lab.Promise('X', '', 1, exams=[1]).unit_tests",
+            "use Promise(unit_tests=) instead",
+        ),
+        ("known_failures.as_file(likenesses=[])", "use as_file(known_failures=) instead"),
+    ],
+)
+def test_an_old_name_warns_at_the_line_that_uses_it(use: str, advice: str) -> None:
+    # Grading a student's code wraps the import functions, which adds stack frames.
+    grading = "solution.load_solution(solution.load_lab('0'), part)"
+    warnings = run_python(f"{SET_UP}{grading}\n{use}").splitlines()
+    assert any(line.startswith("<string>:2: Deprec") and line.endswith(advice) for line in warnings)
+
+
+@pytest.mark.parametrize("module", ["labs.lab0_rpc.echo", "own_test"])
+def test_an_old_name_in_a_students_file_does_not_warn(module: str) -> None:
+    source = f"__name__ = {module!r}; import warnings; warnings.simplefilter('error')\n"
+    assert run_python(source + "from distlab.core.values import Job") == ""
+
+
+def test_the_old_name_of_a_labs_unit_tests_is_the_module_itself() -> None:
+    run_python(
+        f"{SET_UP}solution.load_lab('1'); from grading.lab1_mapreduce.jobs.exams import alone as old\n"
+        "import grading.lab1_mapreduce.jobs.exams.alone as also\n"
+        "from grading.lab1_mapreduce.jobs.unit_tests import alone; assert old is also is alone"
+    )

@@ -14,7 +14,7 @@ from distlab.grade.live import LiveStage, judged_by, killed, stopped
 from distlab.grade.live_progress import Operations, sends
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.live.records.recorder import Line
+from distlab.live import Line
 from grading.lab0_rpc import LAB
 from grading.lab0_rpc.calls.cluster import cluster
 from labs.lab0_rpc.protocol import Add

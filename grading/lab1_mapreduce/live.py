@@ -26,9 +26,7 @@ from distlab.core.errors import HarnessBug
 from distlab.grade.lab import Promise, Run
 from distlab.grade.live import LIMIT, BadInput, Judged, LiveStage, NotFit, killed, stopped
 from distlab.grade.solution import Solution
-from distlab.live.records.follow import as_event
-from distlab.live.records.recorder import Line
-from distlab.live.storage.store import FolderStore
+from distlab.live import FolderStore, Line, as_event
 from distlab.trace import Kind
 from grading.lab1_mapreduce import LAB
 from grading.lab1_mapreduce.jobs.facts import Answer, jobs

@@ -20,7 +20,7 @@ from distlab.grade.lab import Promise, Run
 from distlab.grade.live import Judged, LiveStage, judged_by, killed, stopped
 from distlab.grade.live_progress import Operations
 from distlab.grade.solution import Solution
-from distlab.live.records.recorder import Line
+from distlab.live import Line
 from distlab.trace import Kind
 from grading.lab2_log.groups import PART_G2, PART_G3
 from grading.lab2_log.groups.fakes import Ends

@@ -22,9 +22,7 @@ from distlab.grade.lab import Promise, Run
 from distlab.grade.live import LIMIT, Judged, LiveStage, killed, stopped
 from distlab.grade.live_progress import sends
 from distlab.grade.solution import Solution, load_lab, load_whole
-from distlab.live.records.follow import as_event
-from distlab.live.records.portable import from_plain
-from distlab.live.records.recorder import Line
+from distlab.live import Line, as_event, from_plain
 from distlab.trace import Kind
 from grading.lab3_scheduler import LAB
 from grading.lab3_scheduler.containers.facts import facts

@@ -13,8 +13,7 @@ from distlab.core import MS, SECOND, Operation
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import LOSSY, LiveStage, judged_by, killed, stopped
 from distlab.grade.solution import Solution
-from distlab.live.records.portable import from_plain
-from distlab.live.records.recorder import Line
+from distlab.live import Line, from_plain
 from distlab.trace import Kind
 from grading.lab6_coordination import recipes, service
 from grading.lab6_coordination.playground.quorum import QUORUM, quorum

@@ -425,7 +425,7 @@ def test_one_schedule_alone_is_run_and_changes_nothing_else(toy: Toy) -> None:
 
 
 def with_a_unit_test(toy: Toy) -> None:
-    """Give the toy's promise an exam."""
+    """Give the toy's promise a unit test."""
     part = toy.root / "grading/lab9_toy/storing/__init__.py"
     unit_test = """
 from distlab.check import Verdict, broken, kept
@@ -454,9 +454,9 @@ def test_after_a_failed_unit_test_every_command_knows_of_it(toy: Toy) -> None:
         for command in ("show", "trace", "replay"):
             done = toy.run(command)
             assert (done.returncode, done.stderr) == (1, "")
-            assert "an exam, which has no run" in done.stdout
+            assert "a unit test, which has no run" in done.stdout
             assert "Expected: 42\nGot:      54" in done.stdout
-            assert "exam: six by seven" in done.stdout
+            assert "unit test: six by seven" in done.stdout
             assert "make grade LAB=9 PROMISE=TOY-S1" in done.stdout
     toy.write(reference())
     assert "KEPT TOY-S1" in toy.run("replay").stdout

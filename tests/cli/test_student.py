@@ -149,7 +149,7 @@ def test_an_evening_with_a_mistake(student: Student) -> None:
     assert "FAIL" in student.types("make grade LAB=0 PART=a", code=2)
     for command in ("show", "trace", "replay"):
         said = student.types(f"make {command}", code=2)
-        assert "an exam, which has no run" in said
+        assert "a unit test, which has no run" in said
         assert "Expected: 0xe3069283" in said
     assert "hint 1 of" in student.types("make hint")
     file.write_text(framing)

@@ -3,9 +3,12 @@
 from importlib import import_module
 from pathlib import Path
 
+import pytest
+
 LISTED = Path(__file__).with_name("names_of_first_release.txt")
 
 
+@pytest.mark.filterwarnings("ignore:distlab.* is deprecated")
 def test_every_name_of_the_first_release_is_there() -> None:
     missing = []
     for line in LISTED.read_text().splitlines():

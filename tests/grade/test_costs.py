@@ -51,6 +51,7 @@ def test_a_price_that_grows_faster_than_ours_is_told(tmp_path: Path, line: str, 
     assert result.state is State.FAILED
     assert result.broken is not None
     assert result.broken.found == "exam: a calm load, and four times as much"
+    assert result.broken.found_in == "unit test"
     assert price in result.broken.reason
     assert result.broken.reason.endswith("at server") or price == "lines executed"
     assert "in our solutions" in result.broken.expected

@@ -72,7 +72,7 @@ def test_a_page_leads_back_and_on() -> None:
 def test_a_bug_without_a_run_says_what_the_unit_test_said() -> None:
     page = page_of("lab0_rpc", "zlibs-crc")
     assert "<dt>Expected<dd>0xe3069283" in page
-    assert "exam:" in page
+    assert "unit test:" in page
     assert 'id="data"' not in page
 
 

@@ -61,7 +61,8 @@ def test_of_omissions_inside_each_other_the_outer_one_is_told() -> None:
 
 
 def test_the_released_function_still_reads_a_list(tmp_path, monkeypatch) -> None:
-    from distlab.grade.omissions import idle_with_reason
+    with pytest.warns(DeprecationWarning, match="has no replacement"):
+        from distlab.grade.selfcheck.omissions import idle_with_reason
 
     lab = load_lab("lab0")
     file = tmp_path / "solutions/lab0_rpc/reference/idle.toml"

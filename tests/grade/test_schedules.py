@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from distlab.core.values import MS
 from distlab.faults import At, Crash, Doing, Drop, Fault, Nth, Plan, Survival
-from distlab.grade.lab import Directed, Schedule
+from distlab.grade.lab import Schedule
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.schedules import named, nth, power_cut, scenario, schedule
 
@@ -37,4 +39,7 @@ def test_a_lab_fills_in_what_is_always_the_same() -> None:
 
 
 def test_labs_written_before_still_find_their_name_for_it() -> None:
+    with pytest.warns(DeprecationWarning, match="Schedule"):
+        from distlab.grade.lab import Directed
+
     assert Directed("a", "b", Scenario()) == Schedule("a", "b", Scenario())

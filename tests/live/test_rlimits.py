@@ -11,7 +11,7 @@ ROOT = Path(__file__).resolve().parents[2]
 
 def said(program: str) -> str:
     """What a program prints that begins with few open files allowed, and more to be had."""
-    head = "import resource as r; from distlab.live import rlimits; from distlab.core import Allowance\n"
+    head = "import resource as r; from distlab.live.system import rlimits; from distlab.core import Allowance\n"
     head += "r.setrlimit(r.RLIMIT_NOFILE, (64, min(1000, r.getrlimit(r.RLIMIT_NOFILE)[1])))\n"
     done = subprocess.run(
         [sys.executable, "-c", head + program], capture_output=True, check=True, cwd=ROOT, text=True

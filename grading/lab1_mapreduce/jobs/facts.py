@@ -11,11 +11,11 @@ from functools import lru_cache
 
 from msgspec import Struct
 
-from distlab.check.history import Entry
+from distlab.check import Entry
 from distlab.core import EnvironmentFault, Failed
-from distlab.core.objects import Objects
 from distlab.faults import Doing
 from distlab.grade.lab import Run
+from distlab.grade.simulated import Objects
 from distlab.trace import Event, Kind
 from grading.lab1_mapreduce.jobs.cluster import POISON, documents
 from labs.lab1_mapreduce import protocol as p

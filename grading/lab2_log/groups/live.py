@@ -19,7 +19,7 @@ from distlab.grade.live import LOSSY, Judged, LiveStage, judged_by, killed, stop
 from distlab.grade.live_progress import Operations, sends
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.live.records.recorder import Line
+from distlab.live import Line
 from grading.lab2_log.groups import PART_G2, PART_G3
 from grading.lab2_log.groups import cluster as simulated
 from grading.lab2_log.groups.fakes import Produce

@@ -14,12 +14,11 @@ from distlab.check import Entry as Call
 from distlab.check import History, Verdict
 from distlab.core import MS, SECOND, Address
 from distlab.faults import Noise, Survival
-from distlab.grade.runs.perform import as_run, set_up
 from distlab.grade.scenario import Scenario
+from distlab.grade.simulated import as_run, set_up
 from distlab.grade.solution import load_lab, load_solution
 from distlab.trace import NOTICED, Kind
-from distlab.trace.files import Head
-from distlab.trace.page import Run, to_page
+from distlab.trace.page import Head, Run, to_page
 from grading.lab2_log.quorum.cluster import holders, servers
 from labs.lab2_log.quorum import Entry, Get, Put
 

@@ -18,7 +18,7 @@ from distlab.core import MS, Address, Config, Message, Node, Timer
 from distlab.core.cluster import Cluster, Member
 from distlab.faults import Noise
 from distlab.grade import schedules
-from distlab.grade.runs.perform import perform
+from distlab.grade.simulated import perform
 from distlab.grade.solution import load_lab, load_solution
 from distlab.sim import Simulation
 from distlab.trace import EVERYTHING, Kind

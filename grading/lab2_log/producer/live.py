@@ -17,7 +17,7 @@ from distlab.grade.live import LiveStage, judged_by, killed, patient, stopped
 from distlab.grade.live_progress import Operations, sends
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.live.records.recorder import Line
+from distlab.live import Line
 from grading.lab2_log.producer import PART
 from grading.lab2_log.producer import cluster as simulated
 from grading.lab2_log.producer.fakes import Registry

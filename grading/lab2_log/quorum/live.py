@@ -15,7 +15,7 @@ from distlab.faults import Noise
 from distlab.grade.live import LiveStage, judged_by, killed, stopped
 from distlab.grade.live_progress import Operations, sends
 from distlab.grade.solution import Solution
-from distlab.live.records.recorder import Line
+from distlab.live import Line
 from grading.lab2_log import quorum
 from labs.lab2_log.kv_client import KvClient
 from labs.lab2_log.quorum import Append, Cas, ClientConfig, Get, Put, ServerConfig

@@ -10,9 +10,9 @@ import msgspec
 from distlab.core import MS
 from distlab.faults import (
     AnyAction,
+    FailRead,
     FillDisk,
 )
-from distlab.faults.actions import FailRead
 from distlab.grade.draw import (
     Swarm,
     crash,

@@ -9,11 +9,11 @@ from msgspec import Struct
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, Address
 from distlab.faults import (
+    FailRead,
     FailSync,
     FillDisk,
     Rot,
 )
-from distlab.faults.actions import FailRead
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
 from distlab.grade.unit_tests import Wrong

@@ -13,7 +13,7 @@ from collections.abc import Collection, Sequence
 
 from msgspec import Struct
 
-from distlab.check.history import Entry
+from distlab.check import Entry
 from distlab.core import Finished
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run

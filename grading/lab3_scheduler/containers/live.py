@@ -20,9 +20,7 @@ from distlab.grade.lab import Run
 from distlab.grade.live import LOSSY, Judged, LiveStage, judged_by, killed, stopped
 from distlab.grade.live_progress import Operations, sends
 from distlab.grade.solution import Solution
-from distlab.live.records.follow import as_event
-from distlab.live.records.portable import from_plain
-from distlab.live.records.recorder import Line
+from distlab.live import Line, as_event, from_plain
 from distlab.trace import Kind
 from grading.lab3_scheduler import LAB
 from grading.lab3_scheduler.containers.cluster import GPU, KEY, QUEUES

@@ -20,7 +20,7 @@ from distlab.faults import Crash, Doing, Fault, Noise, Survival
 from distlab.grade.lab import Run
 from distlab.grade.live import Judged, LiveStage, killed
 from distlab.grade.solution import Solution
-from distlab.live.system.file_locks import lockable_folder
+from distlab.live import lockable_folder
 from grading.lab4_transactions import LAB
 from grading.lab4_transactions.live import postgres
 from grading.lab4_transactions.live.status import TxnStatus

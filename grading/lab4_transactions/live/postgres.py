@@ -20,9 +20,8 @@ import time
 from pathlib import Path
 from typing import Any
 
-from distlab.core import Config, Node
-from distlab.core.errors import EnvironmentFault
-from distlab.live.system.parent_death import tie_to_parent
+from distlab.core import Config, EnvironmentFault, Node
+from distlab.live import tie_to_parent
 
 PORT = 54321
 """Part of the socket's name. Nothing listens on the network."""

@@ -6,8 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from distlab.core import Ok
 from distlab.grade.live_progress import Operations
-from distlab.live.records.portable import from_plain
-from distlab.live.records.recorder import Line
+from distlab.live import Line, from_plain
 from distlab.trace import Kind
 from labs.lab4_transactions.twophase import Ack, Decision, Refused, Vote
 

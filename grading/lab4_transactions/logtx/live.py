@@ -18,8 +18,7 @@ from distlab.faults import Noise
 from distlab.grade.live import LiveStage, judged_by, killed, stopped
 from distlab.grade.live_progress import Operations
 from distlab.grade.solution import Solution
-from distlab.live.records.portable import from_plain
-from distlab.live.records.recorder import Line
+from distlab.live import Line, from_plain
 from distlab.trace import Kind
 from grading.lab4_transactions import LAB
 from grading.lab4_transactions.logtx.cluster import (

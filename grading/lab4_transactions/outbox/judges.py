@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS, Address
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.grade.runs.one_more_fault import stated
 from distlab.trace import Kind
 from grading.lab4_transactions.outbox.cluster import EACH, IN_TIME
 from labs.lab4_transactions.outbox import (

@@ -12,9 +12,8 @@ from msgspec import Struct
 
 from distlab.check import Entry, Verdict, broken, kept
 from distlab.core import MS, Address
-from distlab.grade.facts import once_per_run
+from distlab.grade.facts import once_per_run, stated
 from distlab.grade.lab import Run
-from distlab.grade.runs.one_more_fault import stated
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.saga.cluster import IN_TIME, SERVICES, STOCK

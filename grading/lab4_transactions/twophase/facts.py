@@ -13,9 +13,9 @@ from collections.abc import Iterator
 from msgspec import Struct
 
 from distlab.core import MS, Address
-from distlab.core.disk import folder_of
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.simulated import folder_of
 from distlab.grade.stability import has_settled
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.twophase.cluster import CLEAN_IN

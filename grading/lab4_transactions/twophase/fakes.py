@@ -8,8 +8,7 @@ from itertools import product
 from msgspec import Struct
 
 from distlab.core import MS, Address, Fail, Info, Node, Ok, Operation, Ticket, Timer
-from distlab.core.disk import RecordFiles
-from distlab.core.files import Files, Mark
+from distlab.grade.simulated import Files, Mark, RecordFiles
 from labs.lab4_transactions import twophase as m
 
 

@@ -6,8 +6,8 @@ from collections import Counter
 
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS, Address
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run, all_of
-from distlab.grade.runs.one_more_fault import stated
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.xts.cluster import BANKS, BUYERS, CONFIG, IN_TIME
 from labs.lab4_transactions.tcc import Cancel, Confirm, Confirmed, Statement

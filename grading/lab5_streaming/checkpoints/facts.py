@@ -6,8 +6,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
-from distlab.core import Address
-from distlab.core.errors import NoSuchFile
+from distlab.core import Address, NoSuchFile
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind

@@ -7,8 +7,7 @@ from typing import Any
 
 from msgspec import Struct
 
-from distlab.core import Address, Config
-from distlab.core.errors import NoSuchFile
+from distlab.core import Address, Config, NoSuchFile
 from labs.lab5_streaming.checkpoints import (
     BadCheckpoint,
     Snapshot,

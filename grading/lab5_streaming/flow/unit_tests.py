@@ -8,7 +8,7 @@ from random import Random
 
 from distlab.core import MS, Address, Message
 from distlab.core.effects import Sent
-from distlab.grade.limits.meters import entries_with_tables
+from distlab.grade.costs import entries_with_tables
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, expect, require
 from grading.lab5_streaming.flow.judges import SPARE

@@ -20,13 +20,11 @@ from msgspec.structs import replace
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, SECOND, Address, Operation
 from distlab.core.cluster import Cluster, Member
-from distlab.core.overlay import overlay
 from distlab.grade.lab import Promise, Run
 from distlab.grade.live import LIMIT, Judged, LiveStage, killed
 from distlab.grade.live_progress import Operations
-from distlab.grade.solution import Solution, load_lab, root, solutions_folder
-from distlab.live.records.follow import as_event
-from distlab.live.records.recorder import Line
+from distlab.grade.solution import Solution, load_lab, overlay, root, solutions_folder
+from distlab.live import Line, as_event
 from distlab.trace import NOTICED, Kind
 
 LINES: Final = 12_000

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from distlab.core.objects import Objects
+from distlab.grade.simulated import Objects
 from grading.lab5_streaming.live.lines import parsed
 from labs.lab1_mapreduce import apps, sequential
 from labs.lab1_mapreduce.protocol import JobSpec

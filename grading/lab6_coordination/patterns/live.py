@@ -7,7 +7,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import LOSSY, LiveStage, judged_by, killed, stopped
 from distlab.grade.live_progress import sends
 from distlab.grade.solution import Solution
-from distlab.live.records.recorder import Line
+from distlab.live import Line
 from grading.lab6_coordination.patterns import QUEUEING
 from grading.lab6_coordination.patterns.fakes import Await, Producer, Receiver, Submit
 from labs.lab6_coordination.items import QueueConfig

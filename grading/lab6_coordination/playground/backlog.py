@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 
-from distlab.core import MS, Address, Message, Node, SessionMessage, Timer
-from distlab.core.errors import SessionFull
+from distlab.core import MS, Address, Message, Node, SessionFull, SessionMessage, Timer
 
 
 class BacklogDue(Timer, frozen=True):

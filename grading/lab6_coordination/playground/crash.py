@@ -10,9 +10,9 @@ from pathlib import Path
 import click
 
 from distlab.core import SECOND
-from distlab.grade.commands import adapt_commands
+from distlab.grade.playground import adapt_commands
 from distlab.grade.solution import root
-from distlab.live.supervision.control_socket import ControlClient, NotRunning
+from distlab.live import ControlClient, NotRunning
 
 
 @click.command()

@@ -18,7 +18,7 @@ from typing import Final
 from msgspec import Struct
 
 from distlab.core import MS, Address, Config, Timer
-from distlab.live.process.mailbox import mailbox_of
+from distlab.live import mailbox_of
 from grading.lab6_coordination.playground import records
 from grading.lab6_coordination.playground.backlog import Backlogged
 from grading.lab6_coordination.playground.connection import Connection

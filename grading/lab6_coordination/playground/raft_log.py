@@ -24,8 +24,7 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
-from distlab.core import MS, Address, Node, Timer
-from distlab.core.errors import StudentError
+from distlab.core import MS, Address, Node, StudentError, Timer
 from grading.lab6_coordination.service.fakes.log import Log
 from labs.lab2_log.quorum import (
     AppendEntries,

@@ -22,8 +22,8 @@ from distlab.grade.reports.result import (
     PartResult,
     PromiseResult,
     Report,
-    found_by,
 )
+from distlab.grade.reports.sources import found_by
 from distlab.grade.solution import root
 from distlab.grade.teaching import hints
 from distlab.trace.files import Head, read

@@ -37,6 +37,8 @@ SILENCE_LIMIT = 120.0
 SILENCE_LIMIT_SEALED = 1200.0
 SILENCE_LIMIT_INSIDE = 60.0
 
+SVG_STEP = 150
+
 LOOKS = {name: check for name, (check, _) in CHECKS.items()}
 
 Line = tuple[str, int, str] | None

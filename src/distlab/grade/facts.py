@@ -18,6 +18,7 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from distlab.grade.lab import Run
+from distlab.grade.runs.one_more_fault import stated as stated
 
 F = TypeVar("F")
 

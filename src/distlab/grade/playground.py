@@ -17,6 +17,7 @@ from msgspec import Struct
 
 from distlab.core.cluster import Cluster, Member
 from distlab.core.values import MS, Address
+from distlab.grade.commands import adapt_commands as adapt_commands
 from distlab.grade.live import STRIKING, Moment
 from distlab.live import Live
 from distlab.live.records.follow import Follower, as_event

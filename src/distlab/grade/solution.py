@@ -23,7 +23,8 @@ from typing import Any, NamedTuple
 from distlab.core import log
 from distlab.core.errors import DistlabError, headline
 from distlab.core.node import Node
-from distlab.core.overlay import is_packed, is_there, overlay, text_of
+from distlab.core.overlay import is_packed, is_there, text_of
+from distlab.core.overlay import overlay as overlay
 from distlab.grade.lab import Lab, Mutant, Part, UnitTest
 from distlab.grade.limits import meters
 from distlab.grade.limits.cpu_limit import RUN_LIMIT, processor_time

@@ -18,13 +18,45 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
+    from distlab.live.process.mailbox import mailbox_of
+    from distlab.live.records.follow import as_event
+    from distlab.live.records.portable import from_plain
+    from distlab.live.records.recorder import Line
+    from distlab.live.storage.store import FolderStore
+    from distlab.live.supervision.control_socket import ControlClient, NotRunning
     from distlab.live.supervision.run import Call, Live, ProgramError
     from distlab.live.supervision.slot import Failure
     from distlab.live.supervision.support import unsupported
+    from distlab.live.system.file_locks import lockable_folder
+    from distlab.live.system.parent_death import tie_to_parent
 
-__all__ = ["Call", "Failure", "Live", "ProgramError", "unsupported"]
+__all__ = [
+    "Call",
+    "ControlClient",
+    "Failure",
+    "FolderStore",
+    "Line",
+    "Live",
+    "NotRunning",
+    "ProgramError",
+    "as_event",
+    "from_plain",
+    "lockable_folder",
+    "mailbox_of",
+    "tie_to_parent",
+    "unsupported",
+]
 
 _HOMES = {
+    "Line": "records.recorder",
+    "as_event": "records.follow",
+    "from_plain": "records.portable",
+    "FolderStore": "storage.store",
+    "ControlClient": "supervision.control_socket",
+    "NotRunning": "supervision.control_socket",
+    "mailbox_of": "process.mailbox",
+    "lockable_folder": "system.file_locks",
+    "tie_to_parent": "system.parent_death",
     "Call": "supervision.run",
     "Failure": "supervision.slot",
     "Live": "supervision.run",

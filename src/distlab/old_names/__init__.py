@@ -1,6 +1,7 @@
 """Programs written against release 0.1.0 keep working: an import hook adds the names of :mod:`.tables` to today's code.
 
-So no other module speaks of old names, and none is imported for their sake before one is used.
+So no other module speaks of old names, and none is imported for their sake before one is used. Each use
+of an old name issues a ``DeprecationWarning``.
 """
 
 from __future__ import annotations
@@ -15,8 +16,11 @@ from types import CodeType, ModuleType
 from typing import Any
 
 from distlab.old_names.tables import KEYWORDS, MEMBERS, MODULES, NAMES
+from distlab.old_names.warning import deprecated
 
 _PACKAGE = "distlab."
+_REMOVED = ("cli.removed:", "old_names.")
+"""Prefixes of the places that keep code only for old programs."""
 
 
 class OldNames:
@@ -25,11 +29,13 @@ class OldNames:
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
+        if name.startswith("grading.") and "exams" in name.split("."):
+            return _unit_tests_of_a_lab(name, path)
         if not name.startswith(_PACKAGE):
             return None
         short = name.removeprefix(_PACKAGE)
         if short in MODULES:
-            return ModuleSpec(name, _Alias())
+            return ModuleSpec(name, _Alias(_PACKAGE + MODULES[short]))
         if not any(short in table for table in (NAMES, MEMBERS, KEYWORDS)):
             return None
         if (spec := PathFinder.find_spec(name, path, target)) is not None:
@@ -37,16 +43,28 @@ class OldNames:
         return spec
 
 
+def _unit_tests_of_a_lab(name: str, path: Sequence[str] | None) -> ModuleSpec | None:
+    """The alias for a lab's module ``exams``, or one below it, if the lab calls it ``unit_tests`` now."""
+    package, _, module = name.rpartition(".")
+    module = "unit_tests" if module == "exams" else module
+    today = f"{sys.modules[package].__name__}.{module}"
+    is_renamed = today != name and PathFinder.find_spec(today, path) is not None
+    return ModuleSpec(name, _Alias(today)) if is_renamed else None
+
+
 class _Alias(Loader):
     """Loader of a module that has moved: one module, with two names in ``sys.modules``."""
 
+    def __init__(self, today: str) -> None:
+        self._today = today
+
     def exec_module(self, module: ModuleType) -> None:
-        today = MODULES[module.__name__.removeprefix(_PACKAGE)]
-        sys.modules[module.__name__] = import_module(_PACKAGE + today)
+        deprecated(module.__name__, self._today)
+        sys.modules[module.__name__] = import_module(self._today)
 
     def get_code(self, name: str) -> CodeType:
         """The code that ``python -m`` runs for the old name."""
-        today = _PACKAGE + MODULES[name.removeprefix(_PACKAGE)]
+        today = self._today
         source = f"import runpy; runpy.run_module({today!r}, run_name='__main__', alter_sys=True)"
         return compile(source, name, "exec")
 
@@ -66,10 +84,10 @@ class _Adding(Loader):
         if short in NAMES:
             vars(module)["__getattr__"] = functools.partial(_moved, short)
         for path, today in MEMBERS.get(short, {}).items():
-            setattr(*_place(module, path), _member(today))
+            setattr(*_place(module, path), _member(path, today))
         for path, keywords in KEYWORDS.get(short, {}).items():
             place = _place(module, path)
-            setattr(*place, _taking(keywords, getattr(*place)))
+            setattr(*place, _taking(path, keywords, getattr(*place)))
 
 
 def _place(module: ModuleType, path: str) -> tuple[Any, str]:
@@ -82,7 +100,11 @@ def _moved(module: str, name: str) -> Any:
     """A module's ``__getattr__``."""
     if name not in NAMES[module]:
         raise AttributeError(f"module {_PACKAGE + module!r} has no attribute {name!r}")
-    return _found(NAMES[module][name], module)
+    today = NAMES[module][name]
+    place, _, new = today.rpartition(":")
+    replacement = "" if today.startswith(_REMOVED) else f"{_PACKAGE}{place or module}.{new}"
+    deprecated(f"{_PACKAGE}{module}.{name}", replacement)
+    return _found(today, module)
 
 
 def _found(today: str, module: str = "") -> Any:
@@ -90,22 +112,37 @@ def _found(today: str, module: str = "") -> Any:
     return getattr(import_module(_PACKAGE + (place or module)), name)
 
 
-def _member(today: str) -> property:
-    if ":" in today:
-        return property(lambda self: _found(today).__get__(self))
-    return property(lambda self: getattr(self, today), lambda self, to: setattr(self, today, to))
+def _member(path: str, today: str) -> property:
+    is_removed = today.startswith(_REMOVED)
+    replacement = "" if is_removed else f"{path.partition('.')[0]}.{today}"
+
+    def read(self: object) -> Any:
+        deprecated(path, replacement)
+        return _found(today).__get__(self) if is_removed else getattr(self, today)
+
+    def write(self: object, value: object) -> None:
+        deprecated(path, replacement)
+        setattr(self, today, value)
+
+    return property(read, None if is_removed else write)
 
 
-def _taking(keywords: Mapping[str, str], function: Callable[..., Any]) -> Callable[..., Any]:
+def _taking(
+    path: str, keywords: Mapping[str, str], function: Callable[..., Any]
+) -> Callable[..., Any]:
     """The function, which also takes these old parameters."""
     most = function.__code__.co_argcount if "" in keywords.values() else None
+    called = path.removesuffix(".__init__")
 
     @functools.wraps(function)
     def call(*arguments: Any, **by_name: Any) -> Any:
         for old in keywords.keys() & by_name.keys() if by_name else ():
             value = by_name.pop(old)
+            deprecated(f"{called}({old}=)", keywords[old] and f"{called}({keywords[old]}=)")
             if keywords[old]:
                 by_name[keywords[old]] = value
+        if most is not None and len(arguments) > most:
+            deprecated(f"The last argument of {called}()", "")
         return function(*arguments[:most], **by_name)
 
     return call

@@ -7,6 +7,8 @@ from typing import Any
 
 from msgspec import StructMeta
 
+from distlab.old_names.warning import deprecated
+
 _FIELDS: dict[str, dict[str, Callable[[Any], dict[str, Any]]]] = {
     "LiveReport": {"stuck": lambda text: {"given_up": text}},
     "LiveStage": {"plan": lambda plan: {"faults": plan.faults, "heal_at": plan.heal_at}},
@@ -26,7 +28,11 @@ class WithOldFields(StructMeta):
     """Metaclass of the structs in the table. An import hook cannot help here, because a struct has no ``__init__``."""
 
     def __call__(self, *arguments: Any, **keywords: Any) -> Any:
-        for old, convert in _FIELDS.get(self.__name__, {}).items():
-            if old in keywords:
-                keywords.update(convert(keywords.pop(old)))
+        for owner in self.__mro__ if keywords else ():
+            for old, convert in _FIELDS.get(owner.__name__, {}).items():
+                if old in keywords and old not in self.__struct_fields__:
+                    converted = convert(keywords.pop(old))
+                    names = ", ".join(f"{name}=" for name in converted)
+                    deprecated(f"{owner.__name__}({old}=)", f"{owner.__name__}({names})")
+                    keywords.update(converted)
         return super().__call__(*arguments, **keywords)

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from distlab.core import MS, Message
-from distlab.core.objects import Objects
+from distlab.grade.simulated import Objects
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, require
 from grading.lab1_mapreduce.jobs.cluster import LEASE

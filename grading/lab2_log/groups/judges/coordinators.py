@@ -7,8 +7,8 @@ from typing import Any
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.grade.runs.one_more_fault import stated
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab2_log.groups.facts import Answer, Facts, facts, is_cooperative, settings

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from distlab.check import Verdict, broken, kept, never
-from distlab.check.history import Entry
+from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.grade.lab import Run
 from distlab.grade.stability import healed_at, is_fault_free

@@ -14,7 +14,7 @@ from typing import NoReturn
 from msgspec import Struct
 
 from distlab.core import Address, Message, Node
-from distlab.live.process.mailbox import mailbox_of
+from distlab.live import mailbox_of
 from grading.lab2_log.playground.kafka.backend import HOST, Backend, KafkaConfig
 from grading.lab2_log.playground.kafka.groups import Groups
 from grading.lab2_log.playground.kafka.metadata import Topics

@@ -5,8 +5,8 @@ from __future__ import annotations
 from distlab.check import Entry as Call
 from distlab.check import Verdict, broken, kept, unknown
 from distlab.core import MS, Address
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.grade.runs.one_more_fault import stated
 from distlab.grade.stability import has_settled, healed_at
 from grading.lab2_log.quorum.facts import facts
 from grading.lab2_log.quorum.judges.safety import last_event

@@ -8,9 +8,9 @@ import msgspec
 
 from distlab.check import Entry as Call
 from distlab.check import Verdict, broken, kept
+from distlab.check import linear as ops
 from distlab.check.linear import CAS, LIST, linearizable
-from distlab.check.linear import operations as ops
-from distlab.core.values import Ok
+from distlab.core import Ok
 from distlab.grade.lab import Judge, Run, all_of
 from distlab.trace import Kind
 from grading.lab2_log.quorum.facts import Facts, facts

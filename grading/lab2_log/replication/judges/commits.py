@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from itertools import pairwise
 
-from distlab.check import Verdict, broken, kept
-from distlab.check.history import Entry
+from distlab.check import Entry, Verdict, broken, kept
 from distlab.core import MS, Address
 from distlab.faults import Pause
 from distlab.grade.lab import Run

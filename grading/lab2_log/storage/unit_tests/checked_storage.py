@@ -12,7 +12,7 @@ from typing import Any
 
 from distlab.core import MS, DamagedFile, Message
 from distlab.core.effects import Effect, Sent, Stopped
-from distlab.core.files import Keep
+from distlab.grade.simulated import Keep
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong
 from grading.lab2_log.storage.facts import LogOracle

@@ -13,7 +13,7 @@ from typing import Any
 from msgspec import structs
 
 from distlab.core import MS, SECOND, Node
-from distlab.core.files import Files, Keep
+from distlab.grade.simulated import Files, Keep
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, expect, require
 from grading.lab2_log.storage.fakes import codec

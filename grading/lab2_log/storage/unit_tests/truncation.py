@@ -8,7 +8,7 @@ from itertools import product
 from typing import Any
 
 from distlab.core import DamagedFile, Node
-from distlab.core.files import Files
+from distlab.grade.simulated import Files
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, require
 from grading.lab2_log.storage.fakes import codec

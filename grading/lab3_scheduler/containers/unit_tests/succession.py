@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from distlab.core import MS, Message
 from distlab.core.effects import Effect
-from distlab.core.objects import Objects
+from distlab.grade.simulated import Objects
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import MOMENT, Bench, expect, require, sent
 from grading.lab3_scheduler.containers.cluster import KEY, SLACK

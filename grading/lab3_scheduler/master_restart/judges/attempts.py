@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from distlab.check import Entry, Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Fail
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.grade.runs.one_more_fault import stated
 from distlab.grade.stability import is_fault_free
 from distlab.grade.unit_tests import MOMENT
 from grading.lab3_scheduler.containers.judges.liveness import down_in_the_end

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from distlab.check import Verdict, broken, kept, never
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.grade.runs.one_more_fault import stated
 from distlab.trace import Kind
 from grading.lab4_transactions.logtx.cluster import INPUTS, OUTPUTS
 from grading.lab4_transactions.logtx.facts import Facts, facts, is_all_there

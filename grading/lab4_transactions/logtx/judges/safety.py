@@ -6,10 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from distlab.check import Entry, History, Verdict, broken, kept
-from distlab.check.isolation.cycles import Sort, cyclic_core, find_cycle
-from distlab.check.isolation.dependencies import Dependencies
-from distlab.check.isolation.explain import because
-from distlab.check.isolation.facts import WR
+from distlab.check.isolation import WR, Dependencies, Sort, because, cyclic_core, find_cycle
 from distlab.check.transactions import Append, Read, Transaction
 from distlab.core import Ok
 from distlab.grade.lab import Run

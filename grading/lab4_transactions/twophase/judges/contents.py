@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.check import History, Verdict, broken, kept
-from distlab.check.history import Entry
+from distlab.check import Entry, History, Verdict, broken, kept
 from distlab.check.isolation import Level, isolation
 from distlab.check.transactions import Read, Transaction, Write
 from distlab.check.transactions import Step as Access

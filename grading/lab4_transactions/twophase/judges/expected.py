@@ -13,11 +13,10 @@ from typing import Any
 import msgspec
 from msgspec import structs
 
-from distlab.check import Verdict, broken, kept, never
-from distlab.check.history import Entry
+from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.grade.runs.one_more_fault import stated
 from distlab.grade.scenario import Scenario
 from labs.lab4_transactions.twophase import Transact
 

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.check import Verdict, bounded_liveness, broken, kept
-from distlab.check.history import Entry
+from distlab.check import Entry, Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Fail, Info
 from distlab.grade.lab import Run
 from distlab.grade.unit_tests import MOMENT

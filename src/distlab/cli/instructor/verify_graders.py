@@ -15,7 +15,8 @@ import click
 from distlab.cli.program import FAILED, PASSED, usage
 from distlab.cli.state_folder import write
 from distlab.cli.targets import chosen
-from distlab.grade.reports.result import State, found_by
+from distlab.grade.reports.result import State
+from distlab.grade.reports.sources import found_by
 from distlab.grade.solution import lab_names, root
 
 if TYPE_CHECKING:

@@ -22,6 +22,7 @@ from distlab.grade.engine.runner import Step
 from distlab.grade.failures.counterexample import Counterexample, known, load
 from distlab.grade.lab import Lab
 from distlab.grade.reports.result import PromiseResult, Report
+from distlab.grade.reports.sources import Source
 from distlab.grade.solution import NoSuchThing, load_lab
 from distlab.trace.files import read
 
@@ -89,8 +90,8 @@ def _grade_again(failure: Report, solution: str) -> int:
 
 def why_no_run(promise: PromiseResult) -> str:
     """A sentence that says why this failure has no run."""
-    if promise.broken is not None and promise.broken.found.startswith("exam"):
-        return "The last failure was in an exam, which has no run: it asks functions, and starts no node."
+    if promise.broken is not None and promise.broken.source is Source.UNIT_TEST:
+        return "The last failure was in a unit test, which has no run to replay."
     return (
         "The last failure has no run: the program did not get that far, or no single run shows it."
     )

@@ -10,7 +10,8 @@ from types import MappingProxyType
 from distlab.cli.views.failure import is_nobodys
 from distlab.cli.views.states import BROKEN, WORDS, with_state
 from distlab.grade.lints.lint import Finding
-from distlab.grade.reports.result import Break, Frame, PartResult, PromiseResult, State, found_by
+from distlab.grade.reports.result import Break, Frame, PartResult, PromiseResult, State
+from distlab.grade.reports.sources import found_by
 
 
 def explained(

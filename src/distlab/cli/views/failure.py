@@ -22,9 +22,9 @@ from distlab.grade.reports.result import (
     PromiseResult,
     Report,
     State,
-    found_by,
     prior_name,
 )
+from distlab.grade.reports.sources import Source, found_by
 from distlab.trace import Trace
 from distlab.trace.files import Head
 from distlab.trace.labels import cut
@@ -107,7 +107,7 @@ class FailureScreen:
         """The file at fault, if that is known; else the part. A run's decisive step may be right, and misled."""
         broken = self.promise.broken or Break("", "")
         frames = broken.problem.frames if broken.problem else ()
-        if broken.found.startswith("exam") or len(self.part.modules) == 1:
+        if broken.source is Source.UNIT_TEST or len(self.part.modules) == 1:
             frames = broken.decisive or frames
         if frames:
             return frames[-1].file
@@ -149,7 +149,7 @@ class FailureScreen:
             kept_back = self.also if title else (self.promise.code, *self.also)
             codes = ", ".join(code for code in kept_back if code)
             text = f"this costs {codes or 'every promise'}"
-            if broken.found.startswith(("directed", "run")):
+            if broken.source in (Source.SCHEDULE, Source.RANDOM_RUN, Source.FIXED_RUN):
                 text += ": what should still have happened, and what was being tested"
             lines += [styled(x, "dim") for x in wrapped(text, width, " " * 10)[:2]]
         return lines
@@ -181,7 +181,7 @@ class FailureScreen:
         title = "Your code at the decisive step:"
         if problem is not None:
             title = "Your code, where it happened:"
-        elif broken.found.startswith("exam"):
+        elif broken.source is Source.UNIT_TEST:
             title = "Your code that was asked last:"
         callers = [f"  {f.file}:{f.line}, in {f.function}: {f.code}" for f in frames[:-1]]
         lines = [styled(title), *(styled(caller[:width], "dim") for caller in callers)]
@@ -211,7 +211,7 @@ class FailureScreen:
     def _found(self, broken: Break, width: int) -> list[Text]:
         if not broken.found:
             return []
-        seed = "" if broken.found.endswith(" of seed 1") else f" (seed {self.report.seed})"
+        seed = "" if broken.source is Source.FIXED_RUN else f" (seed {self.report.seed})"
         text = f"Found: {found_by(broken.found)}{seed}"
         if broken.was and broken.was != broken.size:
             text += f", cut down from {broken.was}"
@@ -229,10 +229,8 @@ class FailureScreen:
             if is_nobodys(self.promise):
                 which = f"PART={self.part.code.lower()}"
             again = f"make grade LAB={self.lab.number} {which}{as_asked(self.report)}"
-            unit_test = broken.found.startswith("exam")
-            steps.append(
-                ("again", again, "an exam of pure functions: no run to replay" if unit_test else "")
-            )
+            unit_test = broken.source is Source.UNIT_TEST
+            steps.append(("again", again, "a unit test has no run to replay" if unit_test else ""))
         steps += self._help()
         return _steps(steps, width)
 
@@ -329,7 +327,7 @@ def is_nobodys(promise: PromiseResult) -> bool:
     broken = promise.broken
     if broken is None or broken.problem is None or promise.state is State.NOT_STARTED:
         return False
-    return not broken.found.startswith("exam")
+    return broken.source is not Source.UNIT_TEST
 
 
 def _trouble(promise: PromiseResult) -> str:

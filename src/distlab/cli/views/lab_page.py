@@ -8,7 +8,8 @@ from distlab.cli.terminal.screen import joined, plural, seconds, styled, wrapped
 from distlab.cli.views.states import BROKEN, WORDS, broken, short_name
 from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.together import failing_together
-from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, State, found_by
+from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, State
+from distlab.grade.reports.sources import Source, found_by
 
 STATE, POINTS, CODE, EVIDENCE = 9, 7, 9, 15
 """Widths of the columns beside the promise itself."""
@@ -167,14 +168,16 @@ def promise_lines(promise: PromiseResult, width: int) -> list[Text]:
 def how_looked(promise: PromiseResult) -> str:
     """``600 runs``; ``run 37``; ``not tested``."""
     if promise.state in BROKEN and promise.broken is not None:
-        found = promise.broken.found.partition(":")[0] or promise.state.value
         known = {
-            "directed": "by a schedule",
-            "exam": "by a unit test",
-            "not deterministic": "two runs differ",
-            "when it was imported": "at its import",
+            Source.SCHEDULE: "by a schedule",
+            Source.UNIT_TEST: "by a unit test",
+            Source.EXHAUSTIVE: "exhaustive",
+            Source.IMPORT: "at its import",
         }
-        return known.get(found, found)
+        state = (
+            "two runs differ" if promise.state is State.NOT_DETERMINISTIC else promise.state.value
+        )
+        return known.get(promise.broken.source, promise.broken.found or state)
     if promise.state is State.UNKNOWN:
         return "not tested"
     if promise.state is State.NOT_STARTED:
@@ -189,14 +192,14 @@ def why_unknown(promise: PromiseResult) -> str:
 
 
 def unit_tests_passed(part: PartResult) -> int:
-    """Number of exams passed, if the first run stopped at an unwritten function. 0 for a single exam.
+    """Number of unit tests passed, if the first run stopped at an unwritten function. 0 for a single one.
 
-    Exams come before runs. A single one may test code of an earlier part.
+    Unit tests come before runs. A single one may test code of an earlier part.
     """
     passed = sum(
         promise.runs
         for promise in part.promises
-        if promise.broken is not None and promise.broken.found.startswith("directed")
+        if promise.broken is not None and promise.broken.source is Source.SCHEDULE
     )
     return passed if part.runs == 1 and passed > 1 else 0
 

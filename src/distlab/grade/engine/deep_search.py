@@ -26,6 +26,7 @@ from distlab.grade.failures.explain import Explainer, Found, as_break
 from distlab.grade.lab import Lab, Part, Run
 from distlab.grade.limits.garbage import uncollected
 from distlab.grade.reports.result import Break
+from distlab.grade.reports.sources import Source, label
 from distlab.grade.runs.one_more_fault import POINTS, OneMoreFault, Point, with_added_faults
 from distlab.grade.runs.perform import Performance, judge, perform
 from distlab.grade.runs.redelivery import allows_redelivery, redeliveries
@@ -114,7 +115,7 @@ class DeepSearch:
             return random.choice(self._corpus)
         if draw is None or (self._part.faults and self._schedules and source < 0.8):
             schedule = random.choice(self._schedules or self._part.schedules)
-            return _Candidate(f"directed: {schedule.name}", schedule.scenario)
+            return _Candidate(label(Source.SCHEDULE, schedule.name), schedule.scenario)
         return _Candidate("a random scenario", draw(random))
 
     @uncollected()

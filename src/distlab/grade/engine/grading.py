@@ -32,6 +32,7 @@ from distlab.grade.lab import Lab, Part, Promise, Run, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.limits.garbage import uncollected
 from distlab.grade.reports.result import Break, PartResult, Problem, PromiseResult, State
+from distlab.grade.reports.sources import Source, label
 from distlab.grade.runs.blame import blamed, last_returned
 from distlab.grade.runs.crashes import CrashedRuns
 from distlab.grade.runs.exhaustive import Searched, search
@@ -100,6 +101,8 @@ class Grading:
         self._broken: dict[str, Found] = {}
         self._shown: dict[str, Break] = {}
         """Code of a broken promise -> its explained break."""
+        self._sources: dict[str, Source] = {}
+        """Label of a test -> its kind."""
         self._like: dict[str, str] = {}
         """Code of a broken promise -> story and name of the known bug that the program behaves like."""
         self._crashes = CrashedRuns(part, len(part.schedules) + self.runs, tested_by_schedules(lab))
@@ -146,7 +149,7 @@ class Grading:
 
     def _look_everywhere(self, first: str) -> None:
         if (problem := self._import_problem()) is not None:
-            self._decide_all(problem, "when it was imported", None)
+            self._decide_all(problem, self._label(Source.IMPORT), None)
         else:
             for found, scenario in self.scenarios() if first else ():
                 if found == first:
@@ -174,6 +177,7 @@ class Grading:
             if not self._is_open():
                 break
             self._more += 1
+            self._sources[found] = Source.SCHEDULE
             self._look(found, scenario)
 
     def _look_at_random_runs(self) -> None:
@@ -201,14 +205,22 @@ class Grading:
     def _schedules(self) -> Iterator[tuple[str, Scenario]]:
         if self.part.cluster is not None:
             for schedule in self.part.schedules:
-                yield f"directed: {schedule.name}", schedule.scenario
+                yield self._label(Source.SCHEDULE, schedule.name), schedule.scenario
 
     def _sweep(self) -> Iterator[tuple[str, Scenario]]:
         if self.part.cluster is not None and self.part.generate is not None:
             for number in range(1, self.runs + 1):
-                yield f"run {number}", random_scenario(self.lab, self.part, self.seed, number)
+                found = self._label(Source.RANDOM_RUN, number)
+                yield found, random_scenario(self.lab, self.part, self.seed, number)
             for number in self._of_seed_1():
-                yield f"run {number} of seed 1", random_scenario(self.lab, self.part, 1, number)
+                found = self._label(Source.FIXED_RUN, number)
+                yield found, random_scenario(self.lab, self.part, 1, number)
+
+    def _label(self, source: Source, name: str | int = "") -> str:
+        """Make the label of a test, and record its kind for the result."""
+        found = label(source, name)
+        self._sources[found] = source
+        return found
 
     def _of_seed_1(self) -> list[int]:
         """Numbers of the runs that show known bugs, and that this seed and budget would leave out."""
@@ -244,7 +256,7 @@ class Grading:
                 if promise.code in self._broken:
                     break
                 self._judged[promise.code] += 1
-                found = f"exam: {unit_test.name}"
+                found = self._label(Source.UNIT_TEST, unit_test.name)
                 # An exam without a node must not tell the story of the one before.
                 Bench.latest = None
                 try:
@@ -296,7 +308,7 @@ class Grading:
             promise = next((p for p in self._open() if p.code == exhaustive.promise), None)
             if promise is None:
                 continue
-            found = f"exhaustive: {exhaustive.name}"
+            found = self._label(Source.EXHAUSTIVE, exhaustive.name)
             try:
                 searched = search(self.part, self.solution, exhaustive)
             except (HarnessBug, ScenarioError):
@@ -375,7 +387,7 @@ class Grading:
         run = performance.run
         assert run is not None
         if self.solution.is_sandboxed:
-            self._hidden_state.offer(found, scenario, performance)
+            self._hidden_state.offer(found, scenario, performance, self._sources.get(found))
         if finds_points:
             self._one_more_fault.note(found, performance)
             self._redelivery.note(found, performance, self._one_more_fault.targets(run))
@@ -496,6 +508,7 @@ class Grading:
             found = self._broken[promise.code].shown
         unseen = tuple(sorted(self._unseen[promise.code]))
         if found is not None:
+            found = msgspec.structs.replace(found, found_in=self._sources.get(found.found))
             state = found.problem.state if found.problem is not None else State.FAILED
             unseen = ()
         elif unseen or not self._judged[promise.code]:

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from distlab.grade.lab import Lab, Part
 from distlab.grade.reports.result import LabResult, PartResult, Report, State
+from distlab.grade.reports.sources import Source, label
 from distlab.grade.runs.known_failures import tested_by_schedules
 from distlab.grade.solution import written
 
@@ -49,7 +50,7 @@ def choose_integration_tests(lab: Lab, part: Part, events: Mapping[str, int]) ->
     Short schedules come first, and those that are known to expose bugs.
     """
     tested = tested_by_schedules(lab)
-    names = [f"directed: {schedule.name}" for schedule in part.schedules]
+    names = [label(Source.SCHEDULE, schedule.name) for schedule in part.schedules]
 
     def cost_per_promise(position: int) -> float:
         return events[names[position]] / (1 + len(tested.get(names[position], ())))

@@ -18,6 +18,7 @@ from msgspec import Struct
 from distlab.core.errors import HarnessBug
 from distlab.grade.lab import Lab, Part, Schedule
 from distlab.grade.limits.copies import HAS_COPIES, Copy
+from distlab.grade.reports.sources import Source, label
 from distlab.grade.runs.known_failures import KnownFailure, listed
 from distlab.grade.runs.perform import judge, perform
 from distlab.grade.solution import NoSuchThing, Solution, load_mutant, load_solution
@@ -70,7 +71,7 @@ def likeness(lab: Lab, part: Part, solution: Solution) -> Likeness:
     except Crashed:
         return Likeness()
     first = {
-        code: f"directed: {schedule.name}"
+        code: label(Source.SCHEDULE, schedule.name)
         for schedule, broken in reversed(list(zip(part.schedules, said, strict=True)))
         for code in broken
     }

@@ -11,6 +11,7 @@ from distlab.grade.failures.counterexample import trace_file
 from distlab.grade.lab import Part, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.reports.result import PromiseResult, State
+from distlab.grade.reports.sources import Source, label
 from distlab.grade.solution import Solution
 from distlab.trace import Kind
 from distlab.trace.files import read
@@ -24,7 +25,7 @@ def printed(part: Part, solution: Solution, promise: PromiseResult) -> list[str]
     if promise.broken is None or promise.state in (State.STUCK, State.NOT_STARTED):
         return []
     unit_tests = {
-        f"exam: {unit_test.name}": unit_test
+        label(Source.UNIT_TEST, unit_test.name): unit_test
         for each in part.promises
         for unit_test in each.unit_tests
     }

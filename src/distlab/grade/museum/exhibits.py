@@ -23,7 +23,7 @@ from distlab.grade.lab import Lab, Mutant, Part, UnitTest
 from distlab.grade.limits.copies import in_copy
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.museum.difference import ADDED, GONE, ORIGINAL, Change, differences
-from distlab.grade.reports.result import found_by
+from distlab.grade.reports.sources import found_by
 from distlab.grade.runs.perform import judge
 from distlab.grade.selfcheck.witnesses import load_witness
 from distlab.grade.solution import Solution, load_lab, load_mutant, load_solution
@@ -201,4 +201,4 @@ def _said_by_a_unit_test(part: Part, mutant: Mutant, solution: Solution) -> list
 
 
 def _found(unit_test: UnitTest) -> tuple[str, str]:
-    return "Found by", f"exam: {unit_test.name}"
+    return "Found by", f"unit test: {unit_test.name}"

@@ -18,6 +18,7 @@ import msgspec
 from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.together import failing_together
 from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
+from distlab.grade.reports.sources import found_by
 
 _FAILED = (State.FAILED, State.NOT_STARTED)
 
@@ -172,7 +173,9 @@ def in_words(promise: PromiseResult) -> str:
     if broken.expected or broken.got:
         lines += [f"expected: {broken.expected}", f"got: {broken.got}"]
     if broken.found:
-        lines.append(f"found: {broken.found}" + (f", {broken.size}" if broken.size else ""))
+        lines.append(
+            f"found: {found_by(broken.found)}" + (f", {broken.size}" if broken.size else "")
+        )
     frames = broken.decisive or (broken.problem.frames if broken.problem else ())
     lines += [f"{frame.file}:{frame.line}: {frame.code}" for frame in frames]
     if broken.counterexample:

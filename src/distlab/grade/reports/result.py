@@ -9,6 +9,8 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from distlab.grade.reports.sources import Source, read_label
+
 FORMAT = 1
 """Version of these structures in files."""
 
@@ -18,7 +20,7 @@ class State(StrEnum):
 
     PASSED = "passed"
     FAILED = "failed"
-    """A run or an exam breaks it."""
+    """A run or a unit test breaks it."""
     CRASHED = "crashed"
     """The program raised an exception."""
     STUCK = "stuck"
@@ -42,7 +44,7 @@ class Frame(Struct, frozen=True):
 
 
 class Problem(Struct, frozen=True):
-    """An error that ended a run or an exam without a verdict."""
+    """An error that ended a run or a unit test without a verdict."""
 
     state: State
     text: str
@@ -64,12 +66,12 @@ class Break(Struct, frozen=True):
 
     reason: str
     found: str
-    """The test that found it: ``directed: crash between vote and sync``, ``run 37``, ``exam: vectors of RFC 3720``."""
+    """The label of the test that found it (:mod:`distlab.grade.reports.sources`)."""
     expected: str = ""
     got: str = ""
     problem: Problem | None = None
     counterexample: str = ""
-    """Id of the counterexample file; empty for an exam."""
+    """Id of the counterexample file; empty for a unit test."""
     size: str = ""
     """Size of the scenario: ``3 operations and 1 fault``."""
     was: str = ""
@@ -79,17 +81,18 @@ class Break(Struct, frozen=True):
     standing: tuple[str, ...] = ()
     """For a liveness failure: the last new step of each node."""
     module: str = ""
-    """For an exam: the file that it tests."""
+    """For a unit test: the file that it tests."""
     story: tuple[str, ...] = ()
-    """For an exam of a node: what the node was told and said, oldest first."""
+    """For a unit test of a node: what the node was told and said, oldest first."""
     asked: tuple[str, ...] = ()
-    """For an exam of a function: its arguments, its result and its object's state after it, one on each line."""
+    """For a unit test of a function: its arguments, its result and its object's state after it, one on each line."""
+    found_in: Source | None = None
+    """The kind of that test. None in results of release 0.1.0 and of replays, so read :attr:`source` instead."""
 
-
-def found_by(found: str) -> str:
-    """``Break.found`` as people read it. Stored results keep the first release's word for a schedule."""
-    kind, colon, name = found.partition(":")
-    return f"schedule{colon}{name}" if kind == "directed" else found
+    @property
+    def source(self) -> Source:
+        """The kind of test that found it."""
+        return self.found_in or read_label(self.found)[0]
 
 
 def prior_name(prior: str) -> str:
@@ -105,7 +108,7 @@ class PromiseResult(Struct, frozen=True):
     points: int
     state: State
     runs: int = 0
-    """Number of runs that tested it, exams included."""
+    """Number of runs that tested it, unit tests included."""
     broken: Break | None = None
     unseen: tuple[str, ...] = ()
     """Situations that never occurred: the reason for ``UNKNOWN``."""

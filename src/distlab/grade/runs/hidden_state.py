@@ -12,6 +12,7 @@ from typing import Final
 
 from distlab.faults import Crash, Twin
 from distlab.grade.lab import Part
+from distlab.grade.reports.sources import Source
 from distlab.grade.runs.perform import Performance, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
@@ -39,10 +40,12 @@ class HiddenStateCheck:
         self._kept: list[list[tuple[str, Scenario, Performance]]] = [[] for _ in COMPARED]
         self._met = [0 for _ in COMPARED]
 
-    def offer(self, found: str, scenario: Scenario, performance: Performance) -> None:
+    def offer(
+        self, found: str, scenario: Scenario, performance: Performance, source: Source | None = None
+    ) -> None:
         """Add a run to those that the sample is drawn from."""
         crashed = any(isinstance(fault.do, (Crash, Twin)) for fault in performance.applied)
-        kind = 0 if not crashed else 1 if found.startswith("directed") else 2
+        kind = 0 if not crashed else 1 if source is Source.SCHEDULE else 2
         kept, most = self._kept[kind], COMPARED[kind]
         self._met[kind] += 1
         place = self._draws.randrange(self._met[kind])

@@ -18,7 +18,8 @@ from distlab.grade.engine.request import (
 )
 from distlab.grade.engine.runner import parts_of
 from distlab.grade.lab import Lab, Part
-from distlab.grade.reports.result import PartResult, PromiseResult, State, found_by
+from distlab.grade.reports.result import PartResult, PromiseResult, State
+from distlab.grade.reports.sources import Source, read_label
 from distlab.grade.selfcheck.verify_mutant import Kill
 from distlab.grade.selfcheck.verify_names import Naming, sample
 from distlab.grade.solution import (
@@ -159,7 +160,7 @@ def kill_matrix_page(
         "",
         "Every known bug of every lab, put into the reference solution one at a time, and graded like a",
         "student's submission. A cell says how the promise first saw the bug: *schedule* by one that was written",
-        "for it, *exam* by a vector or law, a number by that random run. Bold is the promise meant to catch it.",
+        "for it, *unit test* without a run, a number by that random run. Bold is the promise meant to catch it.",
     ]
     summary, marker, _ = before.partition(_SUMMARY)
     if marker:
@@ -203,5 +204,6 @@ def _bug(kill: Kill) -> str:
 
 def _cell(kill: Kill, code: str) -> str:
     found = kill.caught_by.get(code, "")
-    short = found_by(found).partition(":")[0].removeprefix("run ")
+    source, name = read_label(found)
+    short = name if source in (Source.RANDOM_RUN, Source.FIXED_RUN, Source.OTHER) else source.value
     return f"**{short}**" if short and code == kill.expected else short

@@ -7,8 +7,6 @@ known scenario that shows it, which is kept beside the lab and replayed by the t
 
 from __future__ import annotations
 
-import re
-
 import msgspec
 from msgspec import Struct
 
@@ -17,6 +15,7 @@ from distlab.grade.failures import counterexample
 from distlab.grade.failures.counterexample import Counterexample, DamagedCounterexample
 from distlab.grade.lab import Lab, Mutant, Part
 from distlab.grade.reports.result import PromiseResult, State
+from distlab.grade.reports.sources import Source, read_label
 from distlab.grade.runs.known_failures import KnownFailure
 from distlab.grade.runs.perform import judge, perform
 from distlab.grade.selfcheck.witnesses import load_witness, save_witness
@@ -142,7 +141,7 @@ def known_failures(lab: Lab) -> list[KnownFailure]:
     found = [
         KnownFailure(
             witness.promise,
-            witness.found if witness.found.startswith("directed") else "",
+            witness.found if read_label(witness.found)[0] is Source.SCHEDULE else "",
             witness.reason,
             mutant.name,
             mutant.story,
@@ -156,5 +155,6 @@ def known_failures(lab: Lab) -> list[KnownFailure]:
 
 def _random_run(witness: Counterexample) -> tuple[str, int] | None:
     """(part, number) of the run of seed 1 from which the witness was made, if it was."""
-    found = re.fullmatch(r"run (\d+)", witness.found)
-    return (witness.part, int(found[1])) if found and witness.seed == 1 else None
+    source, number = read_label(witness.found)
+    is_of_seed_1 = source is Source.RANDOM_RUN and witness.seed == 1
+    return (witness.part, int(number)) if is_of_seed_1 else None

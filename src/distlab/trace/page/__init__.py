@@ -17,9 +17,10 @@ from importlib.resources import files
 
 import msgspec
 
+from distlab.trace.files import Head
 from distlab.trace.page.model import Run, as_plain, set_beside
 
-__all__ = ["Run", "assets", "to_page"]
+__all__ = ["Head", "Run", "assets", "to_page"]
 
 _SCRIPTS = ("model.js", "draw.js", "steer.js")
 

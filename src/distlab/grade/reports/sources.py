@@ -1,0 +1,56 @@
+"""The kinds of tests that find a failure, and their labels in stored results.
+
+A label, such as ``directed: lost reply`` or ``run 37``, identifies a test in reports, counterexamples and witnesses.
+Labels keep the words of release 0.1.0. Only this module knows their syntax; other code uses :class:`Source`.
+"""
+
+from __future__ import annotations
+
+import re
+from enum import StrEnum
+
+
+class Source(StrEnum):
+    """The kind of test that found a failure."""
+
+    SCHEDULE = "schedule"
+    """A schedule, with or without extra faults."""
+    UNIT_TEST = "unit test"
+    EXHAUSTIVE = "exhaustive"
+    RANDOM_RUN = "random run"
+    FIXED_RUN = "fixed run"
+    """A random run of seed 1 that exposes a known bug, and is therefore part of the grading with every seed."""
+    IMPORT = "import"
+    OTHER = "other"
+
+
+_LABELS = {
+    Source.SCHEDULE: "directed: {}",
+    Source.UNIT_TEST: "exam: {}",
+    Source.EXHAUSTIVE: "exhaustive: {}",
+    Source.FIXED_RUN: "run {} of seed 1",
+    Source.RANDOM_RUN: "run {}",
+    Source.IMPORT: "when it was imported{}",
+    Source.OTHER: "{}",
+}
+"""The first label that matches decides."""
+
+
+def label(source: Source, name: str | int = "") -> str:
+    """The label of the test with this name or number."""
+    return _LABELS[source].format(name)
+
+
+def read_label(stored: str) -> tuple[Source, str]:
+    """The source and the name of the test, for stored formats that have only a label."""
+    matches = (
+        (source, re.fullmatch(pattern.format("(.*)"), stored, re.DOTALL))
+        for source, pattern in _LABELS.items()
+    )
+    return next((source, match[1]) for source, match in matches if match)
+
+
+def found_by(found: str) -> str:
+    """A label as people read it: ``schedule: lost reply``, ``unit test: empty input``, ``run 37``."""
+    source, name = read_label(found)
+    return f"{source}: {name}" if source in (Source.SCHEDULE, Source.UNIT_TEST) else found
