@@ -144,3 +144,9 @@ def test_the_old_name_of_a_labs_unit_tests_is_the_module_itself() -> None:
         "import grading.lab1_mapreduce.jobs.exams.alone as also\n"
         "from grading.lab1_mapreduce.jobs.unit_tests import alone; assert old is also is alone"
     )
+
+
+def test_a_solution_can_be_imported_from_where_it_used_to_be():
+    with pytest.warns(DeprecationWarning, match="solutions.lab0_rpc.reference"):
+        framing = import_module("grading.lab0_rpc.reference.framing")
+    assert framing.crc32c(b"123456789") == 0xE3069283

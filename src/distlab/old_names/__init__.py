@@ -7,11 +7,13 @@ of an old name issues a ``DeprecationWarning``.
 from __future__ import annotations
 
 import functools
+import re
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from importlib import import_module
 from importlib.abc import Loader
 from importlib.machinery import ModuleSpec, PathFinder
+from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any
 
@@ -31,6 +33,8 @@ class OldNames:
     ) -> ModuleSpec | None:
         if name.startswith("grading.") and "exams" in name.split("."):
             return _unit_tests_of_a_lab(name, path)
+        if path and re.fullmatch(r"grading\.\w+\.(reference|alternative)", name):
+            return _solution_of_a_lab(name, Path(next(iter(path))))
         if not name.startswith(_PACKAGE):
             return None
         short = name.removeprefix(_PACKAGE)
@@ -50,6 +54,18 @@ def _unit_tests_of_a_lab(name: str, path: Sequence[str] | None) -> ModuleSpec | 
     today = f"{sys.modules[package].__name__}.{module}"
     is_renamed = today != name and PathFinder.find_spec(today, path) is not None
     return ModuleSpec(name, _Alias(today)) if is_renamed else None
+
+
+def _solution_of_a_lab(name: str, lab: Path) -> ModuleSpec | None:
+    """The package ``grading.<lab>.reference`` or ``.alternative``, if the solution has moved to ``solutions/``."""
+    solution = name.rpartition(".")[2]
+    moved = lab.resolve().parents[1] / "solutions" / lab.name / solution
+    if any((lab / solution).glob("*.py")) or not moved.is_dir():
+        return None
+    deprecated(name, f"solutions.{lab.name}.{solution}")
+    spec = ModuleSpec(name, None, is_package=True)
+    spec.submodule_search_locations = [str(moved)]
+    return spec
 
 
 class _Alias(Loader):
