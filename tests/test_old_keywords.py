@@ -1,4 +1,4 @@
-"""Constructor keywords, methods and entry points of release 0.1.0 that had been lost."""
+"""Constructor keywords, methods, options, file names and entry points of release 0.1.0."""
 
 import os
 import subprocess
@@ -7,9 +7,20 @@ import sys
 import msgspec
 import pytest
 
+from distlab.cli.instructor.class_ import class_
+from distlab.cli.instructor.gradescope import gradescope
+from distlab.cli.instructor.verify_graders import verify_graders
+from distlab.cli.student.grade import grade
+from distlab.cli.targets import chosen
+from distlab.cli.views.failure import as_asked
 from distlab.faults import At, Crash, Plan
+from distlab.grade import costs
+from distlab.grade.classroom.course import Origin, Record
+from distlab.grade.classroom.merging import apart
 from distlab.grade.engine.request import Answer, Graded, GradePart
+from distlab.grade.lab import Lab
 from distlab.grade.live import LiveReport, LiveStage
+from distlab.grade.reports.result import Report
 from distlab.grade.runs.perform import Performance
 from distlab.grade.solution import load_lab, load_solution
 
@@ -45,3 +56,31 @@ def test_the_grading_child_runs_under_its_old_module_name(tmp_path):
     last = msgspec.json.decode((tmp_path / "answers").read_bytes().splitlines()[-1], type=Answer)
     assert isinstance(last, Graded)
     assert last.result.earned == last.result.points
+
+
+@pytest.mark.parametrize(
+    ("command", "old", "parameter"),
+    [
+        (grade, "--sealed", "sandbox"),
+        (verify_graders, "--sealed", "sandbox"),
+        (class_, "--partly-sealed", "partial_sandbox"),
+        (gradescope, "--partly-sealed", "partial_sandbox"),
+    ],
+)
+def test_commands_accept_their_old_options(command, old, parameter):
+    assert command.make_context("", [old], resilient_parsing=True).params[parameter] is True
+
+
+def test_oracle_is_the_old_name_of_the_reference_prior():
+    assert chosen("0", "A", "", 1, "own", "oracle").prior == "reference"
+    assert as_asked(Report((), "0.1.0", 1, "own", "oracle")) == ""
+    old, new = (Origin("0.1.0", "seed 1", "sealed", prior) for prior in ("oracle", "reference"))
+    assert apart(Record("ada", "ada", "", None, origins={"0A": old}), new) == []
+
+
+def test_a_labs_costs_are_read_under_their_old_file_name(tmp_path, monkeypatch):
+    file = tmp_path / "grading/lab9_old/prices.json"
+    file.parent.mkdir(parents=True)
+    file.write_text('{"A": {"syncs": 30}}')
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+    assert costs._read(Lab(number=9, name="lab9_old", title="", parts=())) == {"A": {"syncs": 30}}
