@@ -111,7 +111,7 @@ def test_the_other_student_commands_work(distlab, course):
     assert "submission.tar.gz" in distlab(course, "submit")
     assert re.search(r"ok +environment", distlab(course, "doctor"))
     assert "--lab 0" in distlab(course, "own", USAGE)
-    assert "lab0" in distlab(course, "warmup --lab 0")
+    assert "Question 1 of" in distlab(course, "warmup --lab 0")
     assert "checkout" in distlab(course, "gradescope", SETUP)
 
 
