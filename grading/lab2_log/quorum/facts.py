@@ -161,7 +161,7 @@ class Facts:
     # -- leaders ----------------------------------------------------------------------------------------------------
 
     def _leads(self, event: Event) -> None:
-        """Check RF-S1 (election safety) when a server becomes leader."""
+        """Check RF-S1 (election safety) whenever a server acts as leader."""
         term = event.what.term
         node, incarnation, first = self.leaders.setdefault(
             term, (event.node, event.incarnation, event.id)
