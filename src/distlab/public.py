@@ -42,6 +42,7 @@ FOR_LAB_AUTHORS = (
     "distlab.grade.facts",
     "distlab.grade.fault_kinds",
     "distlab.grade.lab",
+    "distlab.grade.laws",
     "distlab.grade.live",
     "distlab.grade.live_progress",
     "distlab.grade.mutants",

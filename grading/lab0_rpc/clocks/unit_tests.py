@@ -7,14 +7,12 @@ from itertools import pairwise
 from random import Random
 from typing import Any
 
-from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Check, expect, require
 from labs.lab0_rpc.protocol import Stamp
-
-LAW = settings(max_examples=80, deadline=None, database=None, derandomize=True, print_blob=False)
 
 NODES = "abc"
 STEPS = st.lists(st.tuples(st.sampled_from(NODES), st.sampled_from(("", *NODES))), max_size=8)
@@ -44,15 +42,14 @@ def pairs(
     def every_pair(solution: Solution) -> None:
         clocks = solution.module("clocks")
 
-        @LAW
-        @given(STEPS)
-        def law(steps: list[tuple[str, str]]) -> None:
+        @law(STEPS)
+        def holds(steps: list[tuple[str, str]]) -> None:
             events = _history(solution, steps)
             for i in range(len(events)):
                 for j in range(len(events)):
                     check(clocks, events, i, j)
 
-        law()
+        holds()
 
     return every_pair
 

@@ -5,14 +5,12 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
-from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
 from labs.lab0_rpc import protocol, switch
-
-LAW = settings(max_examples=80, deadline=None, database=None, derandomize=True, print_blob=False)
 
 RFC_3720 = {
     b"123456789": 0xE3069283,
@@ -63,13 +61,12 @@ def layout(solution: Solution) -> None:
 def round_trip(solution: Solution) -> None:
     framing = solution.module("framing")
 
-    @LAW
-    @given(st.integers(0, 2**64 - 1), st.binary(max_size=300))
-    def law(number: int, body: bytes) -> None:
+    @law(st.integers(0, 2**64 - 1), st.binary(max_size=300))
+    def holds(number: int, body: bytes) -> None:
         frame = protocol.Frame(number, body)
         expect(framing.unseal(framing.seal(frame)), frame, f"unseal(seal({frame}))")
 
-    law()
+    holds()
     long = protocol.Frame(1, bytes(range(256)) * 257)
     sealed = framing.seal(long)
     expect(
@@ -154,10 +151,9 @@ def wrong_length(solution: Solution) -> None:
 def hostile_bytes(solution: Solution) -> None:
     framing = solution.module("framing")
 
-    @LAW
-    @given(st.binary(max_size=60))
-    def law(data: bytes) -> None:
+    @law(st.binary(max_size=60))
+    def holds(data: bytes) -> None:
         got = _unsealed(framing, data)
         require(got is None, f"unseal({data!r})", "None", got)
 
-    law()
+    holds()

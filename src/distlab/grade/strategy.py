@@ -1,8 +1,6 @@
-"""Hypothesis strategies for plans and scenarios: for distlab's tests, and for properties that students write.
+"""Hypothesis strategies for scenarios and fault plans.
 
-A plan has a fixed number of slots, each a fault or "nothing". Removing a fault moves no other one, so examples shrink
-well. Noise comes from a seed, not from a draw for each message. Import this module where it is used: Hypothesis takes
-half a second to load.
+Import this module only where it is used, because loading Hypothesis slows down the start of a command.
 """
 
 from __future__ import annotations
@@ -21,27 +19,51 @@ from distlab.grade.scenario import Scenario
 
 _SEEDS = st.integers(0, 2**16 - 1)
 
+_DRAWN_BITS = 8
+"""Hypothesis draws integers of this size almost uniformly. Wider ones are mostly close to zero."""
+_BITS = [st.integers(0, 2**k - 1) for k in range(_DRAWN_BITS + 1)]
+
 
 class _Drawn(Random):
-    """A ``Random`` whose choices Hypothesis makes, so that :func:`~distlab.grade.draw.draw_plan`'s generators serve."""
+    """A ``Random`` whose choices Hypothesis makes, which turns a generator of scenarios into a strategy.
+
+    Hypothesis chooses the most significant bits of each number, and a seeded stream supplies the rest.
+    """
 
     def __init__(self, draw: st.DrawFn) -> None:
         super().__init__(0)
         self._draw = draw
+        self._low_bits = Random(draw(_SEEDS))
 
     def getrandbits(self, k: int, /) -> int:
-        return self._draw(st.integers(0, 2**k - 1))
+        rest = max(0, k - _DRAWN_BITS)
+        return self._draw(_BITS[k - rest]) << rest | self._low_bits.getrandbits(rest)
 
     def random(self) -> float:
-        return self._draw(st.integers(0, 2**20 - 1)) / 2**20
+        return self.getrandbits(53) / 2**53
 
     def __reduce__(self) -> Any:
-        raise TypeError("not to be copied: it draws from a running example")
+        raise TypeError("this Random draws from a running Hypothesis example and cannot be copied")
+
+
+@st.composite
+def generated(draw: st.DrawFn, generate: Callable[[Random], Scenario]) -> Scenario:
+    """The scenarios of a part's generator, with Hypothesis choosing the cluster, the operations and the faults.
+
+    The seed of the noise is drawn last, because ``target()`` varies the last choices of the best example first. It
+    then tries the same operations and faults with different message delays, losses and timeouts.
+    """
+    scenario = generate(_Drawn(draw))
+    noise = msgspec.structs.replace(scenario.noise, seed=draw(_SEEDS))
+    return msgspec.structs.replace(scenario, noise=noise)
 
 
 @st.composite
 def plans(draw: st.DrawFn, swarm: Swarm) -> Plan:
-    """Fault plans of the swarm with ``swarm.most`` slots; they heal at the horizon."""
+    """Fault plans of the swarm, which heal at its horizon.
+
+    A plan has ``swarm.most`` slots, each empty or with one fault, so shrinking one fault does not move the others.
+    """
     source = _Drawn(draw)
     faults = []
     for _ in range(swarm.most):

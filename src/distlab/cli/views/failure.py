@@ -149,7 +149,12 @@ class FailureScreen:
             kept_back = self.also if title else (self.promise.code, *self.also)
             codes = ", ".join(code for code in kept_back if code)
             text = f"this costs {codes or 'every promise'}"
-            if broken.source in (Source.SCHEDULE, Source.RANDOM_RUN, Source.FIXED_RUN):
+            if broken.source in (
+                Source.SCHEDULE,
+                Source.RANDOM_RUN,
+                Source.FIXED_RUN,
+                Source.HYPOTHESIS,
+            ):
                 text += ": what should still have happened, and what was being tested"
             lines += [styled(x, "dim") for x in wrapped(text, width, " " * 10)[:2]]
         return lines

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import gc
+import importlib
 import io
 import os
 import sys
@@ -84,6 +85,7 @@ def prepare(lab: str) -> None:
         os.dup2(nowhere.fileno(), 2)
     slowness()
     if lab:
+        importlib.import_module("distlab.grade.laws")  # Hypothesis
         with contextlib.suppress(Exception):  # each child meets it again, and can tell
             load_lab(lab)
 

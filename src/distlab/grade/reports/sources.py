@@ -20,6 +20,7 @@ class Source(StrEnum):
     RANDOM_RUN = "random run"
     FIXED_RUN = "fixed run"
     """A random run of seed 1 that exposes a known bug, and is therefore part of the grading with every seed."""
+    HYPOTHESIS = "hypothesis"
     IMPORT = "import"
     OTHER = "other"
 
@@ -30,6 +31,7 @@ _LABELS = {
     Source.EXHAUSTIVE: "exhaustive: {}",
     Source.FIXED_RUN: "run {} of seed 1",
     Source.RANDOM_RUN: "run {}",
+    Source.HYPOTHESIS: "Hypothesis example {}",
     Source.IMPORT: "when it was imported{}",
     Source.OTHER: "{}",
 }

@@ -1,0 +1,133 @@
+"""The tests of a part that need no scenario: importing its modules, unit tests and exhaustive searches."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from msgspec.structs import replace
+
+from distlab.check.verdict import Finding as Answer
+from distlab.core.errors import HarnessBug, ScenarioError
+from distlab.grade.engine.findings import Findings
+from distlab.grade.failures.explain import Found, as_break
+from distlab.grade.lab import Part, Promise, UnitTest
+from distlab.grade.limits.cpu_limit import Stuck
+from distlab.grade.reports.result import Break, Problem
+from distlab.grade.reports.sources import Source
+from distlab.grade.runs.blame import last_returned
+from distlab.grade.runs.exhaustive import Searched, search
+from distlab.grade.runs.perform import definition, judge, perform, problem_of, with_last_answer
+from distlab.grade.solution import Solution, root
+from distlab.grade.unit_tests import Bench, last_story
+
+
+def import_problem(part: Part, solution: Solution) -> Problem | None:
+    """Import the part's modules. Returns the first error, or None."""
+    for module in filter(solution.has, part.modules):
+        try:
+            with solution.limited():
+                solution.module(module)
+        except (Exception, SystemExit, Stuck) as error:
+            problem = problem_of(error, solution, again=partial(Solution.module, name=module))
+            if problem is None:
+                raise
+            return problem
+    return None
+
+
+def run_unit_tests(promise: Promise, solution: Solution, findings: Findings, explain: bool) -> None:
+    """Run the promise's unit tests until one fails. With ``explain``, also find the function that failed."""
+    for unit_test in promise.unit_tests:
+        if promise.code in findings.broken:
+            break
+        findings.judged[promise.code] += 1
+        found = findings.label(Source.UNIT_TEST, unit_test.name)
+        Bench.latest = None  # a test without a node must not show the events of the previous test
+        try:
+            with solution.limited(solution.unit_test_limit(unit_test)):
+                verdict = unit_test.check(solution)
+        except (HarnessBug, ScenarioError):
+            raise
+        except (Exception, SystemExit, Stuck) as error:
+            problem = problem_of(error, solution, again=unit_test.check)
+            if problem is None:
+                raise
+            problem = with_last_answer(problem, solution, unit_test.check)
+            shown = _located(Break(problem.text, found, problem=problem), unit_test, solution)
+            findings.broken[promise.code] = Found(shown)
+        else:
+            if verdict.finding is Answer.UNKNOWN:  # never counted as kept
+                findings.unseen[promise.code].add(f"{unit_test.name} ({verdict.reason})")
+            elif verdict.is_broken:
+                shown = _located(as_break(verdict, found), unit_test, solution)
+                if explain:
+                    shown = _with_last_call(shown, unit_test, solution)
+                findings.broken[promise.code] = Found(shown)
+
+
+def _located(shown: Break, unit_test: UnitTest, solution: Solution) -> Break:
+    file = relative_source(solution, unit_test.module) if unit_test.module else ""
+    return replace(shown, module=file, story=last_story())
+
+
+def _with_last_call(shown: Break, unit_test: UnitTest, solution: Solution) -> Break:
+    """Add the student's function that the test called last, and its arguments unless the test has a node's events."""
+    asked = last_returned(solution, unit_test.check)
+    if asked is None:
+        return shown
+    known = () if shown.story else asked.account
+    return replace(shown, decisive=definition(asked.function, solution), asked=known)
+
+
+def run_searches(part: Part, solution: Solution, findings: Findings) -> None:
+    """Run the exhaustive searches of the promises that are not broken yet."""
+    for exhaustive in part.exhaustive:
+        promise = next((p for p in findings.unbroken() if p.code == exhaustive.promise), None)
+        if promise is None:
+            continue
+        found = findings.label(Source.EXHAUSTIVE, exhaustive.name)
+        try:
+            searched = search(part, solution, exhaustive)
+        except (HarnessBug, ScenarioError):
+            raise
+        except (Exception, SystemExit, Stuck) as error:
+            problem = problem_of(
+                error, solution, again=partial(search, part, exhaustive=exhaustive)
+            )
+            if problem is None:
+                raise
+            findings.broken[promise.code] = Found(Break(problem.text, found, problem=problem))
+            continue
+        if searched.answer is Answer.UNKNOWN:
+            findings.unseen[promise.code].add(
+                f"{exhaustive.name}, searched whole ({searched.reason})"
+            )
+            continue
+        findings.judged[promise.code] += 1
+        if searched.answer is Answer.BROKEN:
+            findings.broken[promise.code] = _as_run(part, solution, promise, found, searched)
+
+
+def _as_run(
+    part: Part, solution: Solution, promise: Promise, found: str, searched: Searched
+) -> Found:
+    """Convert a violation that a search found, by running and judging its scenario like any other."""
+    assert searched.result is not None
+    if searched.scenario is not None:
+        performance = perform(part, solution, searched.scenario)
+        if (problem := performance.problem) is not None:
+            return Found(Break(problem.text, found, problem=problem), searched.scenario)
+        verdict = judge(promise, performance)
+        if verdict.is_broken:
+            size = f"{len(searched.result.trace)} steps, the fewest there can be"
+            shown = replace(as_break(verdict, found), size=size)
+            return Found(shown, searched.scenario, promise, is_smallest=True)
+    # The judge accepts the run, because the violated invariant is about state that is not visible from outside.
+    steps = "; ".join(map(str, searched.result.trace))
+    return Found(Break(searched.reason, found, got=steps))
+
+
+def relative_source(solution: Solution, module: str) -> str:
+    """The module's file, relative to the project if it is inside."""
+    file = solution.source_of(module)
+    return str(file.relative_to(root())) if file.is_relative_to(root()) else str(file)

@@ -1,0 +1,91 @@
+"""The Hypothesis stage of a grading: Hypothesis draws scenarios and steers them towards rare situations.
+
+Each run gets a score, which is passed to ``hypothesis.target``. A fault effect scores more the fewer of the earlier
+runs had it, and each situation that a promise needs adds a fixed amount. After ten examples, Hypothesis uses the rest
+of the budget to vary the example with the highest score.
+
+A failure is not reported to Hypothesis, because the other promises must still be judged. The grader minimizes it later,
+like a failure from any other stage.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Callable, Mapping
+
+from distlab.grade.lab import Lab, Part, Run
+from distlab.grade.scenario import Scenario
+from distlab.sim import stream
+
+EXAMPLES = 16
+"""The number of scenarios in a part's normal budget."""
+
+SHARE = 5
+"""The examples replace up to one in this many of the part's random runs."""
+
+SITUATION_SCORE = 100
+FAULT_EFFECT_SCORE = 1_000
+"""The score of an effect that no earlier run had. If n runs had it, it scores 1/(n + 1) of this."""
+
+
+class _Stop(BaseException):
+    """Ends the stage. Hypothesis would treat an ``Exception`` as a failing example, and run it again."""
+
+
+def budget(part: Part, runs: int) -> int:
+    """The number of examples that go with this number of random runs."""
+    if part.generate is None or part.cluster is None or not part.runs:
+        return 0
+    return math.ceil(EXAMPLES * runs / part.runs)
+
+
+def rarity(part: Part, run: Run, seen: Mapping[str, int]) -> int:
+    """The score of a run. ``seen`` has the number of earlier runs for each fault effect."""
+    effects = (effect for effect, times in run.tally.items() if times)
+    score = sum(FAULT_EFFECT_SCORE // (1 + seen.get(effect, 0)) for effect in effects)
+    for situation in {s.name: s for promise in part.promises for s in promise.needs}.values():
+        with contextlib.suppress(Exception):  # it may assume that its promise holds in the run
+            score += SITUATION_SCORE * bool(situation.seen(run))
+    return score
+
+
+def explore(
+    lab: Lab, part: Part, seed: int, examples: int, test: Callable[[Scenario], int | None]
+) -> None:
+    """Call ``test`` with at most ``examples`` different scenarios. It returns a score, or None to end the stage."""
+    if not examples:
+        return
+    # Most commands do not need Hypothesis, which is slow to import.
+    from hypothesis import Phase, target
+
+    from distlab.grade.laws import law
+    from distlab.grade.strategy import generated
+
+    assert part.generate is not None
+    scores: dict[bytes, int] = {}
+    errors: list[Exception] = []
+
+    @law(
+        generated(part.generate),
+        examples=examples,
+        seed=stream(seed, "hypothesis", lab.name, part.code).getrandbits(64),
+        phases=(Phase.generate, Phase.target),
+    )
+    def check(scenario: Scenario) -> None:
+        key = scenario.to_json()
+        if key not in scores:
+            try:
+                score = test(scenario)
+            except Exception as error:
+                errors.append(error)
+                raise _Stop from None
+            if score is None:
+                raise _Stop
+            scores[key] = score
+        target(scores[key])
+
+    with contextlib.suppress(_Stop):
+        check()
+    if errors:
+        raise errors[0]
