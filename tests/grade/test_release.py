@@ -16,6 +16,7 @@ from distlab.core.errors import DistlabError
 from distlab.core.overlay import code_of, is_there, overlay, packed, text_of
 from distlab.grade.publish.release import MANIFEST, STUB, Leak, leaks, release_tree
 from distlab.grade.publish.release_pages import released
+from distlab.grade.sandbox.confine import hindrance
 
 PROJECT = Path(__file__).resolve().parents[2]
 
@@ -311,3 +312,9 @@ def test_what_classroom_50_runs_writes_all_fields_and_names_an_unpacked_solution
         "owner": "ada", "submission": "submit/1", "commit": "c", "release": "r", "review": "c",
         "score": 15, "max-score": 15,
     }  # fmt: skip
+
+
+@pytest.mark.skipif(bool(hindrance()), reason="this machine has no sandbox")
+def test_the_packed_reference_can_be_graded_in_the_sandbox(tree, tmp_path: Path) -> None:
+    options = ("--lab", "0", "--part", "a", "--solution", "reference", "--runs", "5", "--sandbox")
+    assert "15/15" in run(lay_out(tree, tmp_path), "grade", *options)

@@ -6,7 +6,14 @@ from pathlib import Path
 import pytest
 
 from distlab.grade.engine.grading import Grading
-from distlab.grade.solution import load_lab, load_solution, load_whole, solutions_folder, unwritten
+from distlab.grade.solution import (
+    layers_of,
+    load_lab,
+    load_solution,
+    load_whole,
+    solutions_folder,
+    unwritten,
+)
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -109,3 +116,12 @@ def test_solutions_are_found_in_every_layout(tmp_path: Path) -> None:
     (lab / "reference").mkdir()
     (lab / "reference/echo.py").touch()
     assert solutions_folder("lab0_rpc", tmp_path) == lab
+
+
+def test_the_oracle_directory_of_an_older_lab_is_still_used(tmp_path: Path, monkeypatch) -> None:
+    lab = load_lab("0")
+    (oracle := tmp_path / "grading/lab0_rpc/oracle").mkdir(parents=True)
+    (oracle / "framing.py").touch()
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+    pins = layers_of(lab, lab.part("B"), "own", "oracle").pins
+    assert (pins["framing"].parent, pins["echo"].parent.name) == (oracle, "reference")

@@ -355,7 +355,10 @@ def _pins(lab: Lab, part: Part, prior: str) -> dict[str, Path]:
     if prior == "own":
         files = {m: solutions / "reference" / f"{m}.py" for m in sorted(others - written(lab))}
         return {module: file for module, file in files.items() if is_there(file)}
-    return {module: solutions / "reference" / f"{module}.py" for module in sorted(others)}
+    files = {module: solutions / "reference" / f"{module}.py" for module in sorted(others)}
+    # A lab that was written for distlab 0.1 may have simpler versions of these modules in ``oracle/``.
+    simpler = {module: _grading(lab.name) / "oracle" / f"{module}.py" for module in files}
+    return files | {module: file for module, file in simpler.items() if is_there(file)}
 
 
 def find_mutant(lab: Lab, name: str) -> Mutant:

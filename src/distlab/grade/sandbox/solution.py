@@ -90,13 +90,15 @@ def load_sandboxed(
     """Like :func:`~distlab.grade.solution.load_solution`, with the solution in another process."""
     layers = layers_of(lab, part, name, prior)
     given = [f"{lab.package}.{file.stem}" for file in layers.given.glob("*.py")]
+    packs = [] if name == "own" else [folder.with_suffix(".pack") for folder in layers.folders]
+    readable = (layers.given, *layers.folders, *packs)
     prepare = Prepare(
         package=lab.package,
         given=tuple(given),
         folders=tuple(map(str, (layers.given, *layers.folders))),
         students=tuple(map(str, layers.folders)),
         pins={module: str(file) for module, file in layers.pins.items()},
-        readable=tuple(str(f) for f in (layers.given, *layers.folders) if f.exists()),
+        readable=tuple(str(path) for path in readable if path.exists()),
         mutant=(lab.name, part.code, name) if name.startswith(CHANGED) else (),
     )
     outside = Outside(prepare)
