@@ -122,6 +122,9 @@ PARTS = (
                         output_unit_tests.partition_values,
                         "partition",
                     ),
+                    unit_test(
+                        "the partition of any key", output_unit_tests.partition_law, "partition"
+                    ),
                     unit_test("rows without keys", output_unit_tests.rows_are_dealt, "map_side"),
                 ),
             ),

@@ -42,7 +42,10 @@ PART_G1 = Part(
             "every partition goes to exactly one member that subscribes to its topic",
             2,
             "one-share",
-            unit_tests=(unit_test("everything goes to exactly one", assignors.exactly_once),),
+            unit_tests=(
+                unit_test("everything goes to exactly one", assignors.exactly_once),
+                unit_test("any group", assignors.exactly_once_law),
+            ),
         ),
         Promise(
             "CG-S5",

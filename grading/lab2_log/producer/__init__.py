@@ -113,6 +113,7 @@ PART = Part(
                 "partitioner",
                 hashes=client.murmur_values,
                 partitions_of_keys=client.places_of_keys,
+                the_partition_of_any_key=client.partition_law,
                 a_key_does_not_move=client.only_where_somebody_leads,
                 to_the_one_named=records.to_the_one_named,
             ),

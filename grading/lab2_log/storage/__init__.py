@@ -7,7 +7,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log.storage import cluster, generate, judges, schedules
-from grading.lab2_log.storage.unit_tests import storage, truncation
+from grading.lab2_log.storage.unit_tests import segments, storage, truncation
 
 PAGE = "labs/lab2.md"
 
@@ -78,6 +78,7 @@ PART_A = Part(
                 unit_test(
                     "a gap before the active segment", storage.cleaned_at_its_end, code="LOG-S3"
                 ),
+                unit_test("any requests and crashes", segments.matches_model, code="LOG-S3"),
             ),
         ),
         Promise(

@@ -74,6 +74,7 @@ PART_B = Part(
             needs=(CONTENDED, OWED, CHANGED),
             unit_tests=(
                 unit_test("vectors that tell DRF from other rules", unit_tests.dominant_shares),
+                unit_test("any container sizes", unit_tests.dominant_shares_law),
                 unit_test("much ends between two heartbeats", unit_tests.much_between_two_beats),
             ),
         ),

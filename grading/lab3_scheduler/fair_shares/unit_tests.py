@@ -6,6 +6,9 @@ from collections.abc import Callable
 from random import Random
 from typing import Any
 
+from hypothesis import strategies as st
+
+from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
 from grading.lab3_scheduler.fair_shares.judges.oracle import share, total_of
@@ -34,32 +37,51 @@ NEAR_TIES: tuple[Case, ...] = (
 def dominant_shares(solution: Solution) -> None:
     """Two users share a node as dominant resource fairness has it, container by container."""
     for total, needs, expected in (*CASES, *NEAR_TIES):
-        queues = (Queue("root"), *(Queue(name, "root") for name in needs))
-        scheduler = solution.module("fair").FairScheduler(queues)
-        scheduler.add_node(NodeView("node", Resources(*total)))
-        for name, need in needs.items():
-            scheduler.add_app(f"app of {name}", name)
-            scheduler.ask(f"app of {name}", [Ask(Resources(*need), 1000)])
-        got = dict.fromkeys(needs, 0)
-        whole = Resources(*total)
-        for grant in scheduler.allocate("node", 0):
-            name = grant.app.removeprefix("app of ")
-            used = {n: Resources(*needs[n]).times(got[n]) for n in needs}
-            free = whole.minus(total_of(used.values()))
-            for n in needs:
-                is_earlier = share(used[n], whole) < share(used[name], whole)
-                require(
-                    not (is_earlier and Resources(*needs[n]).fits(free)),
-                    f"of {whole}, with {needs} and {got} so far, {name} gets the next one",
-                    n,
-                    name,
-                )
-            got[name] += 1
         expect(
-            tuple(got.values()),
+            _fill_node(solution, total, needs),
             expected,
-            f"of {whole}, users whose containers need {needs} (memory, vcores) get",
+            f"of {Resources(*total)}, users whose containers need {needs} (memory, vcores) get",
         )
+
+
+def dominant_shares_law(solution: Solution) -> None:
+    """For any node and any container sizes, the next container goes to the user with the smallest dominant share."""
+    totals = st.tuples(st.integers(8, 40), st.integers(8, 40))
+    sizes = st.lists(st.tuples(st.integers(1, 8), st.integers(1, 8)), min_size=2, max_size=4)
+
+    @law(totals, sizes, examples=30)
+    def holds(total: tuple[int, int], needs: list[tuple[int, int]]) -> None:
+        _fill_node(solution, total, dict(zip("ABCD", needs, strict=False)))
+
+    holds()
+
+
+def _fill_node(
+    solution: Solution, total: tuple[int, int], needs: dict[str, tuple[int, int]]
+) -> tuple[int, ...]:
+    """Let the users share one node, and check each grant. Returns the number of containers of each user."""
+    queues = (Queue("root"), *(Queue(name, "root") for name in needs))
+    scheduler = solution.module("fair").FairScheduler(queues)
+    scheduler.add_node(NodeView("node", Resources(*total)))
+    for name, need in needs.items():
+        scheduler.add_app(f"app of {name}", name)
+        scheduler.ask(f"app of {name}", [Ask(Resources(*need), 1000)])
+    got = dict.fromkeys(needs, 0)
+    whole = Resources(*total)
+    for grant in scheduler.allocate("node", 0):
+        name = grant.app.removeprefix("app of ")
+        used = {n: Resources(*needs[n]).times(got[n]) for n in needs}
+        free = whole.minus(total_of(used.values()))
+        for n in needs:
+            is_earlier = share(used[n], whole) < share(used[name], whole)
+            require(
+                not (is_earlier and Resources(*needs[n]).fits(free)),
+                f"of {whole}, with {needs} and {got} so far, {name} gets the next one",
+                n,
+                name,
+            )
+        got[name] += 1
+    return tuple(got.values())
 
 
 def much_between_two_beats(solution: Solution) -> None:

@@ -101,6 +101,7 @@ PART_B2 = Part(
             needs=(LATE, AGAIN, MERGED, NEGATIVE),
             unit_tests=(
                 unit_test("which windows an event has", window_unit_tests.assignment, "windows"),
+                unit_test("the windows of any event", window_unit_tests.assignment_law, "windows"),
             ),
         ),
         Promise(

@@ -52,6 +52,7 @@ PARTS = (
                     unit_test("what is dealt, and how evenly", unit_tests.laws, "partitioners"),
                     unit_test("where senders begin", unit_tests.beginnings, "partitioners"),
                     unit_test("numbers as keys", unit_tests.numbers_as_keys, "partitioners"),
+                    unit_test("key_by with any keys", unit_tests.key_by_law, "partitioners"),
                     unit_test("several hot keys", unit_tests.by_load, "partitioners"),
                     unit_test("several outputs", unit_tests.by_its_tag, "task"),
                 ),

@@ -6,9 +6,12 @@ from collections import Counter
 from functools import partial
 from random import Random
 
+from hypothesis import strategies as st
+
 from distlab.core import MS, Address, Message
 from distlab.core.effects import Sent
 from distlab.grade.costs import entries_with_tables
+from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, expect, require
 from grading.lab5_streaming.flow.judges import SPARE
@@ -134,6 +137,25 @@ def numbers_as_keys(solution: Solution) -> None:
                 [key_group(key) * targets // MAX_PARALLELISM],
                 f"key_by of the key {key}, a number, to {targets}",
             )
+
+
+def key_by_law(solution: Solution) -> None:
+    """For any batch, key_by sends each record to the owner of its key group, and keeps the order of the records."""
+    make = solution.module("partitioners").partitioner
+    any_key = st.integers(-5, 300) | st.text("abé7", max_size=3)
+
+    @law(st.lists(any_key, min_size=1, max_size=12), st.integers(1, 9), examples=30)
+    def holds(keys: list[int | str], targets: int) -> None:
+        numbers = tuple(range(len(keys)))
+        wanted: dict[int, list[int]] = {}
+        for key, number in zip(keys, numbers, strict=True):
+            wanted.setdefault(key_group(key) * targets // MAX_PARALLELISM, []).append(number)
+        dealt = make("key_by", 0, targets).deal(Records(tuple(keys), numbers, numbers), Random(1))
+        got = {target: list(share.values) for target, share in dealt.items() if share.values}
+        why = f"key_by sent the records with the keys {keys} to the wrong ones of {targets} subtasks, or reordered them"
+        expect(got, wanted, why)
+
+    holds()
 
 
 def by_load(solution: Solution) -> None:

@@ -10,7 +10,10 @@ from itertools import accumulate, pairwise
 from random import Random
 from typing import Any
 
+from hypothesis import strategies as st
+
 from distlab.grade.lab import UnitTest
+from distlab.grade.laws import law
 from distlab.grade.smaller import without_chunks
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Wrong, require, unit_test
@@ -120,6 +123,25 @@ def _walks(view: View, versions: Sequence[int] = (p.ANY,), sequential: float = 0
     return unit_test("random writes", check, "tree")
 
 
+def _any_writes(view: View, versions: Sequence[int] = (p.ANY,)) -> UnitTest:
+    """A law: the tree matches its model after any sequence of writes."""
+    paths, data = st.sampled_from(PATHS), st.sampled_from(["", "1", "2"])
+    operations = st.one_of(
+        st.builds(Create, paths, data, st.booleans()),
+        st.builds(Delete, paths, st.sampled_from(versions)),
+        st.builds(SetData, paths, data, st.sampled_from(versions)),
+    )
+
+    def check(solution: Solution) -> None:
+        @law(st.lists(st.tuples(operations, st.sampled_from(SESSIONS)), max_size=25), examples=30)
+        def holds(writes: list[tuple[p.Update, int]]) -> None:
+            _compare(solution, view, [(*write, zxid) for zxid, write in enumerate(writes, 1)])
+
+        holds()
+
+    return unit_test("any writes", check, "tree")
+
+
 def _next(path: str) -> Create:
     return Create(path, sequential=True)
 
@@ -150,6 +172,7 @@ NODES = (
         ),
     ),
     _walks(_shape),
+    _any_writes(_shape),
 )
 
 VERSIONS = (
@@ -188,6 +211,7 @@ VERSIONS = (
         *(SetData("/a", "x", n) for n in range(300)),
     ),
     _walks(_numbers, versions=(p.ANY, 0, 0, 1, 2)),
+    _any_writes(_numbers, versions=(p.ANY, 0, 1, 2)),
 )
 
 SEQUENTIAL = (

@@ -6,9 +6,12 @@ import zlib
 from random import Random
 from typing import Any
 
+from hypothesis import strategies as st
+
 from distlab.check import equal_outputs
 from distlab.core import Node
 from distlab.core.solo import Solo
+from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Wrong, expect, require
 from grading.lab1_mapreduce.jobs.cluster import ODD, documents
@@ -282,3 +285,15 @@ def few_rows_of_many_tasks(solution: Solution) -> None:
         "rows in every output: not all tasks begin with the same partition",
         sizes,
     )
+
+
+def partition_law(solution: Solution) -> None:
+    """Any key, including one that is not text, goes to the partition that its CRC-32 selects."""
+    partition_of = solution.module("partition").partition_of
+
+    @law(st.binary(max_size=40), st.integers(1, 100), examples=30)
+    def holds(key: bytes, parts: int) -> None:
+        why = f"partition_of({key!r}, {parts}) must be the key's CRC-32 modulo {parts}"
+        expect(partition_of(key, parts), zlib.crc32(key) % parts, why)
+
+    holds()

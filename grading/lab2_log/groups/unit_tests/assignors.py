@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from random import Random
 
+from hypothesis import strategies as st
+
+from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import require
 from labs.lab2_log.groups import (
@@ -167,38 +170,62 @@ def claims(
 
 
 def exactly_once(solution: Solution) -> None:
-    """Everything that somebody wants goes to one who wants it, whatever the order of the members."""
+    """Every partition of a subscribed topic goes to one subscriber, whatever the order of the members."""
     random = Random(1)
     for _ in range(150):
-        members, sizes = draw(random)
-        wanted = {
-            TopicPartition(t, n)
-            for t, size in sizes.items()
-            for n in range(size)
-            if any(t in m.topics for m in members)
-        }
-        for name in ALL:
-            got = ask(solution, name, members, sizes)
-            require(
-                set(got) == {m.member for m in members},
-                f"{name}: every member has a share, if only an empty one",
-                sorted(m.member for m in members),
-                sorted(got),
-            )
-            dealt = [p for share in got.values() for p in share]
-            require(
-                len(dealt) == len(set(dealt)), f"{name}: something is given twice", "", shown(got)
-            )
-            for m in members:
-                stray = [p for p in got[m.member] if p.topic not in m.topics or p not in wanted]
-                require(not stray, f"{name}: {m.member} gets {stray[:1]}, which it does not want")
-            if name != COOPERATIVE:
-                missing = sorted(wanted - set(dealt))
-                require(not missing, f"{name}: nobody gets {missing[:1]}", "", shown(got))
-            other = ask(solution, name, list(reversed(members)), dict(reversed(sizes.items())))
-            require(
-                other == got, f"{name}: the order of the members matters", shown(got), shown(other)
-            )
+        _check_exactly_once(solution, *draw(random))
+
+
+@st.composite
+def groups(choose: st.DrawFn) -> tuple[list[Subscription], dict[str, int]]:
+    """The members of a group, with any claims of ownership, and the number of partitions of each topic."""
+    counts = choose(st.lists(st.integers(1, 12), min_size=1, max_size=3))
+    sizes = {f"t{n}": count for n, count in enumerate(counts)}
+    partitions = [TopicPartition(topic, n) for topic, size in sizes.items() for n in range(size)]
+    members = []
+    for n in range(choose(st.integers(1, 5))):
+        topics = choose(st.sets(st.sampled_from(list(sizes)), min_size=1))
+        owned = choose(st.sets(st.sampled_from(partitions), max_size=4))
+        generation = choose(st.integers(4, 5)) if owned else NO_GENERATION
+        members.append(member(f"m{n}", " ".join(sorted(topics)), owned, generation))
+    return members, sizes
+
+
+def exactly_once_law(solution: Solution) -> None:
+    @law(groups(), examples=30)
+    def holds(group: tuple[list[Subscription], dict[str, int]]) -> None:
+        _check_exactly_once(solution, *group)
+
+    holds()
+
+
+def _check_exactly_once(
+    solution: Solution, members: list[Subscription], sizes: dict[str, int]
+) -> None:
+    wanted = {
+        TopicPartition(t, n)
+        for t, size in sizes.items()
+        for n in range(size)
+        if any(t in m.topics for m in members)
+    }
+    for name in ALL:
+        got = ask(solution, name, members, sizes)
+        require(
+            set(got) == {m.member for m in members},
+            f"{name}: every member has a share, if only an empty one",
+            sorted(m.member for m in members),
+            sorted(got),
+        )
+        dealt = [p for share in got.values() for p in share]
+        require(len(dealt) == len(set(dealt)), f"{name}: something is given twice", "", shown(got))
+        for m in members:
+            stray = [p for p in got[m.member] if p.topic not in m.topics or p not in wanted]
+            require(not stray, f"{name}: {m.member} gets {stray[:1]}, which it does not want")
+        if name != COOPERATIVE:
+            missing = sorted(wanted - set(dealt))
+            require(not missing, f"{name}: nobody gets {missing[:1]}", "", shown(got))
+        other = ask(solution, name, list(reversed(members)), dict(reversed(sizes.items())))
+        require(other == got, f"{name}: the order of the members matters", shown(got), shown(other))
 
 
 def cuts_each_topic(solution: Solution) -> None:

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from hypothesis import strategies as st
+
 from distlab.core import MS, Fail, Info, Message, Ok, Ticket
 from distlab.core.effects import Done, Sent
+from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, expect, require
 from grading.lab2_log.producer.judges import hashing
@@ -142,6 +145,18 @@ def murmur_values(solution: Solution) -> None:
         number = hashing.murmur2(data)
         wanted = number - (1 << 32) if number >> 31 else number
         expect(murmur2(data), wanted, f"murmur2({data!r})", "PR-S3")
+
+
+def partition_law(solution: Solution) -> None:
+    """Any key goes to the partition that Kafka's default partitioner selects."""
+    partition_for = solution.module("partitioner").partition_for
+
+    @law(st.binary(max_size=40), st.integers(1, 100), examples=30)
+    def holds(key: bytes, count: int) -> None:
+        why = f"partition_for({key!r}, {count}) must return the same partition as Kafka"
+        expect(partition_for(key, count), hashing.partition_of(key, count), why, "PR-S3")
+
+    holds()
 
 
 def places_of_keys(solution: Solution) -> None:

@@ -6,7 +6,10 @@ from itertools import product
 from random import Random
 from typing import Any
 
+from hypothesis import strategies as st
+
 from distlab.core import Address
+from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, expect
 from grading.lab5_streaming.event_time.judges.oracle import PlainTimers
@@ -66,6 +69,30 @@ def assignment(solution: Solution) -> None:
     for before, after in MERGED:
         got = [_pair(window) for window in module.merged([Window(*pair) for pair in before])]
         expect(got, after, f"merged({before})")
+
+
+def assignment_law(solution: Solution) -> None:
+    """An event belongs to exactly the windows that contain its time, for any size, slide and offset."""
+    module = solution.module("windows")
+
+    @law(
+        st.integers(-60, 60),
+        st.integers(1, 12),
+        st.integers(1, 12),
+        st.integers(0, 11),
+        examples=40,
+    )
+    def holds(time: int, size: int, slide: int, shift: int) -> None:
+        def containing(period: int) -> list[tuple[int, int]]:
+            starts = range(time, time - size, -1)
+            return [(start, start + size) for start in starts if (start - shift) % period == 0]
+
+        arguments: tuple[int, ...] = (time, size, shift % size)
+        expect([_pair(module.tumbling(*arguments))], containing(size), f"tumbling{arguments}")
+        arguments = (time, size, slide, shift % slide)
+        expect([*map(_pair, module.sliding(*arguments))], containing(slide), f"sliding{arguments}")
+
+    holds()
 
 
 def _pair(window: Any) -> tuple[int, int]:

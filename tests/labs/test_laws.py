@@ -1,0 +1,34 @@
+"""Each Hypothesis law accepts both solutions and rejects a known bug."""
+
+import pytest
+
+import labs  # noqa: F401
+from distlab.grade.solution import load_lab, load_solution
+
+LAWS = [
+    ("1A", "the partition of any key", "hash-of-the-process"),
+    ("2A", "any requests and crashes", "file-without-name"),
+    ("2F", "the partition of any key", "abs-for-mask"),
+    ("2G1", "any group", "deals-to-everybody"),
+    ("3B", "any container sizes", "asset-fairness"),
+    ("5A1", "key_by with any keys", "modulo-parallelism"),
+    ("5B2", "the windows of any event", "remainder-for-modulo"),
+    ("6A1", "any writes", "still-owns-the-deleted"),
+]
+
+
+@pytest.mark.parametrize(("part_name", "test_name", "mutant"), LAWS)
+def test_a_law_accepts_both_solutions_and_rejects_a_mutant(part_name, test_name, mutant):
+    lab = load_lab(part_name[0])
+    part = lab.part(part_name[1:])
+    tests = [t for promise in part.promises for t in promise.unit_tests if t.name == test_name]
+
+    def is_broken(name):
+        solution = load_solution(lab, part, name)
+        return any(test.check(solution).is_broken for test in tests)
+
+    assert [*map(is_broken, ("reference", "alternative", f"mutant:{mutant}"))] == [
+        False,
+        False,
+        True,
+    ]
