@@ -71,6 +71,9 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
     share: ClassVar[float] = 1.0
     """Factor for all limits; below 1 only for tests with programs that are known to hang."""
 
+    is_suspended: ClassVar[bool] = False
+    """Whether all limits are off because a debugger is in use (:mod:`distlab.grade.limits.debugging`)."""
+
     _hanging: ClassVar[set[CodeType]] = set()
 
     def __init__(self, limit: float = RUN_LIMIT, places: Sequence[str] = ()) -> None:
@@ -91,6 +94,8 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
             self._watch.start()
             return
         self._before = signal.signal(signal.SIGVTALRM, self._tick)
+        if self.is_suspended:
+            return
         tick = TICK * slowness()
         signal.setitimer(signal.ITIMER_VIRTUAL, tick, tick)
         signal.setitimer(signal.ITIMER_PROF, self._limit + IN_C)
@@ -133,6 +138,14 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         if self._watch.jumps >= share * self._turns or spent >= share * SLOW_TURNS * self._limit:
             self._hanging.add(looping)
             raise Stuck
+
+    @classmethod
+    def suspend(cls) -> None:
+        """Turn off the current limit, and later ones until ``is_suspended`` is reset."""
+        cls.is_suspended = True
+        if HAS_TIMERS:
+            signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+            signal.setitimer(signal.ITIMER_PROF, 0)
 
     @classmethod
     def forget(cls) -> None:
