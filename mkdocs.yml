@@ -8,6 +8,7 @@ site_dir: site
 nav:
   - Home: index.md
   - Start here: start.md
+  - Test with pytest: testing.md
   - Check your system: check.md
   - Labs:
       - labs/index.md

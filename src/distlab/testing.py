@@ -5,7 +5,13 @@ A lab's ``own_test.py`` imports from here::
     SCHEDULES = [Schedule("the server dies before it answers", "B", Scenario(calls=..., plan=Plan(...)))]
     PROPERTIES = [Property("no answer is older than the last one", "B", judge)]
 
-``make own LAB=0`` says which known bugs they catch.
+So does a ``test_*.py`` file for pytest::
+
+    @given(scenarios("0B"))
+    def test_every_operation_returns(scenario):
+        run = simulate("0B", scenario)
+
+``make own LAB=0`` reports which known bugs they catch.
 """
 
 from distlab.check import History, Verdict, broken, kept
@@ -13,6 +19,7 @@ from distlab.faults import *  # noqa: F403 - the whole vocabulary of faults
 from distlab.faults import __all__ as _faults
 from distlab.grade.engine.student_tests import Property, Schedule
 from distlab.grade.lab import Run
+from distlab.grade.pytest_tests.simulation import scenarios, simulate
 from distlab.grade.scenario import Call, Scenario
 from distlab.sim import Simulation
 from distlab.trace import EVERYTHING, Event, Kind
@@ -31,5 +38,7 @@ __all__ = [  # noqa: PLE0604 - the names of the faults are strings too
     "Verdict",
     "broken",
     "kept",
+    "scenarios",
+    "simulate",
     *_faults,
 ]

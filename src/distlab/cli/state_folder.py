@@ -32,6 +32,12 @@ def own_folder() -> Path:
     return folder
 
 
+def require_writable() -> None:
+    """Check that ``.distlab`` can be written, before a minute of grading. Raises ``OSError``."""
+    write(own_folder() / "write-test", b"")
+    (own_folder() / "write-test").unlink(missing_ok=True)
+
+
 def write(file: Path, content: str | bytes) -> Path:
     """Write a file atomically; returns its path. Links are followed, and devices such as ``/dev/null`` written to."""
     data = content.encode() if isinstance(content, str) else content

@@ -76,7 +76,7 @@ from distlab.grade.solution import NoSuchThing, lab_names
 @click.option(
     "--free-days", type=click.IntRange(0), default=0, help="with --late: days that cost nothing"
 )
-@click.option("--own-tests", is_flag=True, help="extra points for own_test.py")
+@click.option("--own-tests", is_flag=True, help="extra points for students' own tests")
 @click.option("--student", default="", help="only this one, by name")
 @click.option("--anonymous", is_flag=True, help="no names in difficulties.html")
 @click.option("--lab", default="", help="only this lab")

@@ -13,17 +13,18 @@ from distlab.grade.solution import find_lab_name, root
 @click.command()
 @click.option("--lab", default="", help="which lab: 1, lab1 or lab1_mapreduce")
 def own(lab: str) -> int:
-    """Score your own test (labs/<lab>/own_test.py) by the known bugs that it catches."""
+    """Score your own tests (own_test.py, test_*.py) by the known bugs that they catch."""
     from distlab.grade.engine.runner import score_own
-    from distlab.grade.engine.student_tests import BONUS
+    from distlab.grade.engine.student_tests import BONUS, own_test_files
     from distlab.grade.lints.verdict_lint import verdict_mistakes
 
     if not lab:
         usage("which lab? Say LAB=0")
     name = find_lab_name(lab)
-    file = f"labs/{name}/own_test.py"
     with contextlib.suppress(OSError):  # scoring reports a missing or unreadable file
-        for finding in verdict_mistakes({file: (root() / file).read_bytes()}):
+        files = own_test_files(root() / "labs" / name)
+        sources = {file.relative_to(root()).as_posix(): file.read_bytes() for file in files}
+        for finding in verdict_mistakes(sources):
             click.echo(f"warning: {finding}")
     with click.progressbar(length=100, label="trying the known bugs", width=30) as bar:
         result = score_own(name, lambda done, of: bar.update(done * 100 // of - bar.pos))

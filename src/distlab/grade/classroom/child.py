@@ -22,6 +22,7 @@ from distlab.grade.classroom.own_tests import Bonus, bonus
 from distlab.grade.classroom.time_limits import grade_within
 from distlab.grade.classroom.work import Graded, Task
 from distlab.grade.engine.runner import Request, grade
+from distlab.grade.engine.student_tests import is_own_test
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.reports.result import Report
 from distlab.grade.sandbox.confine import die_with_parent, level
@@ -69,7 +70,8 @@ def main() -> int:
             for file in sorted(place.glob(".distlab/runs/*.trace.jsonl"))
             if file.stat().st_size <= LARGEST_TRACE
         }
-        tested = [lab.name for lab in report.labs if f"{lab.name}/own_test.py" in work.files]
+        with_tests = {p.partition("/")[0] for p, text in work.files.items() if is_own_test(p, text)}
+        tested = [lab.name for lab in report.labs if lab.name in with_tests]
         extra = {name: bonus(name) for name in tested if work.own_tests}
     extra = {name: Bonus(b.points, b.remark.translate(_HARMFUL)) for name, b in extra.items()}
     report = msgspec.structs.replace(clean(report), isolation=level())

@@ -25,6 +25,7 @@ from distlab.grade.classroom.seeds import Seeds
 from distlab.grade.classroom.submissions import Submission
 from distlab.grade.classroom.work import Graded, GradingFailed, Work, carry_out, decoded
 from distlab.grade.engine.runner import parts_of
+from distlab.grade.engine.student_tests import is_own_test
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.reports.result import Report
 from distlab.grade.sandbox.confine import level
@@ -43,7 +44,7 @@ class Plan(Struct, frozen=True):
     runs: int | None = None
     """Number of random runs for each part; None for the normal budget, which students have."""
     own_tests: bool = False
-    """Whether ``own_test.py`` earns extra points."""
+    """Whether students' own tests earn extra points."""
     time_limit: int = 0
     """Seconds for each submission; 0 for no limit."""
     memory_limit: int = 0
@@ -75,7 +76,8 @@ class Plan(Struct, frozen=True):
             part=self.part,
             prior=self.prior,
             runs=self.runs,
-            own_tests=self.own_tests and any(p.endswith("/own_test.py") for p in submission.files),
+            own_tests=self.own_tests
+            and any(is_own_test(*file) for file in submission.files.items()),
             time_limit=self.time_limit,
             memory_limit=self.memory_limit,
         )

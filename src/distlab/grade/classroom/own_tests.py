@@ -1,4 +1,4 @@
-"""Scores a submission's ``own_test.py`` as ``distlab own`` does, in a sandbox.
+"""Scores a submission's own tests as ``distlab own`` does, in a sandbox.
 
 The sandbox protects the machine and the submission's other points. It does not protect these extra points: a student's
 properties read whole runs, so they share a process with the scoring, and could forge it.
@@ -53,7 +53,7 @@ def bonus(lab_name: str) -> Bonus:
     try:
         return msgspec.json.decode(said, type=Bonus)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
-        return Bonus(0, "own_test.py ended its process, or did not return")
+        return Bonus(0, "the test ended its process, or did not return")
 
 
 def _wait(child: subprocess.Popen[bytes]) -> None:

@@ -154,6 +154,10 @@ def _answer(ask: Ask, tell: Callable[[Answer], None]) -> Answer:
         case ScoreOwn():
             # One message for each mutant, which takes 1 to 10 s: a longer silence would count as a hang.
             return OwnScored(score(lab, lambda done, of: tell(Progressed(done, of))))
+        case Replay(saved=saved) if saved.test is not None:
+            from distlab.grade.pytest_tests.embedded import replay_test  # imports pytest
+
+            return replay_test(lab, saved, ask.solution, ask.neighbours, progress)
     part = lab.part(ask.part)
     is_sandboxed = isinstance(ask, GradePart | TakeDigests) and ask.isolation == "sealed"
     load = load_sandboxed if is_sandboxed else load_solution

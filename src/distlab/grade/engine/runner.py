@@ -69,6 +69,8 @@ class Request(Struct, frozen=True, kw_only=True):
     """``plain``: each part in a child process; ``sealed``: with the solution in a sandboxed process of its own."""
     jobs: int = 0
     """Number of parallel children; 0 for one per processor."""
+    parts: tuple[str, ...] = ()
+    """Only the parts with exactly these codes; empty for no such restriction."""
 
 
 class Step(Struct, frozen=True):
@@ -100,7 +102,7 @@ def grade(request: Request, on_progress: Callable[[Step], None] = lambda step: N
         try:
             graded = list(zip(chosen, (future.result() for future in futures), strict=True))
             by_lab = {lab.name: [r for (of, _), r in graded if of is lab] for lab in labs}
-            if _runs_together(request):
+            if runs_together(request):
                 _run_together(children, pool, labs, by_lab, request)
         except BaseException:
             children.kill_all()
@@ -117,10 +119,22 @@ def grade(request: Request, on_progress: Callable[[Step], None] = lambda step: N
     )
 
 
-def _runs_together(request: Request) -> bool:
+def runs_together(request: Request) -> bool:
     """Whether this is a full grading of a student's parts, each on our versions of the others."""
     is_full = not request.promise and not request.schedule and request.runs is None
     return is_full and request.solution == "own" and request.prior != "own"
+
+
+def grade_together(lab: Lab, results: Sequence[PartResult], request: Request) -> list[PartResult]:
+    """The results of parts that were graded separately, with the outcome of running them together."""
+    by_lab = {lab.name: list(results)}
+    jobs = request.jobs or os.cpu_count() or 1
+    with open_children() as children, ThreadPoolExecutor(jobs) as pool:
+        try:
+            _run_together(children, pool, [lab], by_lab, request)
+        finally:
+            children.kill_all()
+    return by_lab[lab.name]
 
 
 def _run_together(
@@ -160,12 +174,14 @@ def score_own(lab_name: str, progressed: Callable[[int, int], None]) -> OwnResul
     with open_children() as children:
         answer = children.ask(ScoreOwn(lab_name), "0", progressed)
     if not isinstance(answer, OwnScored):
-        return OwnResult((), "own_test.py ended the process that ran it, or did not return")
+        return OwnResult((), "your test ended the process that ran it, or did not return")
     return answer.result
 
 
 def _parts(lab: Lab, request: Request) -> Sequence[Part]:
     parts = parts_of(lab, request.part)
+    if request.parts:
+        parts = [part for part in parts if part.code in request.parts]
     if request.promise:
         parts = [
             p for p in parts if any(q.code.lower() == request.promise.lower() for q in p.promises)

@@ -4,10 +4,14 @@
 pass them; then each mutant that they catch counts, in the parts that the test covers. A property judges the student's
 schedules, the lab's written ones and a few random runs; a schedule is judged by the student's properties and the lab's
 promises.
+
+A test in a ``test_*.py`` file counts in the same way if it calls ``simulate``: it covers the parts that it simulates,
+and it catches a mutant by failing.
 """
 
 from __future__ import annotations
 
+import re
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from importlib.util import module_from_spec, spec_from_file_location
@@ -81,6 +85,28 @@ def own_test_file(lab: Lab) -> Path:
     return root() / "labs" / lab.name / "own_test.py"
 
 
+def is_own_test(path: str, source: bytes) -> bool:
+    """Whether the file at this path below ``labs/``, such as ``lab0_rpc/test_retries.py``, is scored."""
+    name = path.rpartition("/")[2]
+    is_for_pytest = name.startswith("test_") and name.endswith(".py")
+    return path.partition("/")[2] == "own_test.py" or (
+        is_for_pytest and b"distlab" in source and re.search(rb"\bsimulate\b", source) is not None
+    )
+
+
+def own_test_files(directory: Path) -> list[Path]:
+    """The files in a lab's directory that are scored."""
+    # Imported late, because that package imports this module.
+    from distlab.grade.classroom.entries import is_passed_over
+
+    paths = {f: f.relative_to(directory.parent).as_posix() for f in directory.rglob("*test*.py")}
+    return sorted(
+        file
+        for file, path in paths.items()
+        if file.is_file() and not is_passed_over(path) and is_own_test(path, file.read_bytes())
+    )
+
+
 def score(lab: Lab, progress: Callable[[int, int], None] = lambda done, of: None) -> OwnResult:
     """Score the student's test of a lab; ``progress`` is called with (mutants tried, all mutants)."""
     try:
@@ -91,40 +117,59 @@ def score(lab: Lab, progress: Callable[[int, int], None] = lambda done, of: None
 
 def _score(lab: Lab, progress: Callable[[int, int], None]) -> OwnResult:
     file = own_test_file(lab)
-    if not file.exists():
-        where = file.relative_to(root())
-        return OwnResult((), f"there is no {where}; the lab's handout has one to begin with")
-    load_solution(lab, lab.parts[0], "reference")
-    enforce(ImportRule(file.parent, is_test=True), file)
-    try:
-        with processor_time():
-            module = _load(file)
-    except Stuck:
-        raise DoesNotReturn("the import of own_test.py") from None
-    except Exception as error:
-        return OwnResult((), f"own_test.py raises {type(error).__name__}: {error}")
-    schedules: Sequence[Schedule] = getattr(module, "SCHEDULES", ())
-    properties: Sequence[Property] = getattr(module, "PROPERTIES", ())
+    pytest_files = [found for found in own_test_files(file.parent) if found != file]
+    if not file.exists() and not pytest_files:
+        return OwnResult(
+            (),
+            f"there is no {file.relative_to(root())}; the lab's handout has one to begin with. "
+            "You can also write a test_*.py file that calls simulate(): see docs/testing.md",
+        )
+    schedules: Sequence[Schedule] = ()
+    properties: Sequence[Property] = ()
+    if file.exists():
+        load_solution(lab, lab.parts[0], "reference")
+        enforce(ImportRule(file.parent, is_test=True), file)
+        try:
+            with processor_time():
+                module = _load(file)
+        except Stuck:
+            raise DoesNotReturn("the import of own_test.py") from None
+        except Exception as error:
+            return OwnResult((), f"own_test.py raises {type(error).__name__}: {error}")
+        schedules, properties = getattr(module, "SCHEDULES", ()), getattr(module, "PROPERTIES", ())
     items: list[Schedule | Property] = [*schedules, *properties]
-    if not items:
+    if not items and not pytest_files:
         return OwnResult((), "it has neither SCHEDULES nor PROPERTIES")
     known = {part.code for part in lab.parts}
     for item in items:
         if item.part.upper() not in known:
             return OwnResult((), f"part {item.part!r} is none of {', '.join(sorted(known))}")
     addressed = {item.part.upper() for item in items}
-    parts = [part for part in lab.parts if part.code in addressed]
+    tests: dict[str, list[str]] = {}
     for solution in ("reference", "alternative"):
-        for part in parts:
-            if objection := _first_objection(lab, part, solution, schedules, properties):
-                return OwnResult((), f"the correct solution {solution!r} fails it: {objection}")
+        objections = (
+            _first_objection(lab, part, solution, schedules, properties)
+            for part in lab.parts
+            if part.code in addressed
+        )
+        objection = next(filter(None, objections), "")
+        if pytest_files and not objection:
+            objection, tests = _run_pytest(lab, pytest_files, solution)
+        if objection:
+            return OwnResult((), f"the correct solution {solution!r} fails it: {objection}")
+    parts = [part for part in lab.parts if part.code in addressed or part.code in tests]
+    if not parts:
+        return OwnResult((), f"no test calls simulate() for a part of lab {lab.number}")
     load_solution(lab, lab.parts[0], "reference")
-    mutants = [m for m in lab.mutants() if m.part in addressed and lab.part(m.part).cluster]
+    covered = {part.code for part in parts if part.cluster}
+    mutants = [mutant for mutant in lab.mutants() if mutant.part in covered]
     caught: set[str] = set()
     for number, mutant in enumerate(mutants, start=1):
-        objection = _first_objection(
-            lab, lab.part(mutant.part), f"mutant:{mutant.name}", schedules, properties
-        )
+        name, objection = f"mutant:{mutant.name}", ""
+        if mutant.part in addressed:
+            objection = _first_objection(lab, lab.part(mutant.part), name, schedules, properties)
+        if mutant.part in tests and not objection:
+            objection, _ = _run_pytest(lab, pytest_files, name, tests[mutant.part])
         if objection:
             caught.add(mutant.name)
         progress(number, len(mutants))
@@ -138,6 +183,16 @@ def _score(lab: Lab, progress: Callable[[int, int], None]) -> OwnResult:
             for part in parts
         )
     )
+
+
+def _run_pytest(
+    lab: Lab, files: Sequence[Path], solution: str, only: Sequence[str] | None = None
+) -> tuple[str, dict[str, list[str]]]:
+    """The first failure of the files' tests on a solution, or empty; and the node IDs of the tests of each part."""
+    from distlab.grade.pytest_tests.embedded import Scoring  # imports pytest
+
+    scoring = Scoring(lab, only).run(files, solution)
+    return scoring.failure, scoring.tests
 
 
 def _first_objection(

@@ -19,6 +19,19 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.solution import NoSuchThing, root
 
 
+class SavedTest(Struct, frozen=True):
+    """The student's pytest test whose assertion a counterexample breaks."""
+
+    node: str
+    """Its node ID, relative to the project."""
+    call: int
+    """Which of its calls of ``simulate`` ran the scenario, counting from 0."""
+    parameter: str
+    """The parameter that held the scenario, or empty if there is none."""
+    arguments: str | None
+    """The other arguments that Hypothesis drew, as a dictionary literal. None if they have no such form."""
+
+
 class Counterexample(Struct, frozen=True):
     """One scenario that breaks one promise."""
 
@@ -39,6 +52,8 @@ class Counterexample(Struct, frozen=True):
     digest: int = 0
     release: str = __version__
     format: int = FORMAT
+    test: SavedTest | None = None
+    """The judge of the scenario, if that is a student's test and not one of the part's promises."""
 
     @property
     def id(self) -> str:

@@ -40,7 +40,8 @@ def submission_warnings(directories: Iterable[Path]) -> list[str]:
         if (root() / "grading" / directory.name / "__init__.py").exists():
             parts = load_lab(directory.name).parts
             found += refused_imports(directory.name, {m for part in parts for m in part.modules})
-            found += _check_file(directory / "own_test.py", ImportRule(directory, is_test=True))[0]
+            for file in (directory / "own_test.py", *sorted(directory.rglob("test_*.py"))):
+                found += _check_file(file, ImportRule(directory, is_test=True))[0]
     omitted = [
         f"labs/{path.name} is not submitted, because it is outside every lab's directory"
         for path in sorted((root() / "labs").glob("[!.]*"))

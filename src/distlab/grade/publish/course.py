@@ -56,6 +56,9 @@ distlab update          # after you upgrade distlab: updates this directory and 
 Begin with [Start here](docs/start.md). `distlab --help` lists all commands.
 """
 
+_PYTEST_INI = b"[pytest]\ntestpaths = labs\naddopts = -ra\n"
+"""Makes the course directory pytest's root, so that node IDs do not depend on the working directory."""
+
 
 class NoCourse(DistlabError):
     """The installed distlab does not include the course. Exit code 3."""
@@ -89,7 +92,7 @@ def course_tree(style: Style) -> Tree:
         if path.startswith("docs/") and path.endswith(".md"):
             tree[path] = without_make(_MAKE_ONLY.sub("", content.decode())).encode()
     settings = msgspec.json.encode(Settings(style, distlab.__version__)) + b"\n"
-    return tree | {"README.md": _README, COURSE_FILE: settings}
+    return tree | {"README.md": _README, "pytest.ini": _PYTEST_INI, COURSE_FILE: settings}
 
 
 @contextlib.contextmanager

@@ -89,7 +89,8 @@ def release_tree(project: Path, through: int, style: Style = Style.GUIDED) -> Tr
             if files := sorted((solutions_folder(lab, project) / layer).glob("*.py")):
                 tree[f"grading/{lab}/{layer}.pack"] = _packed(files)
     tree |= _warmup_runs(project, labs)
-    tree["Makefile"] = released((project / "Makefile").read_text(), through, "Makefile").encode()
+    for name in ("Makefile", "pyproject.toml"):
+        tree[name] = released(tree[name].decode(), through, name).encode()
     tree |= _stubs_and_packs(
         project, [*_known_bugs(project, labs), *_telling_judges(project, tree)]
     )

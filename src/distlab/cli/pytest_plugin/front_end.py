@@ -1,0 +1,145 @@
+"""The hooks of an active plugin: they connect pytest to the graders, and show failures with the grader's views."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+from collections.abc import Generator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from distlab.cli.progress import draw_pictures, evidence_for, note_shown
+from distlab.cli.pytest_plugin.collection import GraderTest, LabDirectory, PartsFile, parts_in
+from distlab.cli.pytest_plugin.debugger import Debugger
+from distlab.cli.pytest_plugin.gradings import Gradings
+from distlab.cli.pytest_plugin.output import Failure, as_text
+from distlab.cli.targets import chosen
+from distlab.cli.views.failure import FailureScreen
+from distlab.cli.views.lab_page import LabPage
+from distlab.cli.views.overview import Overview
+from distlab.cli.views.replayed import as_report
+from distlab.grade.engine.replay import Outcome, Replayed
+from distlab.grade.pytest_tests.loading import load_all_parts, start
+from distlab.grade.pytest_tests.plugin import EXPLAINED, NOT_STARTED, StudentTests
+from distlab.grade.pytest_tests.simulation import RunFailed
+from distlab.grade.solution import NoSuchThing, lab_names, load_lab, root
+
+
+def activate(config: pytest.Config, project: Path, options: argparse.Namespace) -> None:
+    """Register the hooks for this project, before pytest imports any ``conftest.py``."""
+    patch = pytest.MonkeyPatch()
+    config.add_cleanup(patch.undo)
+    if root() != project:
+        patch.setenv("DISTLAB_ROOT", str(project))
+    try:
+        request = chosen("", "", "", options.seed, options.solution, options.prior)
+        start(request.solution, request.prior, request.seed)
+        for name in lab_names():
+            directories = (project, project / "labs", project / "labs" / name)
+            if any((directory / "conftest.py").exists() for directory in directories):
+                with contextlib.suppress(NoSuchThing):  # a mutant of another lab
+                    load_all_parts(load_lab(name))
+    except NoSuchThing as error:
+        raise pytest.UsageError(str(error)) from None
+    # The default mode would put a lab's directory on sys.path, where its files can hide installed modules.
+    config.known_args_namespace.importmode = "importlib"
+    debugger = Debugger(request)
+    config.pluginmanager.register(StudentTests(), "distlab-student-tests")
+    config.pluginmanager.register(debugger, "distlab-debugger")
+    config.pluginmanager.register(FrontEnd(Gradings(request), debugger), "distlab-graders")
+
+
+class FrontEnd:
+    """Collects the promises as tests, and reports their results."""
+
+    def __init__(self, gradings: Gradings, debugger: Debugger) -> None:
+        self._gradings, self._debugger = gradings, debugger
+        self._not_started = 0
+
+    def pytest_configure(self, config: pytest.Config) -> None:
+        config.stash[Gradings.KEY] = self._gradings
+        config.stash[Debugger.KEY] = self._debugger
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_collect_directory(
+        self, path: Path, parent: pytest.Collector
+    ) -> pytest.Collector | None:
+        if path.name in lab_names() and path.parent.resolve() == root() / "labs":
+            return LabDirectory.from_parent(parent, path=path)
+        return None
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_collect_file(
+        self, file_path: Path, parent: pytest.Collector
+    ) -> Generator[None, list[pytest.Collector], list[pytest.Collector]]:
+        collectors = yield
+        if not isinstance(parent, LabDirectory) or file_path.suffix != ".py":
+            return collectors
+        is_named = parent.session.isinitpath(file_path)
+        if parts := parts_in(parent, file_path, is_named=is_named):
+            # pytest would import a file that the command line names, but only the grader may import this one.
+            return [PartsFile.from_parent(parent, path=file_path, parts=parts)]
+        return [] if file_path.name == "own_test.py" and not is_named else collectors
+
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        for item in session.items:
+            if isinstance(item, GraderTest):
+                self._gradings.select(item.lab, item.part, is_promise=item.is_promise)
+        # With -x, grade only a few parts ahead of the test that runs.
+        self._gradings.batch = (os.cpu_count() or 1) if session.config.getoption("maxfail") else 0
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_modifyitems(
+        self, config: pytest.Config, items: list[pytest.Item]
+    ) -> None:
+        if config.getoption("maxfail"):  # these tests need the results of all parts
+            items.sort(key=lambda item: isinstance(item, GraderTest) and not item.is_promise)
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(
+        self, item: pytest.Item, call: pytest.CallInfo[None]
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        report = yield
+        if call.when != "call" or call.excinfo is None:
+            return report
+        self._not_started += item.stash.get(NOT_STARTED, False)
+        error = call.excinfo.value
+        if EXPLAINED in item.stash and report.failed:
+            screen = _failure_screen(item)
+            longrepr: Any = report.longrepr
+            if isinstance(error, RunFailed):
+                report.longrepr = Failure(screen, str(error)).longrepr(item)
+            elif hasattr(longrepr, "addsection"):
+                longrepr.addsection("counterexample", screen)
+        elif isinstance(error, Failure) and report.failed:
+            report.longrepr = error.longrepr(item)
+        return report
+
+    def pytest_sessionfinish(self, session: pytest.Session) -> None:
+        if self._not_started and session.exitstatus == pytest.ExitCode.OK:
+            session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+    def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+        report = self._gradings.report()
+        if report is not None and terminalreporter.verbosity >= 0:
+            terminalreporter.section("distlab")
+            view = LabPage(report.labs[0]) if len(report.labs) == 1 else Overview(report)
+            terminalreporter.write_line(as_text(view))
+        if self._not_started:
+            terminalreporter.write_line(
+                f"Not started: {self._not_started} of the skipped tests. They make the exit status 1.",
+                yellow=True,
+            )
+
+
+def _failure_screen(item: pytest.Item) -> str:
+    """The report on a counterexample that a student's own test has found."""
+    saved, broken = item.stash[EXPLAINED]
+    answer = Replayed(Outcome.BROKEN, broken)
+    report, lab, part, promise = as_report(load_lab(saved.lab), saved, answer)
+    note_shown(saved.id)
+    draw_pictures(part)
+    return as_text(FailureScreen(report, lab, part, promise, evidence_for(lab, part, promise)))
