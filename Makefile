@@ -12,7 +12,7 @@ quoted   = '$(subst ','\'',$(1))'
 NAMES   := LAB.lab PART.part PROMISE.promise SEED.seed GRADINGS.gradings VARIANTS.variants SEARCH.search MUTANT.mutant SLIPS.slips IDLE.idle NAMED.named SOLUTION.solution PRIOR.prior ID.id STEP.step WORLD.world \
            THROUGH.through OUT.out SECRET.secret ROSTER.roster LATE.late PENALTY.penalty EXECUTOR.executor FORMAT.format BESIDE.beside INPUT.input STYLE.style
 GIVEN    = $(strip $(foreach name,$(NAMES),$(if $(value $(basename $(name))),$(name))))
-OPTIONS  = $(foreach name,$(GIVEN),--$(subst .,,$(suffix $(name))) $(call quoted,$(value $(basename $(name)))))$(if $(KEEP), --keep)$(if $(SANDBOX)$(SEALED), --sandbox)
+OPTIONS  = $(foreach name,$(GIVEN),--$(subst .,,$(suffix $(name))) $(call quoted,$(value $(basename $(name)))))$(if $(KEEP), --keep)$(if $(FRESH), --fresh)$(if $(SANDBOX)$(SEALED), --sandbox)
 
 .DEFAULT_GOAL := help
 .PHONY: help setup demo grade watch replay show trace hint warmup own live doctor submit update docs clean moved
@@ -30,7 +30,7 @@ demo grade watch replay show trace hint warmup own live doctor submit update: .v
 # BEGIN UNRELEASED before lab 2
 demo:   ## catch a bug in Raft, grade the fix, run a live cluster
 # END UNRELEASED
-grade:  ## grade what is in labs/  [LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= SANDBOX=1]
+grade:  ## grade what is in labs/  [LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= SANDBOX=1 FRESH=1 SEARCH=10m]
 watch:  ## grade quickly on every save, last counterexample first  [LAB=]
 replay: ## run a saved counterexample on today's code  [ID= STEP=1]
 show:   ## make the page of a counterexample  [ID= BESIDE=reference]

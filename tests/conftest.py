@@ -15,6 +15,9 @@ from playwright.sync_api import Browser, sync_playwright
 # Whoever starts the tests in the background may have told them to ignore Ctrl-C, and their children would inherit that.
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
+# A test that runs `distlab grade` expects a real grading, not a stored result.
+os.environ["DISTLAB_FRESH"] = "1"
+
 # Hypothesis tries the same examples each time, and takes nobody's slowness for a failure.
 settings.load_profile("ci")
 

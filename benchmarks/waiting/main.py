@@ -68,7 +68,7 @@ def first_answer(lab: str) -> tuple[float, int]:
 
 def grading(lab: str) -> measuring.Cost:
     with tempfile.TemporaryDirectory() as folder:
-        command = [DISTLAB, "grade", "--lab", lab, "--solution", "reference"]
+        command = [DISTLAB, "grade", "--fresh", "--lab", lab, "--solution", "reference"]
         cost = measuring.cost_of(command, LIMIT, Path(folder, "log"))
     if cost.error:
         raise SystemExit(f"{lab}: {cost.error}")

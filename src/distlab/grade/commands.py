@@ -17,9 +17,9 @@ _COMMAND = re.compile(
     r"\bmake (?=(?:demo|grade|watch|replay|show|trace|hint|warmup|own|live|doctor|submit|update|docs)\b)"
 )
 _VENV = re.compile(r", with \.venv/bin/ in front|(?<![^\s`(])\.venv/bin/")
-_FLAG = re.compile(r"(?<![^\s`(])(KEEP|SANDBOX|WORKBENCH)=1\b")
+_FLAG = re.compile(r"(?<![^\s`(])(KEEP|FRESH|SANDBOX|WORKBENCH)=1\b")
 _OPTION = re.compile(
-    r"(?<![^\s`(])(LAB|PART|PROMISE|SEED|SOLUTION|PRIOR|ID|STEP|INPUT|OUT|FORMAT|BESIDE|PORT)=([^\s`:]?)"
+    r"(?<![^\s`(])(LAB|PART|PROMISE|SEED|SEARCH|SOLUTION|PRIOR|ID|STEP|INPUT|OUT|FORMAT|BESIDE|PORT)=([^\s`:]?)"
 )
 
 

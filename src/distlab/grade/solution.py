@@ -176,14 +176,20 @@ class Solution:
         """Whether the solution has this module: students may leave out files that the skeleton proposes."""
         return any((folder / f"{name}.py").exists() for folder in self.folders)
 
-    def substituted(self) -> tuple[str, ...]:
-        """The modules that were imported from ``prior`` so far, unless the solution's own file is the same."""
+    def borrowed(self) -> tuple[str, ...]:
+        """The modules that were imported from ``prior`` so far."""
+        names = sorted(Path(file).stem for file in self.others)
+        return tuple(name for name in names if f"{self.lab.package}.{name}" in sys.modules)
+
+    def substituted(self, borrowed: Sequence[str] | None = None) -> tuple[str, ...]:
+        """The borrowed modules, except those for which the solution's own file is the same."""
+        borrowed = self.borrowed() if borrowed is None else borrowed
         found = []
         for file in sorted(map(Path, self.others)):
-            own = self.source_of(file.stem)
-            is_same = own.is_file() and own.read_text(errors="replace") == text_of(file)
-            if f"{self.lab.package}.{file.stem}" in sys.modules and not is_same:
-                found.append(file.stem)
+            if file.stem in borrowed:
+                own = self.source_of(file.stem)
+                if not own.is_file() or own.read_text(errors="replace") != text_of(file):
+                    found.append(file.stem)
         return tuple(found)
 
     def has_written(self, name: str) -> bool:

@@ -79,7 +79,7 @@ def _proofs(project: Path, out: Path, tree: Tree) -> Iterator[tuple[str, list[st
 def _not_untouched(out: Path) -> list[str]:
     with tempfile.TemporaryDirectory() as folder:
         file = Path(folder, "report.json")
-        command = [sys.executable, "-m", "distlab", "grade", "--export", f"json:{file}"]
+        command = [sys.executable, "-m", "distlab", "grade", "--fresh", "--export", f"json:{file}"]
         done = subprocess.run(
             command, cwd=out, env=_environment(out), capture_output=True, text=True, check=False
         )

@@ -47,9 +47,11 @@ class PartPage:
     def render(self, width: int) -> list[Text]:
         part = self.part
         title = f"{self.lab.number}{part.code} {part.title}"
-        numbers = f"{part.earned}/{part.points}" + (
-            f"  {seconds(part.seconds)}" if part.seconds else ""
-        )
+        numbers = f"{part.earned}/{part.points}"
+        if part.reused:
+            numbers += "  reused"
+        elif part.seconds:
+            numbers += f"  {seconds(part.seconds)}"
         gap = max(2, width - len(title) - len(numbers))
         lines = [joined((title, "head"), " " * gap, (numbers, "dim"))]
         if part.fault:

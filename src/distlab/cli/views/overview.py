@@ -119,6 +119,32 @@ class NextStep:
         return []
 
 
+class Reused:
+    """View: which results come from an earlier grading. Empty if none does."""
+
+    def __init__(self, report: Report) -> None:
+        self.report = report
+
+    def render(self, width: int) -> list[Text]:
+        parts = {f"{lab.number}{p.code}": p for lab in self.report.labs for p in lab.parts}
+        graded = [name for name, part in parts.items() if not part.reused]
+        if len(graded) == len(parts):
+            return []
+        graded += [
+            f"{name} together with your other parts"
+            for name, part in parts.items()
+            if part.reused and part.together is not None and not part.together.reused
+        ]
+        reused = sum(part.reused for part in parts.values())
+        text = (
+            f"Reused {reused} of {plural(len(parts), 'result')}, because the inputs are unchanged."
+        )
+        if graded:
+            text += f" Graded now: {', '.join(graded)}."
+        text += adapt_commands(" Add FRESH=1 to grade everything again.")
+        return [*(styled(line, "dim") for line in wrapped(text, width)), Text()]
+
+
 class FailsTogether:
     """View: the introduction to a failure that appears only when the student's parts run together."""
 

@@ -24,6 +24,7 @@ import msgspec
 
 from distlab.grade.engine.deep_search import DeepSearch
 from distlab.grade.engine.grading import GUARD_RUNS, SAMPLE, Grading, quick_scenarios
+from distlab.grade.engine.inputs import InputRecorder
 from distlab.grade.engine.replay import replay
 from distlab.grade.engine.request import (
     Answer,
@@ -44,6 +45,7 @@ from distlab.grade.engine.request import (
     Replay,
     ScoreOwn,
     SearchDeeply,
+    SearchPart,
     SeedsGraded,
     TakeDigests,
     Tried,
@@ -159,7 +161,9 @@ def _answer(ask: Ask, tell: Callable[[Answer], None]) -> Answer:
 
             return replay_test(lab, saved, ask.solution, ask.neighbours, progress)
     part = lab.part(ask.part)
-    is_sandboxed = isinstance(ask, GradePart | TakeDigests) and ask.isolation == "sealed"
+    is_sandboxed = (
+        isinstance(ask, GradePart | TakeDigests | SearchPart) and ask.isolation == "sealed"
+    )
     load = load_sandboxed if is_sandboxed else load_solution
     prior = "reference" if isinstance(ask, GradeSeeds | SearchDeeply) else ask.prior
     with contextlib.closing(load(lab, part, ask.solution, prior)) as solution:
@@ -205,10 +209,13 @@ def _run(
     lab: Lab,
     part: Part,
     solution: Solution,
-    ask: GradePart | GradeSeeds | SearchDeeply | Replay | TakeDigests,
+    ask: GradePart | GradeSeeds | SearchDeeply | SearchPart | Replay | TakeDigests,
     progress: Callable[[int, int], None],
     tell: Callable[[Answer], None],
 ) -> Answer:
+    recorder = InputRecorder()
+    if isinstance(ask, GradePart | TakeDigests) and ask.records_inputs:
+        recorder.start()
     match ask:
         case GradePart():
             forbidden = None
@@ -233,6 +240,7 @@ def _run(
                 on_lost=lambda promises: tell(Lost(promises)),
             )
             result = grading.grade(on_verdict=lambda result: tell(Judged(result, grading.sample)))
+            inputs = recorder.finish(solution)
             if forbidden is not None:
                 result = msgspec.structs.replace(
                     result, refused=forbidden.told(root()), substituted=solution.substituted()
@@ -240,7 +248,7 @@ def _run(
             if result.substituted:
                 chosen = choose_integration_tests(lab, part, grading.events)
                 result = msgspec.structs.replace(result, integration_tests=chosen)
-            return Graded(result, grading.sample)
+            return Graded(result, grading.sample, inputs)
         case GradeSeeds(first=first, count=count):
             grading = Grading(lab, part, solution, keep=False, progress=progress)
             grading.run_fixed_tests()
@@ -248,12 +256,22 @@ def _run(
             return SeedsGraded({s: r for s, r in results.items() if r.earned < r.points})
         case SearchDeeply(seed=seed, seconds=seconds):
             return DeepSearch(lab, part, solution, seed, progress).run(seconds)
+        case SearchPart():
+            if ask.only:
+                promises = [p for p in part.promises if p.code.lower() == ask.only.lower()]
+                part = msgspec.structs.replace(part, promises=promises)
+            search = DeepSearch(lab, part, solution, ask.seed, progress, shard=ask.shard)
+            result = search.find_first(
+                ask.until, ask.prior, Path(ask.scratch), lambda found: tell(Judged(found, []))
+            )
+            return Graded(result, [])
         case Replay(saved=saved, neighbours=neighbours):
             return replay(lab, part, solution, saved, neighbours=neighbours, progress=progress)
         case TakeDigests():
             grading = Grading(lab, part, solution, seed=ask.seed)
             scenarios = quick_scenarios(grading, SAMPLE)
-            return Digests([(found, perform(part, solution, s).digest) for found, s in scenarios])
+            digests = [(found, perform(part, solution, s).digest) for found, s in scenarios]
+            return Digests(digests, recorder.finish(solution))
 
 
 if __name__ == "__main__":

@@ -17,16 +17,22 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
+from functools import partial
+from pathlib import Path
 from typing import NamedTuple
 
+import msgspec
 from msgspec import Struct
 
+from distlab.core.errors import HarnessBug
 from distlab.faults import Delay, Duplicate
 from distlab.grade.failures.explain import Explainer, Found, as_break
-from distlab.grade.lab import Lab, Part, Run
+from distlab.grade.failures.second_opinion import SecondOpinion
+from distlab.grade.lab import Lab, Part, Promise, Run
 from distlab.grade.limits.garbage import uncollected
-from distlab.grade.reports.result import Break
+from distlab.grade.reports.result import Break, PartResult, Problem, PromiseResult, State
 from distlab.grade.reports.sources import Source, label
+from distlab.grade.runs.blame import blamed
 from distlab.grade.runs.one_more_fault import POINTS, OneMoreFault, Point, with_added_faults
 from distlab.grade.runs.perform import Performance, judge, perform
 from distlab.grade.runs.redelivery import allows_redelivery, redeliveries
@@ -77,10 +83,12 @@ class DeepSearch:
         solution: Solution,
         seed: int,
         progress: Callable[[int, int], None] = lambda done, of: None,
+        *,
+        shard: int = 0,
     ) -> None:
         self._lab, self._part, self._solution, self._seed = lab, part, solution, seed
         self._progress = progress
-        self._random = stream(seed, "deep search", lab.name, part.code)
+        self._random = stream(seed, "deep search", lab.name, part.code, *([shard] if shard else []))
         self._schedules = [schedule for schedule in part.schedules if not schedule.is_exact]
         self._corpus: list[_Candidate] = []
         self._tried = Counter[tuple[object, ...]]()
@@ -101,11 +109,42 @@ class DeepSearch:
             findings = [(code, explainer.smaller(one)) for (code, _), one in self._found.items()]
         return SearchResult(self._runs, spent, len(self._tried), tuple(findings))
 
-    def extend_once(self) -> None:
-        """Choose a scenario, and add faults to it one run at a time."""
+    def find_first(
+        self, until: float, prior: str, scratch: Path, on_found: Callable[[PartResult], None]
+    ) -> PartResult:
+        """Search a student's program until the first finding, or until ``time.monotonic`` reaches ``until``.
+
+        Each scenario is written to ``scratch`` before it runs. ``on_found`` gets the finding before it is minimized.
+        """
+
+        def before_run(scenario: Scenario) -> bool:
+            scratch.write_bytes(msgspec.json.encode(scenario))
+            return time.monotonic() < until
+
+        part, found = self._part, None
+        with closing(SecondOpinion(self._lab, part)) as reference:
+            while found is None and time.monotonic() < until:
+                self.extend_once(before_run)
+                if self._found:
+                    _, found = self._found.popitem()
+                    assert found.scenario is not None
+                    # A scenario in which the reference fails too is not evidence against the student.
+                    if found.promise and not reference.keeps(found.promise, found.scenario)[0]:
+                        found = None
+        if found is None:
+            return PartResult(part.code, part.title, (), (), self._runs)
+        explainer = Explainer(
+            self._lab, part, self._solution, self._seed, prior, self._report_progress
+        )
+        with closing(explainer):
+            on_found(finding_as_result(part, found.promise, explainer.as_found(found), self._runs))
+            return finding_as_result(part, found.promise, explainer.smaller(found), self._runs)
+
+    def extend_once(self, before_run: Callable[[Scenario], bool] = lambda scenario: True) -> None:
+        """Choose a scenario, and add faults to it one run at a time, while ``before_run`` returns true."""
         candidate: _Candidate | None = self._choose()
         depth = self._random.randint(*ADDED_FAULTS)
-        while candidate is not None and candidate.added <= depth:
+        while candidate is not None and candidate.added <= depth and before_run(candidate.scenario):
             candidate = self._step(candidate)
 
     def _choose(self) -> _Candidate:
@@ -169,19 +208,50 @@ class DeepSearch:
     def _judge(self, candidate: _Candidate, performance: Performance) -> bool:
         """Record what the run breaks. Returns whether it keeps every promise."""
         name = f"{candidate.origin}, and {candidate.added} more faults"
-        if (problem := performance.problem) is not None:
+
+        def record_crash(problem: Problem) -> None:
             crash = Found(Break(problem.text, name, problem=problem), candidate.scenario)
             self._found.setdefault(("", _without_numbers(problem.text)), crash)
+
+        if performance.problem is not None:
+            record_crash(performance.problem)
             return False
         for promise in self._part.promises:
-            if promise.judge is not None and (verdict := judge(promise, performance)).is_broken:
+            if promise.judge is None:
+                continue
+            try:
+                verdict = judge(promise, performance)
+            except HarnessBug as error:  # the program may have given the judge invalid data
+                again = partial(self._judge_again, promise, candidate.scenario)
+                if (problem := blamed(error.__cause__ or error, self._solution, again)) is None:
+                    raise
+                record_crash(problem)
+                return False
+            if verdict.is_broken:
                 found = Found(as_break(verdict, name), candidate.scenario, promise)
                 self._found.setdefault((promise.code, _without_numbers(verdict.reason)), found)
                 return False
         return True
 
+    def _judge_again(self, promise: Promise, scenario: Scenario, solution: Solution) -> None:
+        judge(promise, perform(self._part, solution, scenario))
+
     def _report_progress(self) -> None:
         self._progress(self._runs, 0)
+
+
+def finding_as_result(
+    part: Part, promise: Promise | None, broken: Break, runs: int = 0
+) -> PartResult:
+    """A result with only the broken promise, for the failure screen. A crash is listed under the first promise."""
+    state = State.FAILED if broken.problem is None else broken.problem.state
+    if state is State.NOT_STARTED:  # in a part with full points, an unwritten branch is a crash
+        state = State.CRASHED
+    promise = promise or part.promises[0]
+    result = PromiseResult(
+        promise.code, promise.title, promise.points, state, runs, broken, page=part.page_of(promise)
+    )
+    return PartResult(part.code, part.title, (), (result,), runs)
 
 
 def _outlasts_healing(performance: Performance) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec import Struct
 
 from distlab.grade.engine.deep_search import SearchResult
+from distlab.grade.engine.inputs import Inputs
 from distlab.grade.engine.replay import NEIGHBOURS, Replayed
 from distlab.grade.engine.student_tests import OwnResult
 from distlab.grade.failures.counterexample import Counterexample
@@ -35,6 +36,7 @@ class GradePart(Struct, frozen=True, tag=True):
     """Only schedules with this in their name; no exams, no random runs."""
     integration_tests: tuple[int, ...] | None = None
     """Only the schedules at these positions (:mod:`distlab.grade.engine.together`)."""
+    records_inputs: bool = False
 
 
 class TakeDigests(Struct, frozen=True, tag=True):
@@ -46,6 +48,7 @@ class TakeDigests(Struct, frozen=True, tag=True):
     prior: str = "reference"
     seed: int = 1
     isolation: str = "plain"
+    records_inputs: bool = False
 
 
 class VerifyMutants(Struct, frozen=True, tag=True):
@@ -89,6 +92,25 @@ class SearchDeeply(Struct, frozen=True, tag=True):
     seconds: float
 
 
+class SearchPart(Struct, frozen=True, tag=True, kw_only=True):
+    """Run the deep search on one part until its first finding. The answer has the broken promise, or no promise."""
+
+    lab: str
+    part: str
+    solution: str
+    prior: str
+    seed: int
+    isolation: str
+    only: str
+    """The code of the one promise to judge; empty for all."""
+    shard: int
+    """Children that search the same part make different random choices."""
+    until: float
+    """The deadline, by ``time.monotonic``."""
+    scratch: str
+    """A file for the current scenario, in case the program ends the process."""
+
+
 class Replay(Struct, frozen=True, tag=True):
     """Run a saved counterexample on the current code."""
 
@@ -118,6 +140,7 @@ Ask = (
     GradePart
     | GradeSeeds
     | SearchDeeply
+    | SearchPart
     | TakeDigests
     | VerifyMutants
     | NameMutants
@@ -146,6 +169,7 @@ class Graded(Struct, frozen=True, tag=True):
     result: PartResult
     sample: list[tuple[str, int]]
     """(name, digest) of the first scenarios, to compare with :class:`Digests`."""
+    inputs: Inputs | None = None
 
 
 class SeedsGraded(Struct, frozen=True, tag=True):
@@ -165,6 +189,7 @@ class Digests(Struct, frozen=True, tag=True):
     """The answer to :class:`TakeDigests`: (name, digest) of each scenario."""
 
     digests: list[tuple[str, int]]
+    inputs: Inputs | None = None
 
 
 class OurFault(Struct, frozen=True, tag=True):

@@ -14,6 +14,7 @@ import os
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import msgspec
 from msgspec import Struct
@@ -21,6 +22,7 @@ from msgspec import Struct
 from distlab import __version__
 from distlab.core.errors import HarnessBug
 from distlab.grade.engine.children import Children, answers, open_children
+from distlab.grade.engine.inputs import Inputs
 from distlab.grade.engine.request import (
     Digests,
     Graded,
@@ -29,6 +31,7 @@ from distlab.grade.engine.request import (
     ScoreOwn,
     TakeDigests,
 )
+from distlab.grade.engine.result_cache import Grade, ResultCache
 from distlab.grade.engine.student_tests import OwnResult
 from distlab.grade.engine.together import parts_to_run_together
 from distlab.grade.lab import Lab, Part
@@ -85,10 +88,16 @@ class Step(Struct, frozen=True):
     """Codes of the promises that are known to be broken, while the part is not finished."""
 
 
-def grade(request: Request, on_progress: Callable[[Step], None] = lambda step: None) -> Report:
+def grade(
+    request: Request,
+    on_progress: Callable[[Step], None] = lambda step: None,
+    *,
+    cache: ResultCache | None = None,
+) -> Report:
     """Run a grading. Raises ``NoSuchThing``, and ``HarnessBug`` if memory or disk is full.
 
-    An error of distlab itself in one part does not stop the others; it is in :attr:`Report.fault`.
+    An error of distlab itself in one part does not stop the others; it is in :attr:`Report.fault`. Stored results
+    are used only if there is a ``cache``, and never in the sandbox.
     """
     began = time.monotonic()
     labs = [load_lab(name) for name in (request.labs or lab_names())]
@@ -96,14 +105,14 @@ def grade(request: Request, on_progress: Callable[[Step], None] = lambda step: N
     jobs = request.jobs or os.cpu_count() or 1
     with open_children() as children, ThreadPoolExecutor(jobs) as pool:
         futures = [
-            pool.submit(_grade_or_excuse, children, lab, part, request, on_progress)
+            pool.submit(_grade_or_excuse, children, lab, part, request, on_progress, cache)
             for lab, part in chosen
         ]
         try:
             graded = list(zip(chosen, (future.result() for future in futures), strict=True))
             by_lab = {lab.name: [r for (of, _), r in graded if of is lab] for lab in labs}
             if runs_together(request):
-                _run_together(children, pool, labs, by_lab, request)
+                _run_together(children, pool, labs, by_lab, request, cache)
         except BaseException:
             children.kill_all()
             pool.shutdown(cancel_futures=True)
@@ -131,7 +140,7 @@ def grade_together(lab: Lab, results: Sequence[PartResult], request: Request) ->
     jobs = request.jobs or os.cpu_count() or 1
     with open_children() as children, ThreadPoolExecutor(jobs) as pool:
         try:
-            _run_together(children, pool, [lab], by_lab, request)
+            _run_together(children, pool, [lab], by_lab, request, cache=None)
         finally:
             children.kill_all()
     return by_lab[lab.name]
@@ -143,17 +152,21 @@ def _run_together(
     labs: Sequence[Lab],
     by_lab: dict[str, list[PartResult]],
     request: Request,
+    cache: ResultCache | None,
 ) -> None:
     """Run the parts that passed again, on each other, and add the outcome to their results in ``by_lab``."""
 
     def run(lab: Lab, part: Part) -> PartResult:
         (tests,) = (r.integration_tests for r in by_lab[lab.name] if r.code == part.code)
         ask = GradePart(lab.name, part.code, "own", "own", request.seed, integration_tests=tests)
+        return _reuse_or_grade(cache, lab, ask, partial(run_child, part))
+
+    def run_child(part: Part, ask: GradePart) -> tuple[PartResult, list[Inputs | None]]:
         stood: list[Frame] = []
         answer = children.ask(ask, "0", stood=stood)
         if isinstance(answer, Graded):
-            return answer.result
-        return _all(part, Problem(State.STUCK, _KILLED, frames=tuple(stood)))
+            return answer.result, [answer.inputs]
+        return _all(part, Problem(State.STUCK, _KILLED, frames=tuple(stood))), [None]
 
     futures = {
         (lab.name, part.code): pool.submit(run, lab, part)
@@ -167,6 +180,12 @@ def _run_together(
                     results[place] = msgspec.structs.replace(result, together=future.result())
                 except HarnessBug as error:
                     results[place] = msgspec.structs.replace(result, fault=str(error))
+
+
+def _reuse_or_grade(cache: ResultCache | None, lab: Lab, ask: GradePart, run: Grade) -> PartResult:
+    if cache is None or ask.isolation != "plain":
+        return run(ask)[0]
+    return cache.result(lab, ask, run)
 
 
 def score_own(lab_name: str, progressed: Callable[[int, int], None]) -> OwnResult:
@@ -208,11 +227,16 @@ def is_of(code: str, wanted: str) -> bool:
 
 
 def _grade_or_excuse(
-    children: Children, lab: Lab, part: Part, request: Request, on_progress: Callable[[Step], None]
+    children: Children,
+    lab: Lab,
+    part: Part,
+    request: Request,
+    on_progress: Callable[[Step], None],
+    cache: ResultCache | None,
 ) -> PartResult:
     """Grade a part. An error of distlab itself is returned in :attr:`PartResult.fault`."""
     try:
-        return _grade_part(children, lab, part, request, on_progress)
+        return _grade_part(children, lab, part, request, on_progress, cache)
     except (HarnessBug, msgspec.DecodeError) as error:
         if "No space left on device" in str(
             error
@@ -232,7 +256,12 @@ EXCUSE = "anything at all: the grader itself failed, which is no fault of the pr
 
 
 def _grade_part(
-    children: Children, lab: Lab, part: Part, request: Request, on_progress: Callable[[Step], None]
+    children: Children,
+    lab: Lab,
+    part: Part,
+    request: Request,
+    on_progress: Callable[[Step], None],
+    cache: ResultCache | None,
 ) -> PartResult:
     began = time.monotonic()
     ask = GradePart(
@@ -246,7 +275,27 @@ def _grade_part(
         isolation=request.isolation,
         schedule=request.schedule,
     )
+    result = _reuse_or_grade(
+        cache, lab, ask, partial(_run_children, children, lab, part, on_progress)
+    )
+    warnings: tuple[str, ...] = ()
+    if request.solution == "own":
+        is_failing = result.earned < result.points and not result.is_not_started
+        find = partial(_warnings, lab, part, request.prior, result.modules, is_failing)
+        key = lab.name, part.code, request.prior, result.modules, is_failing
+        warnings = find() if cache is None else cache.warnings(lab, key, find)
+    result = msgspec.structs.replace(
+        result, seconds=time.monotonic() - began, warnings=(*result.warnings, *warnings)
+    )
+    on_progress(Step(lab.name, part.code, 1, 1, result))
+    return result
 
+
+def _run_children(
+    children: Children, lab: Lab, part: Part, on_progress: Callable[[Step], None], ask: GradePart
+) -> tuple[PartResult, list[Inputs | None]]:
+    """Grade a part and check that it is deterministic. Also returns the inputs of each child."""
+    inputs: list[Inputs | None] = []
     step = Step(lab.name, part.code, 0, 1)
 
     def tell(**news: object) -> None:
@@ -264,10 +313,11 @@ def _grade_part(
     )
     match answer:
         case Graded(result, sample):
+            inputs.append(answer.inputs)
             is_stuck = any(p.state is State.STUCK for p in result.promises)
             if part.cluster is not None and not result.is_not_started and not is_stuck:
-                result = _with_hash_seeds_compared(children, lab, part, request, result, sample)
-        case None if request.isolation == "sealed":  # the student's program runs in another process
+                result = _with_hash_seeds_compared(children, part, ask, result, sample, inputs)
+        case None if ask.isolation == "sealed":  # the student's program runs in another process
             raise HarnessBug(
                 f"the process that grades part {lab.number}{part.code} died, or fell silent"
             )
@@ -275,44 +325,47 @@ def _grade_part(
             result = _all(part, Problem(State.STUCK, _KILLED, frames=tuple(stood)))
         case _:
             raise HarnessBug(f"unexpected answer {answer}")
-    warnings = _warnings(lab, part, request, result) if request.solution == "own" else ()
-    result = msgspec.structs.replace(
-        result, seconds=time.monotonic() - began, warnings=(*result.warnings, *warnings)
-    )
-    on_progress(Step(lab.name, part.code, 1, 1, result))
-    return result
+    return result, inputs
 
 
-def _warnings(lab: Lab, part: Part, request: Request, result: PartResult) -> tuple[str, ...]:
+def _warnings(
+    lab: Lab, part: Part, prior: str, files: Sequence[str], is_failing: bool
+) -> tuple[str, ...]:
     """Warnings about the part's modules: the lint's, and possible causes of missing points. Imports nothing."""
-    found = [each for module in result.modules for each in lint(root() / module)]
+    found = [each for file in files for each in lint(root() / file)]
     found += refused_imports(lab.name, part.modules)
-    if result.earned < result.points and not result.is_not_started:
-        found += name_clashes(lab, part, request.prior)
+    if is_failing:
+        found += name_clashes(lab, part, prior)
     return tuple(map(str, found))
 
 
 def _with_hash_seeds_compared(
     children: Children,
-    lab: Lab,
     part: Part,
-    request: Request,
+    graded: GradePart,
     result: PartResult,
     sample: Sequence[tuple[str, int]],
+    inputs: list[Inputs | None],
 ) -> PartResult:
-    """The result, or ``NOT_DETERMINISTIC`` if the program behaves differently with another PYTHONHASHSEED."""
+    """The result, or ``NOT_DETERMINISTIC`` if the program behaves differently with another PYTHONHASHSEED.
+
+    Appends the inputs of the children to ``inputs``.
+    """
     ask = TakeDigests(
-        lab.name,
-        part.code,
-        request.solution,
-        request.prior,
-        request.seed,
-        isolation=request.isolation,
+        graded.lab,
+        graded.part,
+        graded.solution,
+        graded.prior,
+        graded.seed,
+        isolation=graded.isolation,
+        records_inputs=graded.records_inputs,
     )
     other = children.ask(ask, _OTHER_HASH_SEED)
+    inputs.append(other.inputs if isinstance(other, Digests) else None)
     if isinstance(other, Digests) and other.digests[: len(sample)] == sample:
         return result
     one = children.ask(ask, "0")  # a fresh child, so that only the hash seed differs
+    inputs.append(one.inputs if isinstance(one, Digests) else None)
     if not isinstance(one, Digests) or not isinstance(other, Digests):
         return result  # these runs fail, which the result shows already
     for (found, digest), (_, digest_of_other) in zip(one.digests, other.digests, strict=True):

@@ -74,6 +74,9 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
     is_suspended: ClassVar[bool] = False
     """Whether all limits are off because a debugger is in use (:mod:`distlab.grade.limits.debugging`)."""
 
+    has_expired: ClassVar[bool] = False
+    """Whether a limit has interrupted any code in this process, whose results then depend on the machine."""
+
     _hanging: ClassVar[set[CodeType]] = set()
 
     def __init__(self, limit: float = RUN_LIMIT, places: Sequence[str] = ()) -> None:
@@ -126,6 +129,7 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
             self._until += AGAIN
         if is_over or any(call in self._hanging for call, _ in lasting):
             self._running = {}
+            processor_time.has_expired = True
             raise Stuck
 
     def _look(self, looping: CodeType) -> None:
@@ -137,6 +141,7 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         spent = _used() - self._until + self._limit
         if self._watch.jumps >= share * self._turns or spent >= share * SLOW_TURNS * self._limit:
             self._hanging.add(looping)
+            processor_time.has_expired = True
             raise Stuck
 
     @classmethod

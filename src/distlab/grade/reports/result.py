@@ -1,6 +1,6 @@
 """Results of grading: the values that a child process sends, and that are shown, exported and saved.
 
-Two gradings of a submission with the same seed give equal results, except for ``seconds``.
+Two gradings of a submission with the same seed give equal results, except for ``seconds`` and ``reused``.
 """
 
 from __future__ import annotations
@@ -149,6 +149,8 @@ class PartResult(Struct, frozen=True):
     """The positions of the schedules to run again on the student's other parts."""
     together: PartResult | None = None
     """The result of running the part again on the student's other parts. It does not affect the points."""
+    reused: bool = False
+    """Whether this is the stored result of an earlier grading with the same inputs."""
 
     @property
     def points(self) -> int:

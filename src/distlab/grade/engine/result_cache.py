@@ -1,0 +1,214 @@
+"""Stores the results of parts in ``.distlab/cache/``, and returns them while their inputs are unchanged.
+
+There is one file for each request to a child. It is valid for one *environment* (distlab, the graders, the solutions,
+Python and its packages), and for the student's files that the children used (:mod:`distlab.grade.engine.inputs`).
+
+Students can write these files, so only ``distlab grade`` uses them. The cache is optional: a file that cannot be read,
+verified or written is ignored.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import platform
+import sys
+import tempfile
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import Path
+from typing import TypeVar
+
+import msgspec
+from msgspec import Struct
+
+import distlab
+from distlab.grade.engine.inputs import MISSING, Inputs, file_digest
+from distlab.grade.engine.request import GradePart
+from distlab.grade.failures import counterexample
+from distlab.grade.lab import Lab
+from distlab.grade.lints.lint import BANNED, lint
+from distlab.grade.reports.result import PartResult, State
+from distlab.grade.solution import (
+    NoSuchThing,
+    Solution,
+    lab_names,
+    layers_of,
+    root,
+    solutions_folder,
+)
+
+Grade = Callable[[GradePart], tuple[PartResult, Sequence[Inputs | None]]]
+"""Grades a part. Returns the result and the inputs of each child, with None where they are not known."""
+
+_UNREPEATABLE = (State.STUCK, State.NOT_DETERMINISTIC)
+_MACHINE_ERRORS = ("MemoryError", "OSError")
+_CLOCK_OR_CHANCE = {
+    BANNED[name] for name in ("time", "datetime.datetime.now", "random", "secrets", "uuid")
+}
+"""The lint's advice for code that may behave differently in the next grading."""
+
+
+class Entry(Struct, frozen=True):
+    """A stored result."""
+
+    context: str
+    """A hash of the request, the environment, and the choice of modules that come from the prior."""
+    result: PartResult
+    inputs: tuple[Inputs, ...]
+    evidence: dict[str, str]
+    """The digest of each file that ``replay`` and ``show`` need."""
+
+
+class _Warnings(Struct, frozen=True):
+    context: str
+    warnings: tuple[str, ...]
+
+
+_Stored = TypeVar("_Stored", Entry, _Warnings)
+
+
+class ResultCache:
+    """The stored results, for the duration of one grading. With ``is_fresh``, results are only written."""
+
+    def __init__(self, *, is_fresh: bool = False) -> None:
+        self._is_fresh = is_fresh
+        self._course = {Path(distlab.__file__).parent, root() / "grading"}
+        self._course.update(map(solutions_folder, lab_names()))
+        self._course_at_start = _snapshot(self._course)
+        self._environment = _environment(self._course_at_start)
+
+    def result(self, lab: Lab, ask: GradePart, grade: Grade) -> PartResult:
+        """Return the stored result if it is valid; otherwise grade the part, and store the result."""
+        file = _file(ask, "result")
+        entry = None if self._is_fresh else read_entry(file, Entry)
+        if entry is not None and self._is_valid(entry, lab, ask):
+            return msgspec.structs.replace(entry.result, reused=True)
+        with contextlib.suppress(OSError):
+            file.unlink()
+        before = _snapshot([root() / "labs"])
+        result, recorded = grade(msgspec.structs.replace(ask, records_inputs=True))
+        inputs = tuple(each for each in recorded if each is not None)
+        if inputs and len(inputs) == len(recorded) and _is_repeatable(result, inputs):
+            with contextlib.suppress(OSError, UnicodeError):
+                context = self._context(ask, _solution(lab, ask))
+                evidence = _evidence(result)
+                is_unchanged = (
+                    _snapshot([root() / "labs"]) == before
+                    and _snapshot(self._course) == self._course_at_start
+                )
+                if is_unchanged and evidence is not None:
+                    write_entry(file, Entry(context, result, inputs, evidence))
+        return result
+
+    def warnings(
+        self, lab: Lab, key: object, find: Callable[[], tuple[str, ...]]
+    ) -> tuple[str, ...]:
+        """Return the lint's warnings, which are stored until any file of the lab changes. ``key`` names the request."""
+        file, directory = _file(key, "warnings"), root() / "labs" / lab.name
+        before = _snapshot([directory])
+        context = _hash((key, self._environment, sorted(before.items())))
+        stored = None if self._is_fresh else read_entry(file, _Warnings)
+        if stored is not None and stored.context == context:
+            return stored.warnings
+        found = find()
+        with contextlib.suppress(OSError, UnicodeError):
+            write_entry(file, _Warnings(context, found))
+        return found
+
+    def _is_valid(self, entry: Entry, lab: Lab, ask: GradePart) -> bool:
+        try:
+            solution = _solution(lab, ask)
+            return (
+                entry.context == self._context(ask, solution)
+                and all(inputs.are_unchanged() for inputs in entry.inputs)
+                and solution.substituted(entry.inputs[0].borrowed)
+                == (entry.result.substituted or ())
+                and entry.evidence == _evidence(entry.result)
+            )
+        except (OSError, NoSuchThing):  # grading reports these
+            return False
+
+    def _context(self, ask: GradePart, solution: Solution) -> str:
+        return _hash((ask, self._environment, sorted(solution.others)))
+
+
+def _file(key: object, suffix: str) -> Path:
+    return root() / ".distlab" / "cache" / f"{_hash(key)[:32]}.{suffix}"
+
+
+def read_entry(file: Path, kind: type[_Stored]) -> _Stored | None:
+    """The entry in this file, or None if the file is missing or damaged."""
+    with contextlib.suppress(OSError, ValueError, msgspec.DecodeError):
+        checksum, _, body = file.read_bytes().partition(b"\n")
+        if checksum.decode() == hashlib.sha256(body).hexdigest():
+            return msgspec.json.decode(body, type=kind)
+    return None
+
+
+def write_entry(file: Path, entry: Entry | _Warnings) -> None:
+    """Write the file atomically. Raises ``OSError``."""
+    body = msgspec.json.encode(entry)
+    file.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=file.parent) as directory:
+        draft = Path(directory, file.name)
+        draft.write_bytes(hashlib.sha256(body).hexdigest().encode() + b"\n" + body)
+        draft.replace(file)
+
+
+def _solution(lab: Lab, ask: GradePart) -> Solution:
+    """The files that a child would grade now. Nothing is imported."""
+    _, folders, pins = layers_of(lab, lab.part(ask.part), ask.solution, ask.prior)
+    return Solution(lab, ask.solution, folders, pins.values())
+
+
+def _is_repeatable(result: PartResult, inputs: Sequence[Inputs]) -> bool:
+    """Whether the result is independent of time and of the machine."""
+    errors = [*result.troubles, *(p.broken.reason for p in result.promises if p.broken)]
+    modules = {Path(path) for each in inputs for path in each.files if path.endswith(".py")}
+    return not (
+        result.fault
+        or result.refused
+        or any(promise.state in _UNREPEATABLE for promise in result.promises)
+        or any(name in error for error in errors for name in _MACHINE_ERRORS)
+        or any(found.text in _CLOCK_OR_CHANCE for module in modules for found in lint(module))
+    )
+
+
+def _evidence(result: PartResult) -> dict[str, str] | None:
+    """The digests of the result's counterexamples and traces, or None if one of them is missing."""
+    names = {p.broken.counterexample for p in result.promises if p.broken is not None} - {""}
+    files = [counterexample.folder() / f"{name}.json" for name in names]
+    files += map(counterexample.trace_file, names)
+    digests = {file.name: file_digest(file) for file in files}
+    return None if MISSING in digests.values() else digests
+
+
+def _snapshot(tops: Iterable[Path]) -> dict[str, tuple[int, ...]]:
+    """The status of every file below these directories. Any write changes it, even one that is undone."""
+    found: dict[str, tuple[int, ...]] = {}
+    visited: set[str] = set()
+    for top in sorted(tops):
+        for directory, children, files in os.walk(top, followlinks=True):
+            if (real := os.path.realpath(directory)) in visited:
+                children.clear()
+                continue
+            visited.add(real)
+            children[:] = sorted(name for name in children if name != "__pycache__")
+            for name in files:
+                with contextlib.suppress(OSError):  # for example, a broken link
+                    status = os.stat(path := f"{directory}/{name}")  # noqa: PTH116 (Path is slower)
+                    found[path] = status.st_size, status.st_mtime_ns, status.st_ctime_ns
+    return found
+
+
+def _environment(course_files: Iterable[str]) -> str:
+    """A hash of everything but ``labs/`` that a result depends on."""
+    packages = {found.name for folder in sys.path for found in Path(folder).glob("*.*-info")}
+    files = [(path, file_digest(Path(path))) for path in sorted(course_files)]
+    python = sys.version, sys.platform, platform.machine(), os.environ.get("PYTHONOPTIMIZE")
+    return _hash((python, sorted(packages), files))
+
+
+def _hash(value: object) -> str:
+    return hashlib.sha256(ascii(value).encode()).hexdigest()
