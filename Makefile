@@ -12,7 +12,9 @@ quoted   = '$(subst ','\'',$(1))'
 NAMES   := LAB.lab PART.part PROMISE.promise SEED.seed GRADINGS.gradings VARIANTS.variants SEARCH.search MUTANT.mutant SLIPS.slips IDLE.idle NAMED.named SOLUTION.solution PRIOR.prior ID.id STEP.step WORLD.world \
            THROUGH.through OUT.out SECRET.secret ROSTER.roster LATE.late PENALTY.penalty EXECUTOR.executor FORMAT.format BESIDE.beside INPUT.input STYLE.style
 GIVEN    = $(strip $(foreach name,$(NAMES),$(if $(value $(basename $(name))),$(name))))
-OPTIONS  = $(foreach name,$(GIVEN),--$(subst .,,$(suffix $(name))) $(call quoted,$(value $(basename $(name)))))$(if $(KEEP), --keep)$(if $(FRESH), --fresh)$(if $(SANDBOX)$(SEALED), --sandbox)
+# DEBUG counts only on the command line, because many shells export a variable of that name.
+DEBUG_OPTION = $(if $(findstring command,$(origin DEBUG)), --debug $(call quoted,$(value DEBUG)))
+OPTIONS  = $(foreach name,$(GIVEN),--$(subst .,,$(suffix $(name))) $(call quoted,$(value $(basename $(name)))))$(if $(KEEP), --keep)$(if $(FRESH), --fresh)$(DEBUG_OPTION)$(if $(SANDBOX)$(SEALED), --sandbox)
 
 .DEFAULT_GOAL := help
 .PHONY: help setup demo grade watch replay show trace hint warmup own live doctor submit update docs clean moved
@@ -32,7 +34,7 @@ demo:   ## catch a bug in Raft, grade the fix, run a live cluster
 # END UNRELEASED
 grade:  ## grade what is in labs/  [LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= SANDBOX=1 FRESH=1 SEARCH=10m]
 watch:  ## grade quickly on every save, last counterexample first  [LAB=]
-replay: ## run a saved counterexample on today's code  [ID= STEP=1]
+replay: ## run a saved counterexample on today's code  [ID= STEP=1 DEBUG=decisive]
 show:   ## make the page of a counterexample  [ID= BESIDE=reference]
 trace:  ## write a counterexample's events  [ID= FORMAT=shiviz|perfetto|jsonl]
 hint:   ## the next hint  [LAB=]

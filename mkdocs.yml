@@ -9,6 +9,7 @@ nav:
   - Home: index.md
   - Start here: start.md
   - Test with pytest: testing.md
+  - Debugging: debugging.md
   - Check your system: check.md
   - Labs:
       - labs/index.md

@@ -60,9 +60,26 @@ def note_failure(report: Report, lab: LabResult, part: PartResult, promise: Prom
     if promise.broken is not None and promise.broken.counterexample:
         note_shown(promise.broken.counterexample)
         return
+    _note(Shown(failure=_only(report, lab, part, promise)))
+
+
+def last_failure_of(code: str) -> Report | None:
+    """A report of only the promise with this code, if its last grading found it broken."""
+    reports = filter(None, (shown_before().failure, last_report()))
+    failures = (
+        _only(report, lab, part, promise)
+        for report in reports
+        for lab in report.labs
+        for part in lab.parts
+        for promise in part.promises
+        if promise.code.lower() == code.lower() and promise.state in BROKEN and promise.broken
+    )
+    return next(failures, None)
+
+
+def _only(report: Report, lab: LabResult, part: PartResult, promise: PromiseResult) -> Report:
     replace = msgspec.structs.replace
-    only = replace(lab, parts=(replace(part, promises=(promise,)),))
-    _note(Shown(failure=replace(report, labs=(only,))))
+    return replace(report, labs=(replace(lab, parts=(replace(part, promises=(promise,)),)),))
 
 
 def of_one_promise(report: Report) -> tuple[LabResult, PartResult, PromiseResult]:

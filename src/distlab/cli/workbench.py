@@ -33,8 +33,8 @@ from distlab.grade.engine import replay as replaying
 from distlab.grade.engine.grading import Grading, Progress
 from distlab.grade.failures import counterexample
 from distlab.grade.failures.counterexample import Counterexample
-from distlab.grade.failures.prints import printed
 from distlab.grade.lab import Lab
+from distlab.grade.limits.breakpoints import ignore_breakpoints
 from distlab.grade.limits.cpu_limit import Silence, processor_time
 from distlab.grade.lints.lint import lint
 from distlab.grade.reports.result import PartResult
@@ -79,6 +79,7 @@ def call(name: str, values: str, progress: Progress) -> str:
         "replay": partial(replay, progress=progress),
         **{each.__name__: each for each in (archive, opened, programs, begin, steer)},
     }
+    ignore_breakpoints()
     with Silence() as silence, contextlib.redirect_stdout(silence):
         return msgspec.json.encode(functions[name](*msgspec.json.decode(values))).decode()
 
@@ -93,10 +94,9 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     result = Grading(lab, part, solution, seed=SEED, progress=progress).grade()
     result = msgspec.structs.replace(result, seconds=time.monotonic() - began)
     pictures = draw_pictures(result)
-    prints = partial(printed, part, solution)
     return Graded(
         f"{lab.number}{part.code}: {result.earned} of {result.points} points",
-        explained(result, pictures, _hints(lab_name, result), prints)
+        explained(result, pictures, _hints(lab_name, result))
         + warnings(found)
         + promises_of(_without_runs(result)),
         *_runs(pictures),
@@ -121,9 +121,7 @@ def replay(saved_json: str, files: Files, progress: Progress) -> Graded:
             Path(answer.trace).replace(counterexample.trace_file(saved.id))
             counterexample.save(msgspec.structs.replace(saved, reason=answer.broken.reason))
         pictures = draw_pictures(result)
-        report += explained(
-            result, pictures, _hints(saved.lab, result), partial(printed, part, solution)
-        )
+        report += explained(result, pictures, _hints(saved.lab, result))
     return Graded(f"Replay: {word}", report, *_runs(pictures))
 
 

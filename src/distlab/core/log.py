@@ -29,6 +29,11 @@ def check_printed(count: int) -> None:
         )
 
 
+def printed_line(time: int, node: str, text: str) -> str:
+    """A line that a simulated node printed, with the time and the node."""
+    return f"{time / 1000:.1f} ms, {node}: {text}"
+
+
 class Level(IntEnum):
     """How much a line matters; the numbers are those of Python's logging."""
 

@@ -19,7 +19,7 @@ _COMMAND = re.compile(
 _VENV = re.compile(r", with \.venv/bin/ in front|(?<![^\s`(])\.venv/bin/")
 _FLAG = re.compile(r"(?<![^\s`(])(KEEP|FRESH|SANDBOX|WORKBENCH)=1\b")
 _OPTION = re.compile(
-    r"(?<![^\s`(])(LAB|PART|PROMISE|SEED|SEARCH|SOLUTION|PRIOR|ID|STEP|INPUT|OUT|FORMAT|BESIDE|PORT)=([^\s`:]?)"
+    r"(?<![^\s`(])(LAB|PART|PROMISE|SEED|SEARCH|SOLUTION|PRIOR|ID|STEP|DEBUG|INPUT|OUT|FORMAT|BESIDE|PORT)=([^\s`:]?)"
 )
 
 

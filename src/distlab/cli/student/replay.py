@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import click
 
 from distlab.cli.paths import expanded
 from distlab.cli.program import FAILED, PASSED, NotReady, usage
-from distlab.cli.progress import evidence_for, note_shown, of_one_promise, shown_before
+from distlab.cli.progress import (
+    evidence_for,
+    last_failure_of,
+    note_shown,
+    of_one_promise,
+    shown_before,
+)
 from distlab.cli.student.grade import Progress, grade
 from distlab.cli.student.stepper import step_through
 from distlab.cli.terminal.screen import Screen
@@ -17,14 +24,19 @@ from distlab.cli.views.replayed import ReplayVerdict, as_report
 from distlab.core.errors import HarnessBug
 from distlab.grade.engine.children import open_children
 from distlab.grade.engine.replay import NEIGHBOURS, Outcome, Replayed
-from distlab.grade.engine.request import Replay
+from distlab.grade.engine.request import FindStop, Replay
 from distlab.grade.engine.runner import Step
+from distlab.grade.engine.stops import FailedTest, Stop
 from distlab.grade.failures.counterexample import Counterexample, known, load
 from distlab.grade.lab import Lab
+from distlab.grade.limits.debugging import is_editor_attached
+from distlab.grade.lints.lint import find_breakpoints
 from distlab.grade.reports.result import PromiseResult, Report
 from distlab.grade.reports.sources import Source
-from distlab.grade.solution import NoSuchThing, load_lab
+from distlab.grade.solution import NoSuchThing, load_lab, root
 from distlab.trace.files import read
+
+DECISIVE = "decisive"
 
 
 @click.command()
@@ -32,7 +44,14 @@ from distlab.trace.files import read
     "--id",
     "name",
     default="",
-    help="which one: its id, the beginning of it, or a file; default: the one shown last",
+    help="which one: its id, the beginning of it, a file, or a broken promise; default: the one shown last",
+)
+@click.option(
+    "--debug",
+    is_flag=False,
+    flag_value=DECISIVE,
+    metavar="[EVENT]",
+    help="stop in pdb at the event with this number (see --step); default: the decisive event",
 )
 @click.option(
     "--step", default="", help="1: event by event, with each node's state before and after"
@@ -45,22 +64,37 @@ from distlab.trace.files import read
     default=NEIGHBOURS,
     help="how many to try if it passes now",
 )
-def replay(name: str, step: str, world: str, solution: str, neighbours: int) -> int:
+def replay(
+    name: str, debug: str | None, step: str, world: str, solution: str, neighbours: int
+) -> int:
     """Run a saved counterexample on today's code."""
     if world == "live":
         raise NotReady(
             "replay in the live world is not built yet; WORLD=sim replays it in the simulator"
         )
-    if not name and (failure := shown_before().failure) is not None:
-        return _grade_again(failure, solution or failure.solution)
+    if debug is not None and debug != DECISIVE and not (debug.isdecimal() and len(debug) < 10):
+        usage(f"--debug takes the number of an event or {DECISIVE!r}, not {debug!r}")
+    failure = last_failure_of(name) if name else shown_before().failure
+    if failure is not None:
+        its_lab, part, promise = of_one_promise(failure)
+        assert promise.broken is not None
+        name, solution = promise.broken.counterexample, solution or failure.solution
+        if not name:
+            found = promise.broken.found
+            test = FailedTest(its_lab.name, part.code, promise.code, solution, failure.prior, found)
+            _debug_if_wanted(test, debug)
+            return _grade_again(failure, solution)
     saved, screen = find(name), Screen()
     if not name.endswith(".json"):
         note_shown(saved.id)
     lab = load_lab(saved.lab)
+    solution = solution or saved.solution
+    test = FailedTest(
+        saved.lab, saved.part, saved.promise, solution, saved.prior, saved.found, saved.scenario
+    )
+    _debug_if_wanted(test, debug)
     with Progress(screen) as progress:
-        answer = ask_again(
-            lab, saved, solution or saved.solution, 0 if step else neighbours, progress
-        )
+        answer = ask_again(lab, saved, solution, 0 if step else neighbours, progress)
     if step and step not in ("0", "no", "false"):
         if not answer.trace:
             raise NotReady("this program does not get as far as a first event")
@@ -70,6 +104,34 @@ def replay(name: str, step: str, world: str, solution: str, neighbours: int) -> 
     else:
         _show(screen, lab, saved, answer)
     return FAILED if answer.outcome in (Outcome.BROKEN, Outcome.MOVED) else PASSED
+
+
+def _debug_if_wanted(test: FailedTest, event: str | None) -> None:
+    """Run the test in this process first, if a debugger can stop in it. The verdict comes from a later run."""
+    stop = None
+    if event is not None:
+        stop = _find_stop(test, None if event == DECISIVE else int(event))
+    elif not is_editor_attached():
+        found = find_breakpoints(root() / "labs" / test.lab) if test.solution == "own" else []
+        if not (found and sys.stdin.isatty() and sys.stdout.isatty()):
+            # A test without a scenario is graded again, which prints the warnings.
+            for finding in found if test.scenario is not None else ():
+                Screen().say(f"warning {finding}", "odd")
+            return
+    from distlab.cli.student.debugger import debug  # imports pdb
+
+    debug(test, stop)
+    click.echo()
+
+
+def _find_stop(test: FailedTest, event: int | None) -> Stop | None:
+    with open_children() as children:
+        stop = children.ask(FindStop(test.lab, test, event), "0", lambda done, of: None)
+    if isinstance(stop, Stop) and stop.entry is not None:
+        return stop
+    reason = stop.text if isinstance(stop, Stop) else "The program does not respond."
+    Screen().say(f"{reason} The debugger stops only at a breakpoint().", "odd")
+    return None
 
 
 def _grade_again(failure: Report, solution: str) -> int:

@@ -85,10 +85,10 @@ def step_through(screen: Screen, trace: Trace, head: Head) -> None:
         screen.say("nothing happened", "dim")
         return
     if not (sys.stdin.isatty() and screen.is_terminal):
-        for event in events:
+        for number, event in enumerate(events, 1):
             time = milliseconds(event.time)
             words = f"{event.node:<10} {event_words(event)}"
-            screen.lines([joined((f"{time:>9}  ", "dim"), words)])
+            screen.lines([joined((f"{number:>4}{time:>9}  ", "dim"), words)])
             if states := head.about.get("states", {}).get(str(event.id)):
                 lines = state_change(states, event.node, screen.width)
                 screen.lines(line for line in lines if line.plain.startswith(("  -", "  +")))

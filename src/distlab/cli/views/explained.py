@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from html import escape
 from types import MappingProxyType
 
@@ -18,7 +18,6 @@ def explained(
     part: PartResult,
     pictures: Container[str] = (),
     hints: Mapping[str, Sequence[str]] = MappingProxyType({}),
-    prints: Callable[[PromiseResult], Sequence[str]] = lambda promise: (),
 ) -> str:
     """A section for each different failure of the part.
 
@@ -27,10 +26,7 @@ def explained(
     """
     broken = [p for p in part.promises if p.state in BROKEN and p.broken is not None]
     different = {p.broken: p for p in reversed(broken)}
-    sections = (
-        _section(p, pictures, hints.get(p.code, ()), prints(p))
-        for p in reversed(different.values())
-    )
+    sections = (_section(p, pictures, hints.get(p.code, ())) for p in reversed(different.values()))
     return "".join(sections) + _next_step(part)
 
 
@@ -55,9 +51,7 @@ def _next_step(part: PartResult) -> str:
     return ""
 
 
-def _section(
-    promise: PromiseResult, pictures: Container[str], hints: Sequence[str], prints: Sequence[str]
-) -> str:
+def _section(promise: PromiseResult, pictures: Container[str], hints: Sequence[str]) -> str:
     found = promise.broken or Break("", "")
     word, style = WORDS[promise.state]
     facts = (
@@ -78,7 +72,7 @@ def _section(
         f"<p>{escape(found.reason)}\n"
         f"{''.join(map(_frame, frames[-3:]))}"
         f"<dl>{''.join(f'<dt>{name}<dd>{escape(text)}' for name, text in facts if text)}</dl>\n"
-        f"{_listed(found.story or found.standing or found.asked)}{_printed(prints)}"
+        f"{_listed(found.story or found.standing or found.asked)}{_printed(found.printed)}"
         f"{picture}{_folded(hints)}</section>\n"
     )
 

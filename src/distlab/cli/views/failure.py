@@ -1,4 +1,4 @@
-"""Failure screen: explains one broken promise in at most :data:`TALLEST` lines.
+"""Failure screen: explains one broken promise in at most :data:`TALLEST` lines, plus the program's own prints.
 
 From top to bottom: the promise, what happened, the smallest run that shows it, the line of the student's code, what was
 expected, what to do next. The diagram gets the lines that remain. Only the student's own stack frames are shown.
@@ -92,10 +92,9 @@ class FailureScreen:
             *self._story(broken, width),
             *self._found(broken, width),
         ]
-        if self.shows_next_steps:
-            below += [Text(), *self._next_steps(broken, width)]
-        picture = self._picture(broken, width, TALLEST - len(above) - len(below))
-        return _without_doubled_blanks([*above, *picture, *below])
+        steps = [Text(), *self._next_steps(broken, width)] if self.shows_next_steps else []
+        picture = self._picture(broken, width, TALLEST - len(above) - len(below) - len(steps))
+        return _without_doubled_blanks([*above, *picture, *below, *_printed(broken, width), *steps])
 
     def _header(self, width: int) -> list[Text]:
         names = {State.FAILED: "BROKEN", State.NOT_DETERMINISTIC: "NOT DETERMINISTIC"}
@@ -235,7 +234,7 @@ class FailureScreen:
                 which = f"PART={self.part.code.lower()}"
             again = f"make grade LAB={self.lab.number} {which}{as_asked(self.report)}"
             unit_test = broken.source is Source.UNIT_TEST
-            steps.append(("again", again, "a unit test has no run to replay" if unit_test else ""))
+            steps.append(("again", again, "or: make replay DEBUG=decisive" if unit_test else ""))
         steps += self._help()
         return _steps(steps, width)
 
@@ -314,6 +313,11 @@ class FailureScreen:
             lines += map(styled, wrapped(what, width, " " * 10, "Write:    "))
         watch = ("watch", f"make watch LAB={self.lab.number}", "grades on every save")
         return [*lines, Text(), *_steps([watch, *self._help()], width)]
+
+
+def _printed(broken: Break, width: int) -> list[Text]:
+    lines = [styled(cut(f"  {line}", width)) for line in broken.printed]
+    return [Text(), styled("The last lines that your code printed:"), *lines] if lines else []
 
 
 def as_asked(report: Report) -> str:

@@ -17,6 +17,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from distlab.grade.engine.student_tests import BONUS, score
+from distlab.grade.limits.breakpoints import ignore_breakpoints
 from distlab.grade.limits.cpu_limit import Silence
 from distlab.grade.limits.hang_detector import HangDetector
 from distlab.grade.sandbox.confine import confine, die_with_parent
@@ -67,6 +68,7 @@ def _main(lab_name: str) -> None:
     die_with_parent()
     lab = load_lab(lab_name)
     sys.stdout = Silence()
+    ignore_breakpoints()
     solutions = [solutions_folder(name).resolve() for name in lab_names()]
     confine([root() / "labs", (root() / "grading").resolve(), *solutions], may_set_timers=True)
     result = score(lab)

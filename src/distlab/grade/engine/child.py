@@ -30,6 +30,7 @@ from distlab.grade.engine.request import (
     Answer,
     Ask,
     Digests,
+    FindStop,
     Graded,
     GradePart,
     GradeSeeds,
@@ -52,9 +53,11 @@ from distlab.grade.engine.request import (
     TrySlips,
     VerifyMutants,
 )
+from distlab.grade.engine.stops import find_stop
 from distlab.grade.engine.student_tests import score
 from distlab.grade.engine.together import choose_integration_tests, with_schedules_only
 from distlab.grade.lab import Lab, Part
+from distlab.grade.limits.breakpoints import ignore_breakpoints
 from distlab.grade.limits.copies import in_copy
 from distlab.grade.limits.cpu_limit import Silence, keep_last_words
 from distlab.grade.limits.garbage import uncollected
@@ -113,6 +116,7 @@ def main() -> None:
 def _serve(ask: Ask, answers: BinaryIO) -> None:
     sys.stdin = io.StringIO()
     sys.stdout = sys.stderr = Silence()
+    ignore_breakpoints()
 
     def answer(what: Answer) -> None:
         answers.write(msgspec.json.encode(what) + b"\n")
@@ -153,6 +157,9 @@ def _answer(ask: Ask, tell: Callable[[Answer], None]) -> Answer:
                 names.append(in_copy(_named, ask, bug))
                 tell(Progressed(len(names), len(ask.mutants)))
             return MutantsNamed(tuple(names))
+        case FindStop(test=test, event=event):
+            part = lab.part(test.part)
+            return find_stop(part, load_solution(lab, part, test.solution, test.prior), test, event)
         case ScoreOwn():
             # One message for each mutant, which takes 1 to 10 s: a longer silence would count as a hang.
             return OwnScored(score(lab, lambda done, of: tell(Progressed(done, of))))

@@ -10,6 +10,7 @@ from distlab.check.verdict import Finding as Answer
 from distlab.core.errors import HarnessBug, ScenarioError
 from distlab.grade.engine.findings import Findings
 from distlab.grade.failures.explain import Found, as_break
+from distlab.grade.failures.prints import printed_in_unit_test
 from distlab.grade.lab import Part, Promise, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.reports.result import Break, Problem
@@ -49,17 +50,19 @@ def run_unit_tests(promise: Promise, solution: Solution, findings: Findings, exp
         except (HarnessBug, ScenarioError):
             raise
         except (Exception, SystemExit, Stuck) as error:
+            printed = printed_in_unit_test()  # before the test runs again
             problem = problem_of(error, solution, again=unit_test.check)
             if problem is None:
                 raise
             problem = with_last_answer(problem, solution, unit_test.check)
-            shown = _located(Break(problem.text, found, problem=problem), unit_test, solution)
-            findings.broken[promise.code] = Found(shown)
+            shown = Break(problem.text, found, problem=problem, printed=printed)
+            findings.broken[promise.code] = Found(_located(shown, unit_test, solution))
         else:
             if verdict.finding is Answer.UNKNOWN:  # never counted as kept
                 findings.unseen[promise.code].add(f"{unit_test.name} ({verdict.reason})")
             elif verdict.is_broken:
-                shown = _located(as_break(verdict, found), unit_test, solution)
+                shown = replace(as_break(verdict, found), printed=printed_in_unit_test())
+                shown = _located(shown, unit_test, solution)
                 if explain:
                     shown = _with_last_call(shown, unit_test, solution)
                 findings.broken[promise.code] = Found(shown)

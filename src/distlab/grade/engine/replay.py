@@ -30,6 +30,7 @@ from distlab.grade.failures.failure_location import (
     standing,
     troubled_by,
 )
+from distlab.grade.failures.prints import printed_in_run
 from distlab.grade.failures.recording import record
 from distlab.grade.lab import Lab, Part
 from distlab.grade.reports.result import Break
@@ -89,6 +90,7 @@ def replay(
         recording.save(saved.id, evidence, file)
         trace = str(file)
     if broken is not None:
+        broken = msgspec.structs.replace(broken, printed=printed_in_run(performance))
         return Replayed(Outcome.BROKEN, broken, trace=trace)
     if missed := _missed(saved.scenario, performance):
         return Replayed(Outcome.VOID, missed=tuple(map(trigger_words, missed)), trace=trace)

@@ -7,6 +7,7 @@ from msgspec import Struct
 from distlab.grade.engine.deep_search import SearchResult
 from distlab.grade.engine.inputs import Inputs
 from distlab.grade.engine.replay import NEIGHBOURS, Replayed
+from distlab.grade.engine.stops import FailedTest, Stop
 from distlab.grade.engine.student_tests import OwnResult
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.reports.result import PartResult
@@ -122,6 +123,15 @@ class Replay(Struct, frozen=True, tag=True):
     neighbours: int = NEIGHBOURS
 
 
+class FindStop(Struct, frozen=True, tag=True):
+    """Find the place in a failed test where the debugger stops."""
+
+    lab: str
+    test: FailedTest
+    event: int | None
+    """The event's number; None for the decisive one."""
+
+
 class ScoreOwn(Struct, frozen=True, tag=True):
     """Score the student's own test of a lab."""
 
@@ -145,6 +155,7 @@ Ask = (
     | VerifyMutants
     | NameMutants
     | Replay
+    | FindStop
     | ScoreOwn
     | TrySlips
 )
@@ -241,6 +252,7 @@ Answer = (
     | MutantsNamed
     | OwnScored
     | Replayed
+    | Stop
     | OurFault
     | Refused
     | Tried

@@ -24,6 +24,7 @@ from distlab.grade.failures.failure_location import (
     troubled_by,
 )
 from distlab.grade.failures.minimise import BUDGET, minimise
+from distlab.grade.failures.prints import printed_in_run
 from distlab.grade.failures.recording import record
 from distlab.grade.failures.second_opinion import SecondOpinion
 from distlab.grade.lab import Lab, Part, Promise
@@ -128,6 +129,7 @@ class Explainer:
             counterexample=saved.id,
             size=smallest.size(),
             was=scenario.size(),
+            printed=printed_in_run(recording.performance),
         )
 
     def _smaller_break(self, found: Found, promise: Promise, scenario: Scenario) -> Break:
@@ -153,6 +155,7 @@ class Explainer:
             was=scenario.size(),
             decisive=decisive_line(performance, final, self.solution),
             standing=standing(performance, final),
+            printed=printed_in_run(performance),
         )
         failure = performance.job_failure
         if failure is None:

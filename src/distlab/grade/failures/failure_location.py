@@ -32,7 +32,14 @@ ROUNDS = 8
 def decisive_line(
     performance: Performance, verdict: Verdict, solution: Solution | None = None
 ) -> tuple[Frame, ...]:
-    """The student's line that caused the failure: a call with an effect, or the definition of a handler.
+    """The student's line that caused the failure: a call with an effect, or the definition of a handler."""
+    return decisive_event(performance, verdict, solution)[1]
+
+
+def decisive_event(
+    performance: Performance, verdict: Verdict, solution: Solution | None = None
+) -> tuple[int, tuple[Frame, ...]]:
+    """The id of the event that caused the failure, and the student's calls behind it; ``(0, ())`` if there is none.
 
     The first of these that exists:
 
@@ -43,24 +50,21 @@ def decisive_line(
     """
     run = performance.run
     if run is None or not verdict.events or verdict.is_absence:
-        return ()
+        return 0, ()
     events = run.trace.by_id()
     named = [events[number] for number in reversed(verdict.events) if number in events]
     if solution is not None and named and named[0].id not in {e.cause for e in run.trace.events}:
         idle = _handler_of(run, named[0], solution)
         if idle:
-            return idle
+            return named[0].id, idle
     looks = [
         *(e for e in named if e.kind in _EFFECTS),
         *_said_to_the_client(run, verdict.events[-1]),
     ]
-    for event in looks:
+    for event in (*looks, *reversed(run.trace.story(verdict.events[-1]))):
         if calls := _calls_of(performance, event):
-            return tuple(frame_at(*call) for call in calls)
-    for event in reversed(run.trace.story(verdict.events[-1])):
-        if calls := _calls_of(performance, event):
-            return tuple(frame_at(*call) for call in calls)
-    return ()
+            return event.id, tuple(frame_at(*call) for call in calls)
+    return 0, ()
 
 
 def _handler_of(run: Run, event: Event, solution: Solution) -> tuple[Frame, ...]:

@@ -13,6 +13,7 @@ import os
 import signal
 import sys
 import time
+from collections import deque
 from collections.abc import Sequence
 from pathlib import Path
 from types import CodeType, FrameType
@@ -89,7 +90,7 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
 
     def __enter__(self) -> None:
         if isinstance(sys.stdout, Silence):
-            sys.stdout.printed = 0
+            sys.stdout.reset()
         self._until = _used() + self._limit  # not a count of ticks: C calls merge several into one
         self._first_until = self._until
         if not HAS_TIMERS:
@@ -174,16 +175,37 @@ def keep_last_words(file: IO[bytes]) -> None:
     faulthandler.register(signal.SIGPROF, file, all_threads=False, chain=True)
 
 
+_KEPT = 2_000
+"""Characters that :class:`Silence` keeps from each end of a long write."""
+
+
 class Silence(io.TextIOWrapper):
-    """Discards the program's prints. Raises ``EndlessPrints`` at the line that prints too much."""
+    """Keeps only the program's last prints. Raises ``EndlessPrints`` at the line that prints too much."""
 
     printed = 0
     """Characters printed in this run or exam."""
 
     def __init__(self) -> None:
         super().__init__(Path(os.devnull).open("wb"), encoding="utf-8")  # noqa: SIM115
+        self._recent: deque[str] = deque(maxlen=500)
+        """The latest writes. A call of ``print`` makes two for each argument."""
+
+    def reset(self) -> None:
+        """Start a new run or unit test."""
+        self.printed = 0
+        self._recent.clear()
+
+    def last_lines(self, count: int) -> list[str]:
+        """The last lines that were printed since :meth:`reset`."""
+        text = "".join(self._recent)
+        return text.removesuffix("\n").split("\n")[-count:] if text else []
+
+    def write_simulated(self, line: str) -> None:
+        """Keep a line that a simulated node printed. The simulator limits those itself."""
+        self._recent.append(f"{line[:_KEPT]}\n")
 
     def write(self, text: str) -> int:
         self.printed += len(text)
         check_printed(self.printed)
+        self._recent.append(text if len(text) <= 2 * _KEPT else f"{text[:_KEPT]}...{text[-_KEPT:]}")
         return len(text)

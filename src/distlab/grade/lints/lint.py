@@ -16,6 +16,7 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from distlab.grade.commands import adapt_commands
 from distlab.grade.solution import root
 
 BANNED = {
@@ -56,6 +57,9 @@ CALLS = {
     "input": "nobody is there to answer: a node is asked by messages and operations",
 }
 """Built-in function that a node must not call -> advice."""
+
+BREAKPOINTS = ("breakpoint", "pdb.set_trace", "set_trace")
+BREAKPOINT = "ignored while grading. To stop there, run make replay in a terminal"
 
 SHARED = "is changed by functions of this module: all nodes share it and no crash empties it; declare it in the node"
 DEFAULT = "a mutable default is made once and shared by all calls: write None, and make it inside"
@@ -124,6 +128,12 @@ def lint(file: Path) -> list[Finding]:
     return sorted(Finding(name, line, what, text) for line, what, text in found)
 
 
+def find_breakpoints(directory: Path) -> list[Finding]:
+    """The breakpoints in a directory's modules."""
+    findings = (finding for file in sorted(directory.rglob("*.py")) for finding in lint(file))
+    return [finding for finding in findings if finding.what.removesuffix("()") in BREAKPOINTS]
+
+
 _Found = Iterator[tuple[ast.stmt | ast.expr, str, str]]
 
 
@@ -151,6 +161,8 @@ def _calls(tree: ast.Module) -> _Found:
         called = ast.unparse(node.func)
         if called in CALLS and called not in defined:
             yield node, f"{called}()", CALLS[called]
+        if called in BREAKPOINTS and called not in defined:
+            yield node, f"{called}()", adapt_commands(BREAKPOINT)
         if called.split(".")[-2:] in (
             ["datetime", "now"],
             ["datetime", "utcnow"],

@@ -33,7 +33,7 @@ from distlab.grade.teaching.warmup_cache import recordings
 MANIFEST = ".release.json"
 """The release's manifest: path -> SHA-256 of all its files."""
 
-WHOLE = ("src", "tools", "workbench", ".devcontainer")
+WHOLE = ("src", "tools", "workbench", ".devcontainer", ".vscode")
 FILES = (
     "Makefile",
     "LICENSE",

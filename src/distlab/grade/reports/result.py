@@ -88,6 +88,8 @@ class Break(Struct, frozen=True):
     """For a unit test of a function: its arguments, its result and its object's state after it, one on each line."""
     found_in: Source | None = None
     """The kind of that test. None in results of release 0.1.0 and of replays, so read :attr:`source` instead."""
+    printed: tuple[str, ...] = ()
+    """The last lines that the program printed in that test (:mod:`distlab.grade.failures.prints`)."""
 
     @property
     def source(self) -> Source:

@@ -30,6 +30,7 @@ from distlab.core.job import Failed, Finished
 from distlab.core.node import Node
 from distlab.core.overlay import overlay, read_ahead
 from distlab.core.values import Message
+from distlab.grade.limits.breakpoints import ignore_breakpoints
 from distlab.grade.limits.machine_speed import slowness
 from distlab.grade.lints.import_rule import ImportRule, enforce
 from distlab.grade.sandbox import frames as fr
@@ -191,6 +192,7 @@ class Inside:
                 enforce(ImportRule(folders[-1]))
             confine(map(Path, prepare.readable))
             overlay(prepare.package, folders, ahead)
+        ignore_breakpoints()
         sys.stdin = io.StringIO()
         sys.stdout = sys.stderr = _Prints(self)
         gc.freeze()
