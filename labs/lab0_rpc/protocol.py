@@ -188,8 +188,8 @@ def entries_in(state: object) -> int:
         return sum(map(entries_in, state))
     if isinstance(state, Struct):
         return sum(entries_in(getattr(state, name)) for name in state.__struct_fields__)
-    if hasattr(state, "__dataclass_fields__"):
-        return sum(entries_in(getattr(state, name)) for name in state.__dataclass_fields__)
+    if (fields := getattr(state, "__dataclass_fields__", None)) is not None:
+        return sum(entries_in(getattr(state, name)) for name in fields)
     return 1
 
 

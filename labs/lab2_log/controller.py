@@ -62,7 +62,7 @@ class Tend(Timer, frozen=True):
 class Controller(Raft):
     """A server of the quorum, and perhaps the one that decides."""
 
-    config: ControllerConfig
+    config: ControllerConfig  # pyright: ignore[reportIncompatibleVariableOverride]
 
     term_in_office: int
     """The term in which we have claimed the office; -1: we do not lead the quorum."""

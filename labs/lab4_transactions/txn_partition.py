@@ -123,7 +123,7 @@ class Group(Partition):
     too long; each change begins another generation, at once.
     """
 
-    config: GroupConfig
+    config: GroupConfig  # pyright: ignore[reportIncompatibleVariableOverride]
     heard: dict[str, int]
     """Member -> when it last spoke."""
     generation: int

@@ -55,7 +55,7 @@ class Alignment:
         raise NotImplementedError("5D1: forget it, and remember that you have")
 
 
-class BarrierTask(CheckpointedTask, TimedTask):
+class BarrierTask(CheckpointedTask, TimedTask):  # pyright: ignore[reportIncompatibleVariableOverride]
     """Hosts one subtask of a job with checkpoints, aligned or at least once."""
 
     alignment: Alignment

@@ -38,7 +38,7 @@ from labs.lab5_streaming.stream import Batch, Channel, Credit, Element, Reconnec
 class CheckpointedTask(TaskBase):
     """What a task with checkpoints has more. It stands first: ``class Mine(CheckpointedTask, TimedTask)``."""
 
-    config: CheckpointedConfig
+    config: CheckpointedConfig  # pyright: ignore[reportIncompatibleVariableOverride]
     is_known: bool
     """The coordinator knows that this task is there."""
     is_deployed: bool

@@ -50,7 +50,7 @@ def saved_as(task: Address) -> str:
 class Life(TaskBase):
     """What a task does at the beginning and at the end of a life. ``StatefulTask`` joins it with yours."""
 
-    config: LifeConfig
+    config: LifeConfig  # pyright: ignore[reportIncompatibleVariableOverride]
     callers: list[Address]
     """Who had opened a session before this task began."""
     has_begun: bool

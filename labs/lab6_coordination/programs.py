@@ -129,7 +129,7 @@ class NextWork(Timer, frozen=True):
 class Contender(Client):
     """The program of ``Lock``. It calls ``acquire`` and ``release`` in turn, and waits for ``released`` in between."""
 
-    config: LockConfig
+    config: LockConfig  # pyright: ignore[reportIncompatibleVariableOverride]
 
     _works: deque[tuple[Work, Ticket]]
     _phase: str
@@ -215,7 +215,7 @@ class Leads(Operation, frozen=True):
 class Spectator(Client):
     """The program of ``Observer``. The leader is the holder of the lock in ``config.path``."""
 
-    config: LockConfig
+    config: LockConfig  # pyright: ignore[reportIncompatibleVariableOverride]
 
     def announce(self, leader: str | None) -> None:
         """Tell the program who leads: the data of the holder's node; None if there is no candidate."""

@@ -12,9 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.publish.course import course_tree
-from distlab.grade.publish.skeleton import Style
-
 PROJECT = Path(__file__).resolve().parents[2]
 DISTLAB = [sys.executable, "-m", "distlab"]
 GRADE = ("grade", "--lab", "0", "--part", "a", "--promise")
@@ -175,7 +172,7 @@ def test_a_crash_stops_in_the_handler_that_raises(work):
 
 
 def test_the_launch_configuration_runs_the_failure_in_the_debugged_process(failed_run):
-    (launch,) = json.loads(course_tree(Style.GUIDED)[".vscode/launch.json"])["configurations"]
+    (launch,) = json.loads((PROJECT / ".vscode/launch.json").read_text())["configurations"]
     failed_run.insert("echo.py", LOOKUP, "import sys; print('editor:', 'pydevd' in sys.modules)")
     editor = "import runpy, sys; sys.modules['pydevd'] = sys; runpy.run_module(sys.argv.pop(1))"
     command = [sys.executable, "-c", editor, launch["module"], *launch["args"]]

@@ -112,7 +112,7 @@ class KvClient(Node):
         waiting.hints += 1
         if answer.leader in self.config.servers and answer.leader != server and waiting.hints < 4:
             self.believed = self.config.servers.index(answer.leader)
-            self.send_to(answer.leader, waiting.command)
+            self.send_to(self.config.servers[self.believed], waiting.command)
 
     def on_reply(self, reply: Reply, server: Address) -> None:
         waiting = self.under_way.get(reply.session)

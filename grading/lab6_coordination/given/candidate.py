@@ -68,7 +68,7 @@ class WoundDown(Timer, frozen=True):
 class Candidate(Client):
     """A pod without its sidecar. A crash ends app and sidecar together."""
 
-    config: CandidateConfig
+    config: CandidateConfig  # pyright: ignore[reportIncompatibleVariableOverride]
 
     app: str
     """RUNNING, STOPPING or STOPPED. An app that is STOPPING still acts as the leader."""

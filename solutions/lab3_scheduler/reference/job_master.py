@@ -57,7 +57,7 @@ class Pending(Struct):
 class JobMaster(ApplicationMaster):
     """Runs jobs, each as applications that it runs as ever."""
 
-    config: JobMasterConfig
+    config: JobMasterConfig  # pyright: ignore[reportIncompatibleVariableOverride]
     jobs: dict[str, Pending]
     stages: dict[Ticket, str]
     """An application that runs for a job -> that job."""

@@ -68,7 +68,7 @@ class Alignment:
         # END SOLUTION
 
 
-class BarrierTask(CheckpointedTask, TimedTask):
+class BarrierTask(CheckpointedTask, TimedTask):  # pyright: ignore[reportIncompatibleVariableOverride]
     """Hosts one subtask of a job with checkpoints, aligned or at least once."""
 
     alignment: Alignment

@@ -6,5 +6,5 @@ from labs.lab5_streaming.savepoints import Life
 from labs.lab5_streaming.timed import TimedTask
 
 
-class StatefulTask(Life, TimedTask):
+class StatefulTask(Life, TimedTask):  # pyright: ignore[reportIncompatibleVariableOverride]
     """Hosts one subtask in one life of its job."""
