@@ -185,6 +185,11 @@ def test_what_pages_show_of_other_commands_is_so(student: Student) -> None:
     assert student.types(f"COLUMNS=80 {command}", code=1).strip() == verdict.strip()
 
 
+def test_a_release_includes_the_editor_settings(student: Student) -> None:
+    for name in (".vscode/launch.json", ".vscode/settings.json"):
+        assert (student.folder / name).read_bytes() == (PROJECT / name).read_bytes()
+
+
 def test_the_pages_are_served(student: Student) -> None:
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))

@@ -336,10 +336,10 @@ def test_an_environment_from_another_place_is_noticed(
 # ------------------------------------------------------------------ what make makes of it
 
 
-def plan(tree: Path, *words: str) -> str:
+def plan(tree: Path, *words: str, **variables: str) -> str:
     """What make would do. It is to know nothing of a make that these tests run under."""
     return subprocess.check_output(
-        ["make", "-n", *words], cwd=tree, text=True, env={"PATH": os.environ["PATH"]}
+        ["make", "-n", *words], cwd=tree, text=True, env={"PATH": os.environ["PATH"], **variables}
     )
 
 
@@ -363,6 +363,7 @@ def test_make_sets_a_moved_tree_up_again(tree: Path) -> None:
         (["grade"], "grade"),
         (["grade", "LAB=2", "PART=c"], "grade --lab '2' --part 'c'"),
         (["replay", "ID=3f2a", "STEP=1"], "replay --id '3f2a' --step '1'"),
+        (["replay", "ID=3f2a", "DEBUG=12"], "replay --id '3f2a' --debug '12'"),
         (["grade", "PROMISE=it's kept"], r"grade --promise 'it'\''s kept'"),
         (["trace", "OUT=~/a  b#c$d/é"], "trace --out '~/a  b#c$d/é'"),
         (["class", "SUBMISSIONS=$x  y", "OUT=z"], "class '$x  y' --out 'z'"),
@@ -371,6 +372,11 @@ def test_make_sets_a_moved_tree_up_again(tree: Path) -> None:
 def test_make_passes_what_it_is_given(tree: Path, given: list[str], command: str) -> None:
     write_stamp(tree)
     assert plan(tree, *given).strip() == f".venv/bin/distlab {command}"
+
+
+def test_make_ignores_a_debug_variable_in_the_environment(tree: Path) -> None:
+    write_stamp(tree)
+    assert plan(tree, "grade", DEBUG="1").strip() == ".venv/bin/distlab grade"
 
 
 def test_clean_removes_a_site_only_if_it_was_built(tree: Path) -> None:
