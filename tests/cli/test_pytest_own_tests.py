@@ -65,6 +65,19 @@ def test_a_failure_is_minimized_drawn_and_replayed(tmp_path, tests):
     assert f"fixed: {name}" in output
 
 
+def test_pdb_stops_in_the_handler_that_breaks_a_promise(tmp_path):
+    _, output = run(toy(tmp_path, PROMISES, KEEPS_TWICE), "pytest", FILE, "--pdb", typed="q\n")
+    assert "on_put()\n-> self.send(" in output
+
+
+def test_pdb_shows_the_nodes_if_no_line_is_to_blame(project):  # noqa: F811
+    write(project, "server")
+    write(project, "client", extra="Client.finish = lambda self, ticket, outcome: None\n")
+    (project / "labs/lab0_rpc/test_mine.py").write_text(IMPORTS + PROMISES.replace("9A", "0B"))
+    typed = "p type(nodes['s0']).__name__\nq\n"
+    assert "(Pdb) 'Server'" in run(project, "pytest", "-k", "test_mine", "--pdb", typed=typed)[1]
+
+
 def test_a_wrong_assertion_is_minimized_and_pointed_out(tmp_path):
     tests = PROMISES.replace("simulate(", "assert len(simulate(").rstrip() + ".history) < 3\n"
     _, output = run(toy(tmp_path, tests), "pytest", FILE)

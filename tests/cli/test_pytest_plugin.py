@@ -127,6 +127,13 @@ def test_pdb_stops_in_the_students_handler(tmp_path, keeper, line):
     assert "('from', 'client')" in output
 
 
+def test_pdb_shows_the_function_that_fails_a_unit_test(project):
+    write(project, "echo")
+    write(project, "framing", extra="def seal(body):\n    wrong = body * 2\n    return wrong\n")
+    arguments = ("pytest", "labs/lab0_rpc/framing.py", "--pdb")
+    assert "labs/lab0_rpc/framing.py(" in run(project, *arguments, typed="q\n")[1]
+
+
 @pytest.mark.parametrize("options", [(), ("-s",)])
 def test_a_breakpoint_gives_a_prompt_and_does_not_change_the_verdict(tmp_path, options):
     tree(tmp_path, reference().replace(REPLY, f"breakpoint()\n        {REPLY}"))

@@ -105,6 +105,14 @@ def test_the_commands_that_a_failure_report_suggests_work(distlab, course):
     assert "RPC-S3" in distlab(course, f"hint {suggested['hint']}")
 
 
+def test_plain_pytest_runs_the_labs(venv, course):
+    command = [venv / "bin/python", "-m", "pytest", "-k", "RPC-S3", "--solution=mutant:no-table"]
+    done = subprocess.run(command, cwd=course, env=ENVIRONMENT, capture_output=True, text=True)
+    assert "FAILED labs/lab0_rpc/client.py::0B::RPC-S3" in done.stdout
+    assert "distlab replay --id" in done.stdout
+    assert not list(venv.rglob("distlab/core/__pycache__/*pytest*")), "assertions were rewritten"
+
+
 def test_the_other_student_commands_work(distlab, course):
     assert "passed" in distlab(course, "live --lab 0 --solution reference")
     assert "--solution reference" in distlab(course, "live --lab 0", FAILED)

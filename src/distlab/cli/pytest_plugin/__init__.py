@@ -18,6 +18,8 @@ def pytest_load_initial_conftests(
     early_config: pytest.Config, parser: pytest.Parser, args: list[str]
 ) -> None:
     """Activate the plugin if the command line selects tests in the ``labs/`` directory of a project."""
+    # pytest rewrites the assertions in every package that has a plugin, which would slow down importing distlab.
+    getattr(early_config.pluginmanager.rewrite_hook, "_must_rewrite", set()).discard("distlab")
     here = early_config.invocation_params.dir
     early = early_config.known_args_namespace
     project = _find_project([*filter(Path.exists, _paths(here, early.file_or_dir)), here])

@@ -25,10 +25,12 @@ from distlab.grade.failures.stack import stack_of_error, stack_of_run, stack_of_
 from distlab.grade.lab import Lab, Part, Promise
 from distlab.grade.limits import debugging
 from distlab.grade.pytest_tests.loading import load_part
+from distlab.grade.pytest_tests.plugin import EXPLAINED
+from distlab.grade.pytest_tests.simulation import RunFailed
 from distlab.grade.reports.result import Break, PromiseResult
 from distlab.grade.reports.sources import Source, label
 from distlab.grade.runs.perform import perform
-from distlab.grade.solution import Solution, root
+from distlab.grade.solution import Solution, load_lab, root
 
 
 class _Quit(BaseException):
@@ -56,12 +58,19 @@ class Debugger:
         self._post_mortem = config.getoption("usepdb", False)
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_call(self) -> Generator[None, None, None]:
+    def pytest_runtest_call(self, item: pytest.Item) -> Generator[None, None, None]:
         __tracebackhide__ = True
         self._in_test = True
         try:
             with debugging.allowed():
                 return (yield)
+        except RunFailed as error:
+            if self._post_mortem and EXPLAINED in item.stash:
+                saved, broken = item.stash[EXPLAINED]
+                lab = load_lab(saved.lab)
+                stack = self._stack(lab, lab.part(saved.part), error.found.promise, broken, "")
+                error.with_traceback(stack or error.__traceback__)
+            raise
         except _Quit:
             pytest.exit("Quitting debugger")
         finally:
@@ -90,9 +99,7 @@ class Debugger:
         else:
             self._visited.add((lab.name, part.code))
         if broken is not None and self._post_mortem:
-            with pytest.MonkeyPatch.context() as patch:
-                patch.setattr(sys, "breakpointhook", lambda *_, **__: None)
-                stack = self._stack(load_part(lab, part, prior), part, promise, broken)
+            stack = self._stack(lab, part, promise, broken, prior)
         return stack
 
     def run_to_breakpoint(self, lab: Lab, part: Part, promise: Promise) -> None:
@@ -122,19 +129,14 @@ class Debugger:
         if broken.counterexample:
             perform(part, solution, load(broken.counterexample).scenario)
         else:
-            self._stack(solution, part, promise, broken)
+            _find_stack(solution, part, promise, broken)
 
     def _stack(
-        self, solution: Solution, part: Part, promise: Promise, broken: Break
+        self, lab: Lab, part: Part, promise: Promise | None, broken: Break, prior: str
     ) -> TracebackType | None:
-        if broken.counterexample:
-            judged = promise if broken.problem is None and promise.judge else None
-            return stack_of_run(part, solution, load(broken.counterexample).scenario, judged)
-        for unit_test in promise.unit_tests:
-            if label(Source.UNIT_TEST, unit_test.name) == broken.found:
-                return stack_of_unit_test(solution, unit_test)
-        modules = filter(solution.has, part.modules)
-        return stack_of_error(solution, lambda: list(map(solution.module, modules)))
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(sys, "breakpointhook", lambda *_, **__: None)
+            return _find_stack(load_part(lab, part, prior), part, promise, broken)
 
     def _has_breakpoints(self, lab: Lab, part: Part, prior: str) -> bool:
         if debugging.is_editor_attached():
@@ -145,6 +147,19 @@ class Debugger:
             for file in (root() / "labs" / lab.name).rglob("*.py")
             if (prior == "own" or file.stem not in others) and not file.match("test_*.py")
         )
+
+
+def _find_stack(
+    solution: Solution, part: Part, promise: Promise | None, broken: Break
+) -> TracebackType | None:
+    if broken.counterexample:
+        judged = promise if broken.problem is None and promise and promise.judge else None
+        return stack_of_run(part, solution, load(broken.counterexample).scenario, judged)
+    for unit_test in promise.unit_tests if promise else ():
+        if label(Source.UNIT_TEST, unit_test.name) == broken.found:
+            return stack_of_unit_test(solution, unit_test)
+    modules = filter(solution.has, part.modules)
+    return stack_of_error(solution, lambda: list(map(solution.module, modules)))
 
 
 def _calls_debugger(file: Path) -> bool:
