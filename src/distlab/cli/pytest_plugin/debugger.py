@@ -7,7 +7,6 @@ of them reaches a breakpoint.
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import functools
 import sys
@@ -24,6 +23,7 @@ from distlab.grade.failures.counterexample import load
 from distlab.grade.failures.stack import stack_of_error, stack_of_run, stack_of_unit_test
 from distlab.grade.lab import Lab, Part, Promise
 from distlab.grade.limits import debugging
+from distlab.grade.lints.lint import find_breakpoints
 from distlab.grade.pytest_tests.loading import load_part
 from distlab.grade.pytest_tests.plugin import EXPLAINED
 from distlab.grade.pytest_tests.simulation import RunFailed
@@ -142,11 +142,8 @@ class Debugger:
         if debugging.is_editor_attached():
             return True
         others = {m for other in lab.parts for m in other.modules} - set(part.modules)
-        return self._request.solution == "own" and any(
-            _calls_debugger(file)
-            for file in (root() / "labs" / lab.name).rglob("*.py")
-            if (prior == "own" or file.stem not in others) and not file.match("test_*.py")
-        )
+        found = _modules_with_breakpoints(lab.name) if self._request.solution == "own" else set()
+        return bool(found if prior == "own" else found - others)
 
 
 def _find_stack(
@@ -162,12 +159,7 @@ def _find_stack(
     return stack_of_error(solution, lambda: list(map(solution.module, modules)))
 
 
-def _calls_debugger(file: Path) -> bool:
-    try:
-        source = file.read_bytes()
-        if b"breakpoint" not in source and b"set_trace" not in source:
-            return False
-        calls = [node.func for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Call)]
-    except (OSError, SyntaxError, ValueError, RecursionError):  # the grader reports these
-        return False
-    return any(ast.unparse(f).rpartition(".")[2] in ("breakpoint", "set_trace") for f in calls)
+@functools.cache
+def _modules_with_breakpoints(lab_name: str) -> set[str]:
+    files = {Path(finding.file) for finding in find_breakpoints(root() / "labs" / lab_name)}
+    return {file.stem for file in files if not file.match("test_*.py")}

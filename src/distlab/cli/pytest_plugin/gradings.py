@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Iterator
-
 import pytest
 from msgspec.structs import replace
 
@@ -15,14 +12,6 @@ from distlab.grade.engine.runner import Request, grade, grade_together
 from distlab.grade.lab import Lab, Part
 from distlab.grade.reports.result import LabResult, PartResult, Report
 from distlab.grade.solution import NoSuchThing
-
-
-@contextlib.contextmanager
-def _ignoring_breakpoints() -> Iterator[None]:
-    """Disable ``breakpoint()`` in the grader's child processes, which have no terminal."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("PYTHONBREAKPOINT", "0")
-        yield
 
 
 class Gradings:
@@ -64,8 +53,7 @@ class Gradings:
             self._grade(lab, waiting)
         if lab.name in self._together_is_due:
             self._together_is_due.remove(lab.name)
-            with _ignoring_breakpoints():
-                results = grade_together(lab, list(self._results(lab).values()), self.request)
+            results = grade_together(lab, list(self._results(lab).values()), self.request)
             self._store(lab, self._reports[lab.name], results)
         return self.of_part(lab, part)
 
@@ -87,8 +75,7 @@ class Gradings:
     def _grade(self, lab: Lab, codes: list[str]) -> None:
         try:
             require_writable()
-            with _ignoring_breakpoints():
-                report = grade(replace(self.request, labs=(lab.name,), parts=tuple(codes)))
+            report = grade(replace(self.request, labs=(lab.name,), parts=tuple(codes)))
         except NoSuchThing as error:  # from a child process, ``name`` is the whole sentence
             pytest.exit(error.name, pytest.ExitCode.USAGE_ERROR)
         except (NotReady, OSError) as error:
