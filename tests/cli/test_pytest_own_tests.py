@@ -98,9 +98,10 @@ def test_a_test_of_unwritten_code_is_skipped_and_the_run_fails(tmp_path):
     ("tests", "score"),
     [
         (ASSERTION, "catches 1 of 2"),
+        (PROMISES, "catches 0 of 2"),
         (ASSERTION + BY_HAND + "def test_is_not_scored(): assert False", "catches 2 of 2"),
     ],
-    ids=["one test", "three tests"],
+    ids=["one test", "no assertion", "three tests"],
 )
 def test_own_scores_the_tests_that_simulate(tmp_path, tests, score):
     status, output = run(toy(tmp_path, tests), "distlab", "own", "--lab", "9")

@@ -40,6 +40,7 @@ def compare(
 
 def _main(root: str, lab_name: str, part_code: str, solution: str, count: str, *words: str) -> None:
     os.environ["DISTLAB_ROOT"] = root
+    from distlab.grade.engine.direct_tests import import_problem
     from distlab.grade.engine.grading import Grading, quick_scenarios
     from distlab.grade.runs.perform import perform
     from distlab.grade.sandbox import link
@@ -59,7 +60,7 @@ def _main(root: str, lab_name: str, part_code: str, solution: str, count: str, *
             continue
         loaded = load(lab, part, solution)
         grading = Grading(lab, part, loaded)
-        problem = grading._import_problem()
+        problem = import_problem(part, loaded)
         if problem is not None:
             found[way] = [Outcome("import", 0, problem, [], "", {})]
             continue

@@ -13,7 +13,8 @@ from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import find_mutant, load_lab, load_solution, patch
 
-FOLDER = Path(__file__).parent / "acquitted"
+_LINES = Path(__file__).with_name("acquitted.jsonl").read_bytes().splitlines()
+SCENARIOS = {run["name"]: run["scenario"] for run in map(msgspec.json.decode, _LINES)}
 
 
 def assert_acquitted(
@@ -38,7 +39,7 @@ def assert_acquitted(
         beside(solution, monkeypatch)
     elif beside:
         patch(lab, find_mutant(lab, beside))
-    scenario = msgspec.json.decode((FOLDER / f"{name}.json").read_bytes(), type=Scenario)
+    scenario = Scenario.from_json(msgspec.json.encode(SCENARIOS[name]))
     promised = {known.code: known for known in part.promises}[promise]
 
     def is_accused() -> bool:

@@ -90,10 +90,13 @@ class Scoring(StudentTests):
                 state.calls = []
 
         self._parts = set()
+        # With our scenarios and our promises, a test would catch bugs without any work of the student's.
+        state.ignores_promises = hypothesis.is_hypothesis_test(pyfuncitem.obj)
         try:
             with ignoring_source_constants(), around_body(pyfuncitem, call_limited):
                 return (yield)
         finally:
+            state.ignores_promises = False
             for part in self._parts:
                 self.tests.setdefault(part, []).append(node_id(pyfuncitem))
 

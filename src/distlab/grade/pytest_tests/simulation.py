@@ -54,6 +54,8 @@ class _State:
     """Position in ``calls`` -> the scenario to run instead, while a failure is minimized or replayed."""
     limit: contextlib.ExitStack | None = None
     """Holds the CPU limit of the test's own code, if it has one."""
+    ignores_promises: bool = False
+    """Whether only the test's own assertions count, as when a test with generated scenarios is scored."""
 
 
 state = _State()
@@ -82,7 +84,7 @@ def simulate(part: str, scenario: Scenario, *, check_promises: bool = True) -> R
     scenario = state.replacements.get(len(state.calls), scenario)
     state.calls.append(Simulated(lab, definition, scenario))
     with using_part(lab, definition) as solution:
-        return _run(definition, solution, scenario, check_promises)
+        return _run(definition, solution, scenario, check_promises and not state.ignores_promises)
 
 
 def _run(part: Part, solution: Solution, scenario: Scenario, check_promises: bool) -> Run:
