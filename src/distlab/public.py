@@ -46,6 +46,7 @@ FOR_LAB_AUTHORS = (
     "distlab.grade.live",
     "distlab.grade.live_progress",
     "distlab.grade.mutants",
+    "distlab.grade.narrator",
     "distlab.grade.playground",
     "distlab.grade.scenario",
     "distlab.grade.schedules",

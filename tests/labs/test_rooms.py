@@ -8,7 +8,7 @@ from distlab.grade.solution import lab_names, root
 
 OF_A_LAB = {
     "__init__", "given", "reference", "alternative", "hints", "live", "playground", "warmup", "witnesses",
-    "known_failures",
+    "known_failures", "narrators",
     "costs",
 }  # fmt: skip
 OF_A_SUBJECT = {

@@ -6,10 +6,24 @@ leaves its name as it was, and a crash may take away the name, and the bytes wit
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
 
 from distlab.core.disk import folder_of
 from distlab.trace.event import Event, Kind
+
+
+def lost_in_crash(before: Mapping[str, bytes], after: Mapping[str, bytes]) -> Iterator[str]:
+    """What a crash has destroyed, in words, given the contents of the files before and after it."""
+    for path in sorted(before.keys() | after.keys()):
+        old, new = before.get(path), after.get(path)
+        if new is None:
+            yield f"the file {path!r} (its directory entry was not synced)"
+        elif old is None:
+            yield f"the removal of {path!r} (its directory was not synced)"
+        elif old != new and old.startswith(new):
+            yield f"the last {len(old) - len(new)} of the {len(old)} bytes of {path!r} (not synced)"
+        elif old != new:
+            yield f"unsynced changes to {path!r}"
 
 
 def nameless(events: Iterable[Event]) -> dict[int, list[str]]:

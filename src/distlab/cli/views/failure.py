@@ -1,7 +1,8 @@
-"""Failure screen: explains one broken promise in at most :data:`TALLEST` lines, plus the program's own prints.
+"""The failure screen, which explains one broken promise.
 
-From top to bottom: the promise, what happened, the smallest run that shows it, the line of the student's code, what was
-expected, what to do next. The diagram gets the lines that remain. Only the student's own stack frames are shown.
+From top to bottom: the promise, what happened, the story of the smallest run that shows it, the student's code, what
+was expected, and what to do next. A run without a story, such as one that never ends, is drawn as a diagram in the
+lines that remain of :data:`TALLEST`. Only the student's own stack frames are shown.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, plural, rule, styled, wrapped
 from distlab.cli.views.lab_page import first_step
+from distlab.cli.views.story import story_lines
 from distlab.grade.commands import adapt_commands
 from distlab.grade.reports.result import (
     Break,
@@ -28,6 +30,7 @@ from distlab.grade.reports.sources import Source, found_by
 from distlab.trace import Trace
 from distlab.trace.files import Head
 from distlab.trace.labels import cut
+from distlab.trace.story import story_of
 from distlab.trace.text import diagram
 
 TALLEST = 40
@@ -65,6 +68,7 @@ class FailureScreen:
     ) -> None:
         self.report, self.lab, self.part, self.promise = report, lab, part, promise
         self.evidence = evidence or Evidence()
+        self.story = story_of(self.evidence.head)
         self.also = tuple(also)
         """Codes of other promises that failed for the same reason."""
         self.shows_next_steps = shows_next_steps
@@ -93,7 +97,10 @@ class FailureScreen:
             *self._found(broken, width),
         ]
         steps = [Text(), *self._next_steps(broken, width)] if self.shows_next_steps else []
-        picture = self._picture(broken, width, TALLEST - len(above) - len(below) - len(steps))
+        if self.story is None:
+            picture = self._picture(broken, width, TALLEST - len(above) - len(below) - len(steps))
+        else:
+            picture = [Text(), *story_lines(self.story, width)]
         return _without_doubled_blanks([*above, *picture, *below, *_printed(broken, width), *steps])
 
     def _header(self, width: int) -> list[Text]:
@@ -123,7 +130,10 @@ class FailureScreen:
         ]
         problem = broken.problem
         if problem is None:
-            return [*title, *map(styled, wrapped(broken.reason, width, " " * 10, "Broken:   "))]
+            reason = broken.reason
+            if self.story is not None and self.story.why:
+                reason = f"{reason.removesuffix('.')}. {self.story.why}"
+            return [*title, *map(styled, wrapped(reason, width, " " * 10, "Broken:   "))]
         word = {
             State.CRASHED: "Crashed:  ",
             State.STUCK: "Stuck:    ",
@@ -177,7 +187,7 @@ class FailureScreen:
     def _code(self, broken: Break, width: int) -> list[Text]:
         problem = broken.problem
         frames = problem.frames[-3:] if problem is not None else broken.decisive[-3:]
-        if broken.standing:
+        if broken.standing and self.story is None:
             title = "What each node did last that it had not done before, numbers aside:"
             return [styled(title), *(styled(cut(f"  {x}", width)) for x in broken.standing)]
         if not frames:

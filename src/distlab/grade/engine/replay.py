@@ -32,6 +32,7 @@ from distlab.grade.failures.failure_location import (
 )
 from distlab.grade.failures.prints import printed_in_run
 from distlab.grade.failures.recording import record
+from distlab.grade.failures.story import with_story
 from distlab.grade.lab import Lab, Part
 from distlab.grade.reports.result import Break
 from distlab.grade.runs.perform import Performance, judge
@@ -87,7 +88,8 @@ def replay(
     if performance.run is not None:
         whose = "today" if solution.name == saved.solution else solution.name.replace(":", "-")
         file = folder() / f"{saved.id}.{whose}.trace.jsonl"
-        recording.save(saved.id, evidence, file)
+        promise = next((p for p in part.promises if p.code == saved.promise), None)
+        with_story(lab, part, solution, recording, promise).save(saved.id, evidence, file)
         trace = str(file)
     if broken is not None:
         broken = msgspec.structs.replace(broken, printed=printed_in_run(performance))

@@ -27,6 +27,7 @@ from distlab.grade.failures.minimise import BUDGET, minimise
 from distlab.grade.failures.prints import printed_in_run
 from distlab.grade.failures.recording import record
 from distlab.grade.failures.second_opinion import SecondOpinion
+from distlab.grade.failures.story import with_story
 from distlab.grade.lab import Lab, Part, Promise
 from distlab.grade.limits.cpu_limit import BUSY_LIMIT, RETRY_LIMIT, RUN_LIMIT, Stuck
 from distlab.grade.reports.result import Break, Frame, Problem, State
@@ -121,6 +122,7 @@ class Explainer:
             lambda other: perform(self.part, other, smallest, limit=limit),
         )
         saved = self.save(found, smallest, problem.text)
+        recording = with_story(self.lab, self.part, self.solution, recording, None)
         recording.save(saved.id, troubled_by(recording.performance))
         return msgspec.structs.replace(
             found.shown,
@@ -147,6 +149,7 @@ class Explainer:
                 f"{promise.code}: the minimised scenario passes when everything is recorded"
             )
         saved = self.save(found, smallest, final.reason, performance.digest)
+        recording = with_story(self.lab, self.part, self.solution, recording, promise)
         recording.save(saved.id, shown_by(performance, final))
         shown = msgspec.structs.replace(
             as_break(final, found.shown.found),

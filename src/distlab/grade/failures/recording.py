@@ -26,6 +26,7 @@ from distlab.grade.solution import Solution
 from distlab.trace import EVERYTHING, Trace
 from distlab.trace.files import write
 from distlab.trace.labels import plain_state
+from distlab.trace.story import Story
 
 _States = dict[str, Any]
 """Event id -> ``[before, after]``: state variables of the node that handled it, as text."""
@@ -39,6 +40,7 @@ class Recording(Struct):
 
     performance: Performance
     states: _States = {}
+    story: Story | None = None
 
     def save(self, name: str, evidence: Sequence[int], file: Path | None = None) -> None:
         """Write the run to ``file``; by default beside its counterexample, ``.distlab/runs/<name>.trace.jsonl``."""
@@ -62,6 +64,7 @@ class Recording(Struct):
             nodes=list(run.cluster.addresses()),
             evidence=evidence,
             states=self.states,
+            story=self.story,
             lines={str(event): _place(line) for event, line in asked},
         )
 
@@ -90,6 +93,25 @@ def _place(line: tuple[str, int, str]) -> list[str]:
 
 def _with_states(part: Part, states: _States) -> Part:
     """The part with node classes that record their states."""
+
+    def watch(node: Node, event: int, handle: Callable[[], None]) -> None:
+        if len(states) >= _BUSY:
+            return handle()
+        before = plain_state(node.state())
+        try:
+            return handle()
+        finally:
+            states[str(event)] = [before, plain_state(node.state())]
+
+    return with_watched_handlers(part, watch)
+
+
+Watch = Callable[[Node, int, Callable[[], None]], None]
+"""Called instead of a handler, with the node, the ID of the event, and a function that runs the handler."""
+
+
+def with_watched_handlers(part: Part, watch: Watch) -> Part:
+    """The part with node classes whose handlers go through ``watch``."""
     stage = part.cluster
     assert stage is not None
 
@@ -97,7 +119,7 @@ def _with_states(part: Part, states: _States) -> Part:
         made = stage(solution, scenario)
         members: dict[str, Member] = {
             address: msgspec.structs.replace(
-                member, program=_watched(member.program, states), role=made.cluster.role(address)
+                member, program=_watched(member.program, watch), role=made.cluster.role(address)
             )
             for address, member in made.cluster.members.items()
         }
@@ -106,21 +128,15 @@ def _with_states(part: Part, states: _States) -> Part:
     return msgspec.structs.replace(part, cluster=staged)
 
 
-def _watched(program: type[Node], states: _States) -> type[Node]:
-    """A subclass whose handlers record states."""
+def _watched(program: type[Node], watch: Watch) -> type[Node]:
+    """A subclass whose handlers go through ``watch``."""
     made: Any = type(program)
     watched = made(program.__name__, (program,), {"__module__": program.__module__})
 
     def wrapped(name: str) -> Callable[..., None]:
         def handler(self: Any, *arguments: Any) -> None:
             inner = getattr(super(watched, self), name)
-            if len(states) >= _BUSY:
-                return inner(*arguments)  # type: ignore[no-any-return]
-            event, before = self._context.sim.cause, plain_state(self.state())
-            try:
-                inner(*arguments)
-            finally:
-                states[str(event)] = [before, plain_state(self.state())]
+            watch(self, self._context.sim.cause, lambda: inner(*arguments))
 
         handler.__name__ = name  # reports show it
         return handler

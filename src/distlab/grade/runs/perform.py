@@ -63,6 +63,8 @@ class Performance(Struct, frozen=True, metaclass=WithOldFields):
     """Number of events handled: the run's cost, independent of the machine."""
     clocks_read: frozenset[Address] = frozenset()
     """Nodes that have asked for the wall clock's time."""
+    losses: dict[int, tuple[str, ...]] = {}
+    """For each crash event: the unsynced data that it destroyed; only if everything is recorded."""
 
 
 @uncollected()
@@ -136,6 +138,7 @@ def _performance(run: Run, problem: Problem | None, simulation: Simulation) -> P
         simulation.calls,
         events=simulation.processed,
         clocks_read=frozenset(simulation.clocks_read),
+        losses=simulation.losses,
     )
 
 

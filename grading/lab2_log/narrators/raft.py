@@ -1,0 +1,212 @@
+"""Explains failures of Raft (part 2D) with elections, votes and logs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from functools import cached_property
+from typing import Any
+
+from distlab.grade.narrator import Narrator, counted, listed, summarized
+from distlab.trace import Event, Kind
+from grading.lab2_log.quorum.facts import Facts, facts
+from labs.lab2_log import quorum as q
+
+SHOWN_ENTRIES = 8
+"""The state view shows this many entries from the end of a log."""
+
+
+def entries(first: int, last: int) -> str:
+    return f"entry {first}" if first == last else f"entries {first} to {last}"
+
+
+class Raft(Narrator):
+    @cached_property
+    def facts(self) -> Facts:
+        return facts(self.run)
+
+    @cached_property
+    def rule(self) -> str:
+        """The rule of :class:`Facts` that the judge reported, if it was one."""
+        found = self.facts.wrong.values()
+        return next((wrong.rule for wrong in found if wrong.events == self.verdict.events), "")
+
+    def phrase(self, event: Event) -> str:
+        if event.kind == Kind.SEND:
+            return self._sent(event) or super().phrase(event)
+        if event.kind == Kind.DELIVER:
+            return self._received(event) or super().phrase(event)
+        return "" if event.kind == Kind.TIMER else super().phrase(event)
+
+    def _sent(self, event: Event) -> str:
+        to = event.peer
+        match event.what:
+            case q.PreVote(term):
+                return f"asks {to} for a pre-vote for term {term}"
+            case q.PreVoteReply(granted=granted):
+                return f"{'grants' if granted else 'refuses'} the pre-vote of {to}"
+            case q.RequestVote(term):
+                return f"starts an election for term {term}"
+            case q.VoteReply(term, granted):
+                return f"{'grants' if granted else 'refuses'} its vote to {to} in term {term}"
+            case q.AppendEntries(term) if self.facts.leaders.get(term, ())[2:] == (event.id,):
+                return self._elected(event)
+            case q.AppendEntries(term) if self.rule == "one leader" and event in self.evidence:
+                return self._elected(event)
+            case q.AppendEntries():
+                return f"sends {_append(event.what)} to {to}"
+            case q.AppendReply(term, True, match):
+                return f"acknowledges its log up to entry {match} to {to} (term {term})"
+            case q.AppendReply(term, False):
+                return f"rejects the AppendEntries of {to} (term {term})"
+            case q.InstallSnapshot(term, index):
+                return f"sends its snapshot up to entry {index} to {to} (term {term})"
+            case q.Request(command):
+                return f"sends {summarized(command.operation)} to {to}"
+            case q.Reply(result=result):
+                return f"replies {result!r} to {to}"
+        return ""
+
+    def _received(self, event: Event) -> str:
+        sender = event.peer
+        match event.what:
+            case q.PreVoteReply(granted=granted):
+                return f"receives a {'granted' if granted else 'refused'} pre-vote from {sender}"
+            case q.RequestVote(term, index, last_term):
+                return f"receives RequestVote from {sender} (term {term}; last entry {index}, of term {last_term})"
+            case q.VoteReply(term, granted):
+                return f"receives {'a vote' if granted else 'a refused vote'} from {sender} (term {term})"
+            case q.AppendEntries():
+                return f"receives {_append(event.what)} from {sender}"
+            case q.AppendReply(term, True, match):
+                return (
+                    f"receives an acknowledgement up to entry {match} from {sender} (term {term})"
+                )
+            case q.AppendReply(term, False):
+                return f"receives a rejection of AppendEntries from {sender} (term {term})"
+            case q.InstallSnapshot(term, index):
+                return f"receives a snapshot up to entry {index} from {sender} (term {term})"
+            case q.Request(command):
+                return f"receives {summarized(command.operation)} from {sender} (request {command.seq})"
+            case q.Reply(result=result):
+                return f"receives the reply {result!r} from {sender}"
+        return ""
+
+    def _elected(self, event: Event) -> str:
+        voters = dict.fromkeys([event.node, *(vote.node for vote in self._votes_for(event))])
+        return f"becomes leader of term {event.what.term} (votes: {', '.join(voters)})"
+
+    def _votes_for(self, leading: Event) -> list[Event]:
+        """The sends of the votes that the sender of ``leading`` had received in that message's term."""
+        return [
+            self.events[vote.cause]
+            for vote in self.run.trace.delivered(q.VoteReply)
+            if vote.id < leading.id and vote.node == leading.node and vote.cause in self.events
+            if vote.what.granted and vote.what.term == leading.what.term
+        ]
+
+    def _candidacy(self, node: str, term: int) -> list[Event]:
+        asked = self.run.trace.sent(q.RequestVote)
+        return [event for event in asked if (event.node, event.what.term) == (node, term)][:1]
+
+    def proof(self) -> Iterator[Event]:
+        match self.rule:
+            case "one leader":
+                for leading in self.evidence:
+                    yield from self._candidacy(leading.node, leading.what.term)
+                    yield from self._votes_for(leading)
+            case "vote" | "up to date":
+                for vote in self.evidence:
+                    if isinstance(vote.what, q.VoteReply):
+                        yield from self._candidacy(vote.peer, vote.what.term)
+            case "complete" | "one commit" | "one name":
+                yield from self._history_of_the_conflict()
+
+    def _history_of_the_conflict(self) -> Iterator[Event]:
+        """Each election, and the first acknowledgement of the disputed index by each follower in each term."""
+        end = self.evidence[-1].id
+        yield from (
+            self.events[first] for _, _, first in self.facts.leaders.values() if first <= end
+        )
+        seen = set()
+        for ack in self.run.trace.sent(q.AppendReply):
+            key = ack.node, ack.what.term
+            if (
+                ack.id < end
+                and ack.what.success
+                and ack.what.match >= self._disputed
+                and key not in seen
+            ):
+                seen.add(key)
+                yield ack
+
+    @cached_property
+    def _disputed(self) -> int:
+        """The lowest index at which the run has entries of different terms."""
+        indexes = [index for index, _ in self.facts.placed]
+        return min((index for index in indexes if indexes.count(index) > 1), default=1)
+
+    def why(self) -> str:
+        if self.rule == "one leader":
+            return self._why_two_leaders()
+        if self.rule in ("complete", "one commit"):
+            commit = self.evidence[0]
+            done = self.facts.committed.values()
+            newest = max((c.term for c in done if c.event == commit.id), default=commit.what.term)
+            if newest < commit.what.term:
+                return (
+                    f"As leader of term {commit.what.term}, {commit.node} committed an entry of term {newest} without "
+                    "committing an entry of its own term (figure 8 of the Raft paper)."
+                )
+        return ""
+
+    def _why_two_leaders(self) -> str:
+        first, second = self.evidence
+        voters = [
+            {event.node, *(vote.node for vote in self._votes_for(event))} for event in self.evidence
+        ]
+        if first.node != second.node and (twice := sorted(voters[0] & voters[1])):
+            return f"{listed(twice)} voted for both in that term."
+        members = len(self.facts.initial)
+        for event, votes in zip(self.evidence, voters, strict=True):
+            if 2 * len(votes) <= members and not self.facts.rosters:
+                return f"{event.node} had {counted(len(votes), 'vote')} of {members}, which is not a majority."
+        return ""
+
+    def view(self, node: str, probe: Any) -> Mapping[str, str]:
+        if not isinstance(probe, q.Status):
+            return {}
+        return {
+            "role": probe.role,
+            "term": str(probe.term),
+            "commit": str(probe.commit),
+            "log (terms)": self._log(probe.last_index, probe.last_term),
+        }
+
+    def _log(self, index: int, term: int) -> str:
+        """The terms of the entries of the log that ends with this entry, as far as the messages show them."""
+        terms: list[int] = []
+        while index > 0 and len(terms) < SHOWN_ENTRIES:
+            terms.insert(0, term)
+            placed = self.facts.placed.get((index, term))
+            index -= 1
+            if placed is None:
+                break
+            term = placed.before
+        return f"[{f'{index} earlier, ' if index > 0 else ''}{' '.join(map(str, terms))}]"
+
+    def waiting(self) -> Iterable[str]:
+        statuses = {
+            node: probe for node, probe in self.run.probes.items() if isinstance(probe, q.Status)
+        }
+        if statuses and all(status.role != "leader" for status in statuses.values()):
+            yield f"No server is leader: {listed(list(statuses))} are waiting for an election to succeed."
+
+
+def _append(message: q.AppendEntries) -> str:
+    first = message.prev_index + 1
+    what = (
+        entries(first, message.prev_index + len(message.entries))
+        if message.entries
+        else "a heartbeat"
+    )
+    return f"{what} (term {message.term}, commit index {message.commit})"

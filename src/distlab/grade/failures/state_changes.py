@@ -1,0 +1,119 @@
+"""The state of the nodes in a story: what each step changed, and the probes for the state view."""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import re
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator, Mapping
+from typing import Any
+
+from msgspec import Struct
+
+from distlab.core.node import Node
+from distlab.grade.failures.recording import with_watched_handlers
+from distlab.grade.lab import Part
+from distlab.grade.runs.perform import perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import Solution
+
+LONG_VALUE = 70
+"""The most characters that a change shows of an old or a new value."""
+
+
+class Probes(Struct):
+    """Copies of the results of ``probe()``."""
+
+    around: dict[int, tuple[Any, Any]] = {}
+    """For each step: its node's probe before and after it."""
+    last: dict[str, Any] = {}
+    """For each node: its probe after its last step, up to the end of the story."""
+
+
+def take_probes(
+    part: Part,
+    solution: Solution,
+    scenario: Scenario,
+    steps: Collection[int],
+    end: int,
+    digest: int,
+) -> Probes:
+    """Run the scenario again, and probe the nodes around these steps and at the event ``end``.
+
+    Returns no probes if the run is not the one with this digest, as happens if a ``probe()`` has side effects.
+    """
+    probes = Probes()
+    nodes: dict[str, Node] = {}
+
+    def finish() -> None:
+        probes.last = {address: _probe(node) for address, node in nodes.items()}
+        nodes.clear()
+
+    def watch(node: Node, event: int, handle: Callable[[], None]) -> None:
+        if event <= end:
+            nodes[node.address] = node
+        elif nodes:
+            finish()
+        if event not in steps:
+            return handle()
+        before = _probe(node)
+        try:
+            return handle()
+        finally:
+            probes.around[event] = before, _probe(node)
+
+    performance = perform(with_watched_handlers(part, watch), solution, scenario)
+    if nodes:
+        finish()
+    return probes if performance.digest == digest else Probes()
+
+
+def _probe(node: Node) -> Any:
+    with contextlib.suppress(Exception):  # before on_start, or after a crash, it may have no state
+        return copy.deepcopy(node.probe())
+    return None
+
+
+def changes(before: Mapping[str, str], after: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+    """The name of each value that has changed, with the change in words. A change too large to show is left out."""
+    for name, new in after.items():
+        old = before.get(name)
+        if old is None:
+            if len(new) <= LONG_VALUE:
+                yield name, new
+        elif old != new and (change := difference(old, new)):
+            yield name, change
+
+
+def difference(old: str, new: str) -> str:
+    """The change in words, or an empty string if it is too large to show.
+
+    For long collections and objects, it has only the items that differ, and each of them whole.
+
+    >>> difference("[1, 2, 3, 4, 5, 6, 7, 8, 9, 10]", "[1, 2, 3, 4, 5, 6, 7, 8, 9, 10, (11, 12)]")
+    'adds (11, 12)'
+    """
+    if len(old) + len(new) <= LONG_VALUE or old[-1:] not in ")]}" or old[-1:] != new[-1:]:
+        return f"{old} -> {new}" if max(len(old), len(new)) <= LONG_VALUE else ""
+    before, after = Counter(_items(old)), Counter(_items(new))
+    removed, added = (", ".join(items) for items in (before - after, after - before))
+    if max(len(removed), len(added)) > LONG_VALUE:
+        return ""
+    if removed and added:
+        return f"{removed} -> {added}"
+    return f"adds {added}" if added else f"removes {removed}" if removed else ""
+
+
+def _items(text: str) -> Iterator[str]:
+    """The items between the outermost brackets."""
+    depth = start = 0
+    for match in re.finditer(r"""'[^']*'|"[^"]*"|[][(){},]""", text):
+        token = match[0]
+        depth += (token in "([{") - (token in ")]}")
+        if depth == 1 and token in "([{":
+            start = match.end()
+        elif (depth == 1 and token == ",") or (depth == 0 and token in ")]}"):
+            if item := text[start : match.start()].strip():
+                yield item
+            start = match.end()

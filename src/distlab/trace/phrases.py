@@ -1,0 +1,163 @@
+"""Plain-English phrases for events, which stories use where a lab has no better ones.
+
+A phrase has no subject, so that several can follow one: "s1 *receives Ping from s2* and *sends Pong to s2*".
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec import Struct
+
+from distlab.trace.event import Event, Kind
+from distlab.trace.labels import lasting, name_of, plain, plain_state
+
+LONG_FIELD = 48
+"""A field whose value is longer than this is summarized. The page of the run shows it in full."""
+
+
+def written(value: Any) -> str:
+    """A value as Python would write it, with readable bytes."""
+    return plain_state({"": value})[""]
+
+
+def summarized(value: Any) -> str:
+    """A message, timer or operation with its full name, without the fields that have their default values."""
+    if not isinstance(value, Struct):
+        return _field(value)
+    names = value.__struct_fields__
+    defaults = dict(zip(reversed(names), reversed(value.__struct_defaults__), strict=False))
+    fields = [
+        f"{name}={_field(getattr(value, name))}"
+        for name in names
+        if name not in defaults or getattr(value, name) != defaults[name]
+    ]
+    return type(value).__name__ + (f"({', '.join(fields)})" if fields else "")
+
+
+def _field(value: Any) -> str:
+    text = summarized(value) if isinstance(value, Struct) else written(value)
+    if len(text) <= LONG_FIELD:
+        return text
+    match value:
+        case bytes() | bytearray():
+            return f"<{len(value)} bytes>"
+        case str():
+            return f"<{len(value)} characters>"
+        case tuple() | list() if len(value) == 1:
+            return f"[{_field(value[0])}]"
+        case tuple() | list() | dict() | set() | frozenset():
+            return f"<{counted(len(value), 'item')}>"
+    return text
+
+
+def counted(number: int, noun: str) -> str:
+    return f"{number} {noun}{'s' * (number != 1)}"
+
+
+def listed(words: list[str]) -> str:
+    """``a``, ``a and b``, or ``a, b and c``."""
+    return " and ".join(filter(None, (", ".join(words[:-1]), *words[-1:])))
+
+
+def phrase(event: Event) -> str:
+    """What the event's node does."""
+    what = event.what
+    match event.kind:
+        case Kind.SEND:
+            return f"sends {summarized(what)} to {event.peer}"
+        case Kind.DELIVER:
+            return f"receives {summarized(what)} from {event.peer}"
+        case Kind.DROP:
+            why = _LOST.get(what[1], what[1])
+            return f"never receives {summarized(what[0])} from {event.peer}: {why}"
+        case Kind.TIMER:
+            return f"handles the timer {summarized(what)}"
+        case Kind.CALL:
+            return f"begins the operation {summarized(what[1])}"
+        case Kind.RETURN:
+            return f"finishes its operation with {summarized(what[1])}"
+        case Kind.JOB:
+            return f"starts the job {summarized(what)}"
+        case Kind.JOB_END:
+            return f"learns that the job {summarized(what[0])} ended with {summarized(what[1])}"
+        case Kind.START:
+            return "restarts" if event.incarnation else "starts"
+        case Kind.CRASH:
+            return "crashes"
+        case Kind.STOP:
+            return f"stops itself: {what}"
+        case Kind.WRITE:
+            return _disk_phrase(*what)
+        case Kind.SYNC | Kind.SYNCED | Kind.SYNC_FAILED:
+            return _SYNC[event.kind].format(listed([repr(path) for path in what]))
+        case Kind.STORE:
+            result = "" if what[2] else ", which the store refuses"
+            return f"calls {what[0]}({what[1]!r}) on the shared store{result}"
+        case Kind.CONNECT:
+            return f"is connected to {event.peer}"
+        case Kind.DISCONNECT:
+            return f"loses its connection to {event.peer}"
+        case Kind.LOG:
+            return f"logs {plain(what)['text']!r}"
+    return f"reports its state: {summarized(what)}"
+
+
+_LOST = {
+    "drop": "the network drops it",
+    "loss": "the network loses it",
+    "partition": "the link is cut",
+    "down": "the receiver is down",
+    "garbled": "the network corrupts it",
+}
+_SYNC = {
+    Kind.SYNC: "starts to sync {}",
+    Kind.SYNCED: "finishes syncing {}",
+    Kind.SYNC_FAILED: "fails to sync {}",
+}
+
+
+def _disk_phrase(verb: str, path: str, size: int) -> str:
+    match verb:
+        case "delete":
+            return f"deletes {path!r}"
+        case "append":
+            return f"appends {counted(size, 'byte')} to {path!r}"
+        case "truncate":
+            return f"truncates {path!r}"
+        case "replace":
+            return f"renames a file to {path!r}"
+    return f"writes {counted(size, 'byte')} to {path!r}"
+
+
+def fault_sentence(action: Any, message: str = "a message") -> str:
+    """What a fault does. ``message`` names the message that it affects, if it is a fault of one message."""
+    known = plain(action)
+    known = known if isinstance(known, dict) else {}
+    node = known.get("node", "")
+    lasts = f" for {lasting(known['duration'])}" if known.get("duration") else ""
+    link = f"from {known.get('source')} to {known.get('to')}"
+    by = lasting(abs(known.get("by") or 0))
+    groups = " | ".join(", ".join(group) for group in known.get("groups", ()))
+    sentences = {
+        "Partition": f"The network is partitioned into {groups}{lasts}",
+        "Cut": f"The link {link} is cut{lasts}",
+        "Clog": f"Messages {link} are delayed{lasts}",
+        "Crash": f"{node} crashes",
+        "Pause": f"{node} is paused{lasts}",
+        "Twin": f"A second process of {node} starts, and the first keeps running{lasts}",
+        "SlowNode": f"{node} runs slowly{lasts}",
+        "KillJob": f"A job on {node} is killed",
+        "JumpClock": f"The wall clock of {node} jumps {'back' if (known.get('by') or 0) < 0 else 'forward'} by {by}",
+        "SlowDisk": f"The disk of {node} is slow{lasts}",
+        "FailSync": f"The next sync on {node} will fail",
+        "FailRead": f"The next disk read on {node} will fail",
+        "FillDisk": f"The disk of {node} is full{lasts}",
+        "Rot": f"A bit flips in a file on the disk of {node}",
+        "Drop": f"The network drops {message}",
+        "Delay": f"The network delays {message} by {by}",
+        "Duplicate": f"The network duplicates {message}"
+        + (f"; the copy arrives {by} later" if known.get("by") else ""),
+        "Flip": f"The network flips a bit of {message}",
+    }
+    return sentences.get(name_of(known), summarized(action))

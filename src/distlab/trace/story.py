@@ -1,0 +1,80 @@
+"""The story of a failure: the few events that prove it, and the state of the nodes when it happened.
+
+A story is plain data, stored in the head of a trace file. The terminal, the page of a run, the museum and the workbench
+all show the same one.
+"""
+
+from __future__ import annotations
+
+from html import escape
+
+import msgspec
+from msgspec import Struct
+
+from distlab.trace.files import Head
+from distlab.trace.labels import milliseconds
+
+
+class Row(Struct, frozen=True):
+    """One step of a node, or one fault."""
+
+    event: int
+    """The ID of the event that the node was handling, or of the fault."""
+    time: int
+    caption: str
+    changes: tuple[str, ...] = ()
+    """The state that the step changed: ``voted_for: 's1' -> 's3'``."""
+    is_fault: bool = False
+    is_decisive: bool = False
+
+
+class Story(Struct, frozen=True):
+    why: str = ""
+    """A sentence about the cause, which follows the judge's message. It is empty if the run does not show the cause."""
+    rows: tuple[Row, ...] = ()
+    waiting: tuple[str, ...] = ()
+    """For a liveness failure: who is waiting for what at the end of the run."""
+    state_title: str = ""
+    state: tuple[tuple[str, ...], ...] = ()
+    """The state view, as a table: the headings, and then a line for each node."""
+
+
+def story_of(head: Head) -> Story | None:
+    """The story of a recorded run. Runs that passed, and those saved by distlab 0.1, have none."""
+    try:
+        return msgspec.convert(head.about.get("story"), Story | None)
+    except msgspec.ValidationError:
+        return None
+
+
+def as_html(story: Story) -> str:
+    """The story as a ``<section class="story">``, without ``why``, which belongs next to the judge's message."""
+    rows = "".join(_row(number, row) for number, row in enumerate(story.rows, 1))
+    waiting = "".join(f"<li>{escape(line)}</li>" for line in story.waiting)
+    html = '<section class="story">'
+    if rows:
+        html += f'<table class="events"><tr><th>Step<th>ms<th>Event, and the state that it changed</tr>{rows}</table>'
+    if waiting:
+        html += f"<p>At the end of the run:</p><ul>{waiting}</ul>"
+    return f"{html}{state_as_html(story.state_title, story.state)}</section>\n"
+
+
+def state_as_html(title: str, table: tuple[tuple[str, ...], ...]) -> str:
+    """A state view as an HTML table; an empty string if it has no lines."""
+    lines = "".join(
+        "<tr>" + "".join(f"<{tag}>{escape(cell)}" for cell in line) + "</tr>"
+        for line, tag in zip(table, ["th", *["td"] * len(table)], strict=False)
+    )
+    return (
+        lines
+        and f'<p>{escape(title)}</p><div class="wide"><table class="state">{lines}</table></div>'
+    )
+
+
+def _row(number: int, row: Row) -> str:
+    kind = "decisive" if row.is_decisive else "fault" if row.is_fault else ""
+    changes = "".join(f"<code>{escape(change)}</code>" for change in row.changes)
+    return (
+        f'<tr class="{kind}" data-event="{row.event}"><td>{"&gt; " * row.is_decisive}{number}'
+        f"<td>{milliseconds(row.time)}<td>{escape(row.caption)}{changes}</tr>"
+    )
