@@ -92,6 +92,8 @@ class Raft(Narrator):
         return ""
 
     def _elected(self, event: Event) -> str:
+        if event.node in self.run.cluster.with_role("puppet"):
+            return f"(a mock peer) becomes leader of term {event.what.term}"
         voters = dict.fromkeys([event.node, *(vote.node for vote in self._votes_for(event))])
         return f"becomes leader of term {event.what.term} (votes: {', '.join(voters)})"
 

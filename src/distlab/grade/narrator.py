@@ -33,6 +33,10 @@ class Narrator:
         self.events = run.trace.by_id()
         self.evidence = [self.events[n] for n in verdict.events if n in self.events]
         """The events that the judge named. The last one is decisive."""
+        self.end = 0
+        """The ID of the last event that the story covers. It is set after :meth:`proof` has been called."""
+        self.at = 0
+        """While :meth:`view` is called: the ID of the last event that the view should reflect."""
 
     def phrase(self, event: Event) -> str:
         """What the event's node does, without a subject: "grants its vote to s1".
@@ -40,6 +44,10 @@ class Narrator:
         Return an empty string for a message or timer whose handler's effects say enough.
         """
         return phrase(event)
+
+    def name(self, message: Any) -> str:
+        """A noun phrase for a message that a fault drops, delays or duplicates: "the vote for term 2"."""
+        return summarized(message)
 
     def proof(self) -> Iterable[Event]:
         """The events that prove the violation, besides :attr:`evidence`: for two leaders, the votes that elected them.
@@ -53,7 +61,11 @@ class Narrator:
         return ""
 
     def view(self, node: str, probe: Any) -> Mapping[str, str]:
-        """The node's line in the state view, by column, given the result of its ``probe()``. Empty to leave it out."""
+        """The node's line in the state view, by column, given the result of its ``probe()``. Empty to leave it out.
+
+        ``probe`` is None if the node has none, or runs in the sandbox. A view may also be derived from the events up to
+        :attr:`at`.
+        """
         return {}
 
     def waiting(self) -> Iterable[str]:

@@ -100,7 +100,7 @@ class FailureScreen:
         if self.story is None:
             picture = self._picture(broken, width, TALLEST - len(above) - len(below) - len(steps))
         else:
-            picture = [Text(), *story_lines(self.story, width)]
+            picture = [Text(), *self._size(broken, width), *story_lines(self.story, width)]
         return _without_doubled_blanks([*above, *picture, *below, *_printed(broken, width), *steps])
 
     def _header(self, width: int) -> list[Text]:
@@ -168,17 +168,16 @@ class FailureScreen:
             lines += [styled(x, "dim") for x in wrapped(text, width, " " * 10)[:2]]
         return lines
 
+    def _size(self, broken: Break, width: int) -> list[Text]:
+        verb = "shows it" if broken.problem is not None else "breaks it"
+        size = f" has {broken.size}" if broken.size else ""
+        return [*map(styled, wrapped(f"The smallest run that {verb}{size}:", width))]
+
     def _picture(self, broken: Break, width: int, room: int) -> list[Text]:
         trace = self.evidence.trace
         if trace is None or not len(trace):
             return [Text()]
-        verb = "shows it" if broken.problem is not None else "breaks it"
-        size = f" has {broken.size}" if broken.size else ""
-        lines = [
-            Text(),
-            *map(styled, wrapped(f"The smallest run that {verb}{size}:", width)),
-            Text(),
-        ]
+        lines = [Text(), *self._size(broken, width), Text()]
         room -= len(lines) + 1
         if room < LEAST_ROWS:
             return [Text()]

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from distlab.check import Verdict, broken
 from distlab.core import Address
 from distlab.faults import Cut, Delay, Drop, Duplicate, Flip, Partition
-from distlab.grade.failures.failure_location import troubled_by
+from distlab.grade.failures.failure_location import last_news, troubled_by
 from distlab.grade.failures.recording import Recording
 from distlab.grade.failures.state_changes import Probes, changes, take_probes
 from distlab.grade.failures.story_events import EFFECTS, FAULTS, chosen_steps, step_of
@@ -101,6 +101,9 @@ class _Telling:
         self._end = max(
             (e.id for e in (events if self._is_absence else (*shown, *proof))), default=0
         )
+        narrator.end = self._end
+        if not shown and not proof:  # the judge found only a wrong final state
+            shown = [*self._run.trace.of(Kind.RETURN)][-MOST_WAITING:] or last_news(self._run)
         self._steps = chosen_steps(events, shown, proof, self._end)
         self._decisive = 0 if self._is_absence else step_of(evidence[-1])
         self._probes = Probes()
@@ -161,7 +164,9 @@ class _Telling:
         if isinstance(event.what, Drop | Delay | Duplicate | Flip):
             sent = [e for e in trace.of(Kind.SEND) if e.node == event.node and e.id < event.id]
             if sent:
-                message = f"{summarized(sent[-1].what)} from {event.node} to {sent[-1].peer}"
+                message = (
+                    f"{self._narrator.name(sent[-1].what)} from {event.node} to {sent[-1].peer}"
+                )
                 return fault_sentence(event.what, message)
         action = event.what
         duration = getattr(action, "duration", None)
@@ -182,8 +187,10 @@ class _Telling:
 
     def _changes(self, node: str, step: int) -> Iterator[str]:
         """The changes of the state view, and then those of the node's own fields that the view does not show."""
-        views = [self._view(node, probe) for probe in self._probes.around.get(step, (None, None))]
-        shown = dict(changes(*views))
+        old, new = self._probes.around.get(step, (None, None))
+        shown = dict(
+            changes(self._view(node, old, step - 1), self._view(node, new, self._last_of(step)))
+        )
         yield from (f"{name}: {change}" for name, change in shown.items())
         said = {change.replace("'", "") for change in shown.values()}
         before, after = self._recording.states.get(str(step), ({}, {}))
@@ -213,12 +220,19 @@ class _Telling:
             if before.get(name) != after[name]
         )
 
-    def _view(self, node: str, probe: object) -> Mapping[str, str]:
-        return {} if probe is None else self._narrator.view(node, probe)
+    def _last_of(self, number: int) -> int:
+        """The ID of the last event of the step that has this event."""
+        events = self._narrator.events
+        step = step_of(events[number]) if number in events else number
+        return max((n for n, event in events.items() if step_of(event) == step), default=number)
+
+    def _view(self, node: str, probe: object, at: int) -> Mapping[str, str]:
+        self._narrator.at = at
+        return self._narrator.view(node, probe)
 
     def _state_view(self) -> tuple[tuple[str, ...], ...]:
         views = {
-            node: self._view(node, self._probes.last.get(node))
+            node: self._view(node, self._probes.last.get(node), self._last_of(self._end))
             for node in self._run.cluster.addresses()
         }
         columns = [*dict.fromkeys(name for view in views.values() for name in view)]
