@@ -21,6 +21,7 @@ from mkdocs.structure.files import File, Files
 from distlab.cli.progress import last_report
 from distlab.core.errors import ScenarioError
 from distlab.grade import museum
+from distlab.grade.museum.lists import classic_bugs
 from distlab.grade.museum.summary import summary
 from distlab.grade.publish.release import MANIFEST
 from distlab.grade.solution import lab_names, load_lab, root
@@ -32,6 +33,7 @@ from distlab.trace.svg import STYLE, figure
 
 _PLACE = re.compile(r"^<!-- (warmup|museum): (lab\w+) -->$", re.MULTILINE)
 _RUN = re.compile(r"^```run (\w+) (\S+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+_CLASSICS = "<!-- museum: classics -->"
 _ALL = "<!-- museum: all -->"
 _SUMMARY = "<!-- kill matrix summary -->"
 ROWS = 24
@@ -86,6 +88,8 @@ def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
 
 def on_post_page(output: str, page: Any, **_: Any) -> str:
     """MkDocs calls this with each page as it is written."""
+    if _CLASSICS in output:
+        output = output.replace(_CLASSICS, classic_bugs(map(load_lab, lab_names()), _most()))
     if _ALL in output:  # here, where neither Markdown nor the search reads it once more
         labs = map(load_lab, lab_names())
         bugs = (

@@ -38,14 +38,19 @@ function offer(name) {
 function show() {
   asked = form.elements.words.value.toLowerCase().match(/\S+/g) ?? [];
   let left = 0;
-  for (const bug of bugs) left += !(bug.item.hidden = !matches(bug));
+  // The list of all labs' bugs is too long to read, so it stays empty until there is a filter.
+  const isFiltered = asked.length > 0 || Object.keys(FILTERS).some(chosen);
+  const isWaiting = !isFiltered && Boolean(form.elements.lab);
+  for (const bug of bugs) left += !(bug.item.hidden = isWaiting || !matches(bug));
   for (const list of document.querySelectorAll(".bugs")) {
     const heading = list.previousElementSibling;
     list.hidden = !list.querySelector("li:not([hidden])");
     if (/^H[2-6]$/.test(heading?.tagName)) heading.hidden = list.hidden;
   }
   for (const name of Object.keys(FILTERS)) if (form.elements[name]) offer(name);
-  form.querySelector("output").textContent = left === bugs.length ? `${left} bugs` : `${left} of ${bugs.length} bugs`;
+  form.querySelector("output").textContent = isFiltered
+    ? `${left} of ${bugs.length} bugs`
+    : `${bugs.length} bugs${isWaiting ? "; type a word or choose a filter" : ""}`;
 }
 
 function keep() {

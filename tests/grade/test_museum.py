@@ -16,8 +16,9 @@ from distlab.grade import museum
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.museum import exhibits, of_solved
 from distlab.grade.museum.difference import differences
+from distlab.grade.museum.exhibits import classics, known_bugs
 from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
-from distlab.grade.solution import load_lab, load_solution
+from distlab.grade.solution import load_lab, load_solution, root
 
 
 def runs_of(page: str) -> list[dict[str, Any]]:
@@ -61,6 +62,8 @@ def test_lines_of_the_solution_are_folded() -> None:
 def test_a_page_leads_back_and_on() -> None:
     links = re.findall(r'<a[^>]* href="([^"]+)"', page_of("lab0_rpc", "zlibs-crc"))
     assert links == [
+        "../../index.html",
+        "../../labs/index.html",
         "../index.html",
         "../lab0.html#0A",
         "another.html",
@@ -92,10 +95,20 @@ def test_a_witness_that_shows_nothing_is_our_own_fault(monkeypatch: pytest.Monke
 
 
 def test_pages_share_style_and_script(tmp_path: Path) -> None:
-    assert museum.build(tmp_path, ["lab0_rpc"], most=1) == 1
-    (page,) = tmp_path.glob("lab0_rpc/*.html")
+    (tmp_path / "css").symlink_to(root() / "docs/css")
+    assert museum.build(tmp_path / "museum", ["lab0_rpc"], most=1) == 1 + len(
+        classics()["lab0_rpc"]
+    )
+    page = tmp_path / "museum/lab0_rpc/fresh-id-per-attempt.html"
+    assert "<h1>The retry that pays twice</h1>" in page.read_text()
+    assert '<section class="story">' in page.read_text()
     for address in re.findall(r'(?:<link[^>]* href|src)="([^"]+)"', page.read_text()):
         assert (page.parent / address).resolve().is_file()
+
+
+def test_every_classic_bug_is_a_mutant_with_a_source() -> None:
+    for lab, stories in classics().items():
+        assert stories.keys() <= {bug.name for bug in known_bugs(lab) if bug.source != "ours"}
 
 
 def test_a_student_sees_the_bugs_of_solved_parts_only() -> None:

@@ -11,6 +11,8 @@ from distlab.trace import Event, Kind
 from grading.lab2_log.quorum.facts import Facts, facts
 from labs.lab2_log import quorum as q
 
+LOG = "log (terms)"
+
 SHOWN_ENTRIES = 8
 """The state view shows this many entries from the end of a log."""
 
@@ -176,13 +178,40 @@ class Raft(Narrator):
 
     def view(self, node: str, probe: Any) -> Mapping[str, str]:
         if not isinstance(probe, q.Status):
-            return {}
+            return self._view_from_messages(node)
         return {
             "role": probe.role,
             "term": str(probe.term),
             "commit": str(probe.commit),
-            "log (terms)": self._log(probe.last_index, probe.last_term),
+            LOG: self._log(probe.last_index, probe.last_term),
         }
+
+    def _view_from_messages(self, node: str) -> dict[str, str]:
+        """What the messages of a mock peer, or of a server in the sandbox, have revealed about its state."""
+        view: dict[str, str] = {}
+        terms: dict[int, int] = {}  # of the entries that it was sent
+        for event in self.run.trace.of(Kind.SEND, Kind.DELIVER):
+            if event.node != node or event.id > self.at:
+                continue
+            match event.kind, event.what:
+                case Kind.DELIVER, q.AppendEntries() as append:
+                    terms |= dict(_tail(append))
+                case Kind.SEND, q.AppendEntries(term, commit=commit) as append:
+                    log = self._log(*_tail(append)[-1])
+                    view = {"role": "leader", "term": str(term), "commit": str(commit), LOG: log}
+                case Kind.SEND, q.RequestVote(term, index, last_term):
+                    view = {
+                        "role": "candidate",
+                        "term": str(term),
+                        LOG: self._log(index, last_term),
+                    }
+                case Kind.SEND, q.AppendReply(term, True, match) if match in terms:
+                    view = {
+                        "role": "follower",
+                        "term": str(term),
+                        LOG: self._log(match, terms[match]),
+                    }
+        return view
 
     def _log(self, index: int, term: int) -> str:
         """The terms of the entries of the log that ends with this entry, as far as the messages show them."""
@@ -212,3 +241,9 @@ def _append(message: q.AppendEntries) -> str:
         else "a heartbeat"
     )
     return f"{what} (term {message.term}, commit index {message.commit})"
+
+
+def _tail(message: q.AppendEntries) -> list[tuple[int, int]]:
+    """The index and term of the previous entry, and of each entry in the message."""
+    terms = [message.prev_term, *(entry.term for entry in message.entries)]
+    return list(enumerate(terms, message.prev_index))

@@ -13,7 +13,7 @@ import importlib
 import linecache
 import sys
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from pathlib import Path
 from types import ModuleType
@@ -26,6 +26,7 @@ from distlab.cli.progress import draw_pictures, hints_file
 from distlab.cli.state_folder import own_folder
 from distlab.cli.student.submit import archive_of
 from distlab.cli.views.explained import explained, replay_verdict, warnings
+from distlab.cli.views.lab_page import unit_tests_passed
 from distlab.cli.views.progress_page import promises_of
 from distlab.cli.views.replayed import ReplayVerdict, as_report
 from distlab.grade.classroom import submissions
@@ -40,6 +41,8 @@ from distlab.grade.lints.lint import lint
 from distlab.grade.reports.result import PartResult
 from distlab.grade.solution import load_lab, load_solution, root
 from distlab.grade.teaching import hints
+from distlab.trace.files import read
+from distlab.trace.story import Story, story_of
 
 SEED = 1
 
@@ -94,9 +97,11 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     result = Grading(lab, part, solution, seed=SEED, progress=progress).grade()
     result = msgspec.structs.replace(result, seconds=time.monotonic() - began)
     pictures = draw_pictures(result)
+    passed = unit_tests_passed(result) if result.is_not_started else 0
+    so_far = f"; {passed} unit tests pass so far" if passed else ""
     return Graded(
-        f"{lab.number}{part.code}: {result.earned} of {result.points} points",
-        explained(result, pictures, _hints(lab_name, result))
+        f"{lab.number}{part.code}: {result.earned} of {result.points} points{so_far}",
+        explained(result, pictures, _hints(lab_name, result), _stories(pictures))
         + warnings(found)
         + promises_of(_without_runs(result)),
         *_runs(pictures),
@@ -121,7 +126,7 @@ def replay(saved_json: str, files: Files, progress: Progress) -> Graded:
             Path(answer.trace).replace(counterexample.trace_file(saved.id))
             counterexample.save(msgspec.structs.replace(saved, reason=answer.broken.reason))
         pictures = draw_pictures(result)
-        report += explained(result, pictures, _hints(saved.lab, result))
+        report += explained(result, pictures, _hints(saved.lab, result), _stories(pictures))
     return Graded(f"Replay: {word}", report, *_runs(pictures))
 
 
@@ -208,6 +213,12 @@ def _hints(lab_name: str, part: PartResult) -> dict[str, tuple[str, ...]]:
     """Promise -> its hints, mildest first."""
     known = hints.load(hints_file(lab_name))
     return {p.code: known.get(hints.key_of(known, p.code, part.code), ()) for p in part.promises}
+
+
+def _stories(names: Iterable[str]) -> dict[str, Story]:
+    """The stories of these counterexamples, by ID."""
+    heads = {name: read(counterexample.trace_file(name).read_bytes())[1] for name in names}
+    return {name: story for name, head in heads.items() if (story := story_of(head))}
 
 
 def _without_runs(part: PartResult) -> PartResult:

@@ -76,5 +76,5 @@ def _row(number: int, row: Row) -> str:
     changes = "".join(f"<code>{escape(change)}</code>" for change in row.changes)
     return (
         f'<tr class="{kind}" data-event="{row.event}"><td>{"&gt; " * row.is_decisive}{number}'
-        f"<td>{milliseconds(row.time)}<td>{escape(row.caption)}{changes}</tr>"
+        f"<td>{milliseconds(row.time)}<td>{escape(row.caption)}{changes and '<br>'}{changes}</tr>"
     )

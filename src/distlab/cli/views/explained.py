@@ -8,25 +8,31 @@ from html import escape
 from types import MappingProxyType
 
 from distlab.cli.views.failure import is_nobodys
+from distlab.cli.views.lab_page import unit_tests_passed
 from distlab.cli.views.states import BROKEN, WORDS, with_state
 from distlab.grade.lints.lint import Finding
 from distlab.grade.reports.result import Break, Frame, PartResult, PromiseResult, State
 from distlab.grade.reports.sources import found_by
+from distlab.trace.story import Story, as_html
 
 
 def explained(
     part: PartResult,
     pictures: Container[str] = (),
     hints: Mapping[str, Sequence[str]] = MappingProxyType({}),
+    stories: Mapping[str, Story] = MappingProxyType({}),
 ) -> str:
     """A section for each different failure of the part.
 
     Links lead to ``pictures/ID.html``, ``replay#ID``, ``FILE#LINE`` and the handout.
-    ``hints`` has those of each promise; a reader opens one after the other.
+    ``hints`` has those of each promise; a reader opens one after the other. ``stories`` has the story of each
+    counterexample.
     """
     broken = [p for p in part.promises if p.state in BROKEN and p.broken is not None]
     different = {p.broken: p for p in reversed(broken)}
-    sections = (_section(p, pictures, hints.get(p.code, ())) for p in reversed(different.values()))
+    sections = (
+        _section(p, pictures, hints.get(p.code, ()), stories) for p in reversed(different.values())
+    )
     return "".join(sections) + _next_step(part)
 
 
@@ -47,11 +53,18 @@ def _next_step(part: PartResult) -> str:
     for promise in with_state(part, State.NOT_STARTED):
         problem = promise.broken.problem if promise.broken is not None else None
         if problem is not None and problem.frames:
-            return f"<h3>Write this next</h3>\n{_frame(problem.frames[-1])}"
+            passed = unit_tests_passed(part)
+            so_far = f'<p class="good">{passed} unit tests pass so far.</p>\n' if passed else ""
+            return f"{so_far}<h3>Write this next</h3>\n{_frame(problem.frames[-1])}"
     return ""
 
 
-def _section(promise: PromiseResult, pictures: Container[str], hints: Sequence[str]) -> str:
+def _section(
+    promise: PromiseResult,
+    pictures: Container[str],
+    hints: Sequence[str],
+    stories: Mapping[str, Story],
+) -> str:
     found = promise.broken or Break("", "")
     word, style = WORDS[promise.state]
     facts = (
@@ -63,16 +76,19 @@ def _section(promise: PromiseResult, pictures: Container[str], hints: Sequence[s
     frames = found.decisive or (found.problem.frames if found.problem is not None else ())
     picture = (
         f'<p><a class="picture" href="pictures/{escape(found.counterexample)}.html">See the smallest run</a>'
-        f' · <a href="replay#{escape(found.counterexample)}">Replay it on what you have now</a>'
+        f' · <a href="replay#{escape(found.counterexample)}">Replay it on your current code</a>'
         if found.counterexample in pictures
         else ""
     )
+    story = stories.get(found.counterexample)
+    told = _listed(found.story or found.standing or found.asked) if story is None else ""
     return (
         f'<section><h3><span class="{style}">{word}</span> {_title(promise)}</h3>\n'
-        f"<p>{escape(found.reason)}\n"
+        f"<p>{escape(found.reason)}{escape(f' {story.why}') if story and story.why else ''}\n"
+        f"{as_html(story) if story else ''}"
         f"{''.join(map(_frame, frames[-3:]))}"
         f"<dl>{''.join(f'<dt>{name}<dd>{escape(text)}' for name, text in facts if text)}</dl>\n"
-        f"{_listed(found.story or found.standing or found.asked)}{_printed(found.printed)}"
+        f"{told}{_printed(found.printed)}"
         f"{picture}{_folded(hints)}</section>\n"
     )
 
@@ -86,7 +102,7 @@ def _title(promise: PromiseResult) -> str:
 
 def _printed(lines: Sequence[str]) -> str:
     text = "\n".join(lines)
-    return f"<p>Your last prints there:<pre>{escape(text)}</pre>\n" if lines else ""
+    return f"<p>The last lines that your code printed:<pre>{escape(text)}</pre>\n" if lines else ""
 
 
 def _folded(hints: Sequence[str], number: int = 1) -> str:

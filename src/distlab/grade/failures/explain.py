@@ -8,6 +8,7 @@ is lost.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
+from itertools import islice
 
 import msgspec
 from msgspec import Struct
@@ -37,6 +38,9 @@ from distlab.grade.solution import Solution
 
 EVENTS = 1_000_000
 """Budget of events for minimising one scenario; most need far fewer."""
+
+OTHER_SCHEDULES = 30
+"""The number of schedules with a smaller cluster that are tried as the starting point for minimizing."""
 
 
 class Found(Struct, frozen=True):
@@ -203,6 +207,11 @@ class Explainer:
             except (Exception, SystemExit, Stuck):  # there is no such cluster
                 return ()
 
+        if accuses is not None:
+            size = len(nodes(scenario))
+            others = (schedule.scenario for schedule in self.part.schedules)
+            fewer = (other for other in others if 0 < len(nodes(other)) < size - 1)
+            scenario = next(filter(is_broken, islice(fewer, OTHER_SCHEDULES)), scenario)
         return minimise(scenario, is_broken, budget=budget, shapes=self.part.shapes, nodes=nodes)
 
     def save(

@@ -3,7 +3,7 @@
 Theory of operation. Delta debugging: greedy passes, large steps first, until none helps or the budget is spent. Remove
 noise; remove chunks of faults and operations (halves, quarters, ... single ones, as in Zeller's ddmin); try the part's
 smaller variants; shorten and round times. A candidate is accepted only if it breaks the *same* promise, or raises the
-same exception. Variants that lack a node which a call, a fault or another size names are not tried. All passes are
+same exception. A node is removed together with its faults, but not if a call or another size names it. All passes are
 deterministic, and no accepted step is undone.
 """
 
@@ -17,7 +17,7 @@ import msgspec
 
 from distlab.core.errors import ScenarioError
 from distlab.core.values import MS
-from distlab.faults import QUIET, At, Fault
+from distlab.faults import QUIET, At, Fault, Partition
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import without_chunks
 
@@ -58,9 +58,7 @@ def minimise(
         for candidate in shapes(scenario) if shapes else ():
             left = present.intersection(nodes(candidate))
             if left or not present:
-                named = set(re.findall(r"[\w-]+", candidate.to_json().decode()))
-                if not named & (present - left):
-                    yield candidate
+                yield from _without_nodes(candidate, present - left)
 
     best = scenario
     passes = [_quieter, _fewer_faults, _fewer_calls, smaller, _earlier, _rounder]
@@ -72,6 +70,27 @@ def minimise(
             while (found := next(filter(accept, candidates(best)), None)) is not None:
                 best, improved = found, True
     return best
+
+
+def _without_nodes(scenario: Scenario, removed: set[str]) -> Iterator[Scenario]:
+    """The scenario without the faults that name these removed nodes; nothing if a call names one."""
+
+    def names_one(value: object) -> bool:
+        return not removed.isdisjoint(re.findall(r"[\w-]+", msgspec.json.encode(value).decode()))
+
+    faults = []
+    for fault in scenario.plan.faults:
+        if isinstance(fault.do, Partition):
+            groups = (
+                tuple(node for node in group if node not in removed) for group in fault.do.groups
+            )
+            if len(left := tuple(filter(None, groups))) > 1:
+                fault = Fault(fault.when, msgspec.structs.replace(fault.do, groups=left))
+        if not names_one(fault):
+            faults.append(fault)
+    scenario = scenario.with_faults(tuple(faults))
+    if not names_one(scenario):
+        yield scenario
 
 
 def _quieter(scenario: Scenario) -> Iterator[Scenario]:

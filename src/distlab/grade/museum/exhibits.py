@@ -7,6 +7,7 @@ recorded witnesses.
 from __future__ import annotations
 
 import os
+import tomllib
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from functools import cache, partial
@@ -14,11 +15,15 @@ from html import escape
 from importlib.resources import files
 from multiprocessing import get_context
 from pathlib import Path
+from typing import Any
+
+from msgspec import to_builtins
 
 from distlab.core.errors import HarnessBug, ScenarioError
 from distlab.grade.failures.counterexample import Counterexample
 from distlab.grade.failures.failure_location import shown_by, troubled_by
 from distlab.grade.failures.recording import Recording, record
+from distlab.grade.failures.story import with_story
 from distlab.grade.lab import Lab, Mutant, Part, UnitTest
 from distlab.grade.limits.copies import in_copy
 from distlab.grade.limits.cpu_limit import Stuck
@@ -26,7 +31,7 @@ from distlab.grade.museum.difference import ADDED, GONE, ORIGINAL, Change, diffe
 from distlab.grade.reports.sources import found_by
 from distlab.grade.runs.perform import judge
 from distlab.grade.selfcheck.witnesses import load_witness
-from distlab.grade.solution import Solution, load_lab, load_mutant, load_solution
+from distlab.grade.solution import Solution, load_lab, load_mutant, load_solution, root
 from distlab.trace.files import Head
 from distlab.trace.page import Run, assets, to_page
 
@@ -45,6 +50,20 @@ def known_bugs(lab_name: str) -> tuple[Mutant, ...]:
     return tuple(found)
 
 
+@cache
+def classics() -> dict[str, dict[str, dict[str, str]]]:
+    """The title and story of each bug that opens the museum, by lab and mutant. Student releases have none."""
+    file = root() / "grading" / "classics.toml"
+    return tomllib.loads(file.read_text()) if file.exists() else {}
+
+
+def exhibited(lab_name: str, most: int | None) -> list[Mutant]:
+    """The mutants of a lab that get a page: the first ``most`` (all if None), and then also the classics."""
+    bugs = known_bugs(lab_name)
+    famous = classics().get(lab_name, {}) if most else {}
+    return [bug for n, bug in enumerate(bugs) if most is None or n < most or bug.name in famous]
+
+
 def address(lab: Lab, mutant: Mutant) -> str:
     """The path of a mutant's page in the museum's folder."""
     return f"{lab.name}/{mutant.name}.html"
@@ -58,7 +77,7 @@ def build(folder: Path, lab_names: Iterable[str], most: int | None = None) -> in
         (folder / ASSETS / name).write_text(text, encoding="utf-8")
     wanted = []
     for lab in lab_names:
-        names = [mutant.name for mutant in known_bugs(lab)[:most]]
+        names = [mutant.name for mutant in exhibited(lab, most)]
         wanted += [(lab, *pair) for pair in zip(names, [*names[1:], *names[:1]], strict=True)]
     # Spawn, since ``mkdocs serve`` has threads, and a process with threads must not fork.
     with ProcessPoolExecutor(os.cpu_count(), get_context("spawn")) as pool:
@@ -95,11 +114,14 @@ def page_of(
         said = _said_by_a_unit_test(part, mutant, solution)
         runs: list[Run] = []
     else:
-        said = [("The grader says", witness.reason), ("Found by", found_by(witness.found))]
         runs = list(_runs(lab, part, solution, witness))
+        reason = runs[0].head.about["reason"] if runs else witness.reason
+        said = [("The grader reports", reason), ("Found by", found_by(witness.found))]
+    classic = classics().get(lab.name, {}).get(mutant.name, {})
     header = (
         _way(lab, part, following)
-        + f"<h1>{escape(mutant.name)}</h1>\n<p>{escape(mutant.story)}</p>\n"
+        + f"<h1>{escape(classic.get('title', mutant.name))}</h1>\n"
+        + f"<p>{escape(classic.get('story', mutant.story))}</p>\n"
         + _facts(lab, part, mutant, said)
         + _code(f"{lab.number}{part.code}", changes)
         + ("<h2>The smallest run that shows it</h2>\n" if runs else "")
@@ -112,8 +134,10 @@ def _way(lab: Lab, part: Part, following: str) -> str:
     """Links to where a reader comes from, and goes next."""
     lab_page = lab.name.partition("_")[0]
     return (
+        '<link rel="stylesheet" href="../../css/site.css">\n'
         f'<link rel="stylesheet" href="../{ASSETS}/exhibit.css">\n'
-        '<nav class="way" aria-label="Bug museum"><a href="../index.html">Bug museum</a>'
+        '<nav class="way" aria-label="Bug museum"><a class="home" href="../../index.html">distlab</a>'
+        '<a href="../../labs/index.html">Labs</a><a href="../index.html">Bug museum</a>'
         f'<a href="../{lab_page}.html#{lab.number}{part.code}">Bugs of {lab.number}{part.code}</a>'
         f'<a rel="next" href="{escape(following)}.html">Next bug: {escape(following)}</a></nav>\n'
     )
@@ -129,6 +153,7 @@ def _facts(lab: Lab, part: Part, mutant: Mutant, said: Iterable[tuple[str, str]]
         ("Breaks the promise", link(part.page_of(promise), f"{promise.code}: {promise.title}")),
         ("Part", link(part.page, f"{lab.number}{part.code}, {part.title}")),
         ("Source", escape(mutant.source)),
+        ("Grade it", f"<code>SOLUTION=mutant:{escape(mutant.name)}</code>"),
         *((name, escape(text)) for name, text in said if text),
     ]
     return f"<dl>{''.join(f'<dt>{name}<dd>{text}' for name, text in facts)}</dl>\n"
@@ -142,9 +167,9 @@ def _code(part: str, changes: Sequence[Change]) -> str:
         for change in changes
     )
     calls = [name for name in ("super()", ORIGINAL) if f"{name}." in shown or f"{name}(" in shown]
-    legend = f"<p><code>{calls[0]}</code> is the right program.</p>\n" if calls else ""
+    legend = f"<p><code>{calls[0]}</code> is the reference solution.</p>\n" if calls else ""
     return (
-        f'<details id="code" data-part="{escape(part)}"><summary>The lines that differ from the right program '
+        f'<details id="code" data-part="{escape(part)}"><summary>The lines that differ from the reference solution '
         f"<small>(they show a piece of the solution to {escape(part)})</small></summary>\n"
         f'{shown}{legend}</details>\n<script src="../{ASSETS}/exhibit.js"></script>\n'
     )
@@ -163,9 +188,19 @@ def _runs(lab: Lab, part: Part, bug: Solution, witness: Counterexample) -> Itera
         if recording.performance.run is None:
             continue
         evidence = _evidence(part, witness, recording) if name != "reference" else ()
-        nodes = tuple(recording.performance.run.cluster.addresses())
-        head = Head(nodes=nodes, evidence=evidence, about={"states": recording.states})
-        yield Run(recording.performance.run.trace, head, name)
+        run, about = recording.performance.run, dict[str, Any](states=recording.states)
+        if name != "reference":
+            promise = next(promise for promise in part.promises if promise.code == witness.promise)
+            problem = recording.performance.problem
+            about["reason"] = (
+                problem.text if problem else judge(promise, recording.performance).reason
+            )
+            about["story"] = to_builtins(with_story(lab, part, solution, recording, promise).story)
+        yield Run(
+            run.trace,
+            Head(nodes=tuple(run.cluster.addresses()), evidence=evidence, about=about),
+            name,
+        )
 
 
 def _evidence(part: Part, witness: Counterexample, recording: Recording) -> tuple[int, ...]:

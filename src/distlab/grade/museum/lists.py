@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from html import escape
 
 from distlab.grade.lab import Lab, Mutant
-from distlab.grade.museum.exhibits import address, known_bugs
+from distlab.grade.museum.exhibits import address, classics, exhibited, known_bugs
 from distlab.grade.museum.origins import papers_in, systems_in
 from distlab.grade.reports.result import Report
 
@@ -22,6 +22,26 @@ def room(lab: Lab, most: int | None = None) -> str:
         for part in lab.parts
     )
     return "\n\n".join([FILTERS, *sections])
+
+
+def classic_bugs(labs: Iterable[Lab], most: int | None = None) -> str:
+    """HTML: the classic bugs of these labs, each with its story and source."""
+    html = []
+    for lab in labs:
+        bugs = {bug.name: bug for bug in known_bugs(lab.name)}
+        html.append(f'<h3>Lab {lab.number}: {escape(lab.title)}</h3>\n<ul class="classics">')
+        for name, told in classics().get(lab.name, {}).items():
+            bug, title = bugs[name], escape(told["title"])
+            title = title if most == 0 else f'<a href="{escape(address(lab, bug))}">{title}</a>'
+            source = (
+                "A common mistake" if bug.source == "classic" else f"Source: {escape(bug.source)}"
+            )
+            html.append(
+                f"<li><b>{title}</b><br>{escape(told['story'])}<br><small>{source}. Part {lab.number}{bug.part}, "
+                f"{bug.breaks}.</small>"
+            )
+        html.append("</ul>")
+    return "\n".join(html)
 
 
 def catalogue(labs: Iterable[Lab], most: int | None = None) -> str:
@@ -44,7 +64,7 @@ def of_solved(labs: Iterable[Lab], report: Report | None) -> str:
 
 def _list(lab: Lab, most: int | None, part: str = "") -> str:
     bugs = known_bugs(lab.name)
-    shown = {bug.name for bug in bugs[:most]}
+    shown = {bug.name for bug in exhibited(lab.name, most)}
     entries = (_entry(lab, bug, bug.name in shown) for bug in bugs if part in ("", bug.part))
     return f'<ul class="bugs">{"".join(entries)}</ul>'
 

@@ -21,7 +21,7 @@ from distlab.sim import stream
 EXAMPLES = 16
 """The number of scenarios in a part's normal budget."""
 
-SHARE = 5
+SHARE = 3
 """The examples replace up to one in this many of the part's random runs."""
 
 SITUATION_SCORE = 100

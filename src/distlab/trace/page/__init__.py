@@ -19,6 +19,7 @@ import msgspec
 
 from distlab.trace.files import Head
 from distlab.trace.page.model import Run, as_plain, set_beside
+from distlab.trace.story import as_html, story_of
 
 __all__ = ["Head", "Run", "assets", "to_page"]
 
@@ -48,13 +49,19 @@ def to_page(
         tail = f'<script src="{escape(beside)}/run.js"></script>'
     else:
         head, tail = f"<style>\n{style}</style>", f"<script>\n{script}</script>"
+    story = story_of(runs[0].head) if runs else None
+    told = (
+        ""
+        if story is None
+        else f"<p class=why>{escape(story.why)}</p>" * bool(story.why) + as_html(story)
+    )
     stage = f'{_part("frame.html")}<script type="text/plain" id="data">{_packed(runs)}</script>\n{tail}\n'
     return (
         '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">\n'
         '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
         f"<title>{escape(title)}</title>\n{head}</head>\n<body>\n"
         f"<header>{header}</header>\n"
-        f"{stage if runs else ''}</body></html>\n"
+        f"{told}{stage if runs else ''}</body></html>\n"
     )
 
 

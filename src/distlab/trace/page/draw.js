@@ -2,7 +2,8 @@
 //
 // No sign is told by its colour alone: each kind of event has a shape, faults have numbers, the decisive event has a ring.
 
-const ROW = 30, GUTTER = 78, LEAST = 54, MOST = 150, NOTES = 260, WIDE = 7.2;
+let ROW = 30; // taller where the captions are below the rows
+const GUTTER = 78, LEAST = 54, MOST = 150, NOTES = 260, WIDE = 7.2;
 
 const escaped = (text) => String(text).replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
 const milliseconds = (time) => (time % 1000 ? (time / 1000).toFixed(1) : String(time / 1000));
@@ -23,6 +24,7 @@ function layout(run, width) {
 }
 
 function draw(run, rows, frame) {
+  ROW = frame.notes ? 30 : 56;
   const y = new Map();
   rows.forEach((row, n) => y.set(row.place ?? -1 - n, ROW * (n + 0.5) + 8));
   const height = ROW * rows.length + 20;
@@ -77,14 +79,13 @@ function markRow(run, rows, n, place, y, frame, places) {
   let drawn;
   if (mark.shape === "bar") {
     drawn =
-      `<rect class="bar" x="${GUTTER - 10}" y="${y - 11}" width="${frame.end - GUTTER + 10}" height="22"/>` +
-      (frame.notes ? "" : `<text class="fault" x="${GUTTER}" y="${y + 4}">${escaped(cutTo(words, frame.end - GUTTER))}</text>`);
+      `<rect class="bar" x="${GUTTER - 10}" y="${y - 11}" width="${frame.end - GUTTER + 10}" height="22"/>`;
   } else if (mark.at < 0) drawn = "";
   else if (mark.shape === "point" || mark.from === mark.at) drawn = point(mark, frame.x[mark.at], y, style);
   else drawn = arrow(run, rows, n, mark, y, style, frame, places);
   const note = frame.notes
     ? `<text class="${style}" x="${frame.notes}" y="${y + 4}">${escaped(cutTo(words, (frame.width - frame.notes) * (mark.decisive ? 0.92 : 1)))}</text>`
-    : "";
+    : `<text class="label ${style || "dim"}" x="14" y="${y + 23}">${escaped(cutTo(words, (frame.width - 14) * 1.1))}</text>`;
   return (
     `<g class="row" data-place="${place}"><title>${escaped(words)}</title>` +
     `<rect class="back" x="0" y="${y - ROW / 2}" width="${frame.width}" height="${ROW}"/>` +
@@ -109,7 +110,7 @@ function point(mark, x, y, style) {
 function sign(symbol, x, y, style = "") {
   switch (symbol) {
     case "crash":
-      return `<path class="${style || "fault"}" d="${cross(x, y)}" stroke-width="2"/>`;
+      return `<path class="${style || "fault"}" d="${cross(x, y)} M${x - 8} ${y - 8} h16 v16 h-16 z" stroke-width="2"/>`;
     case "fault":
       return `<path class="${style || "fault"}" d="M${x + 2} ${y - 9} l-7 10 h6 l-3 8 8 -10 h-6 z" stroke-width="1.5"/>`;
     case "pause":
@@ -118,7 +119,9 @@ function sign(symbol, x, y, style = "") {
       return `<path class="dot" d="M${x} ${y - 7} l7 12 h-14 z"/>`;
     case "timer":
       return `<circle class="open" cx="${x}" cy="${y}" r="6"/><path d="M${x} ${y - 4} v4 h3"/>`;
-    case "sync": case "write":
+    case "write":
+      return `<path class="open" d="M${x - 6} ${y + 5} h12 l-3 -10 h-6 z"/>`;
+    case "sync":
       return `<rect class="dot" x="${x - 5}" y="${y - 5}" width="10" height="10"/>`;
     case "store":
       return `<path class="dot" d="M${x} ${y - 7} l7 7 -7 7 -7 -7 z"/>`;
@@ -135,20 +138,19 @@ function arrow(run, rows, n, mark, y, style, frame, places) {
   const start = frame.x[mark.from], goal = frame.x[mark.at];
   if (start === undefined) return point(mark, goal, y, style);
   // The row at which it left: the last that is not later. Long arrows would cross everything: four rows are enough.
-  let left = y - ROW / 2;
+  let left = y - 15;
   for (let up = n - 1; up >= 0 && up >= n - 4; up--) {
     if (rows[up].gap) continue;
     left = places.get(rows[up].place);
     if (run.marks[rows[up].place].time <= mark.sent) break;
   }
-  const top = Math.min(y - ROW / 3, left);
+  const top = frame.notes ? Math.min(y - 10, left) : y - 12;
   const arrives = mark.shape === "arrow";
   const end = arrives ? goal + (goal > start ? -5 : 5) : start + (goal - start) * 0.66;
   const dashes = mark.shape === "under-way" ? ' stroke-dasharray="4 4"' : "";
   const line = `<line class="${style}" x1="${start}" y1="${top}" x2="${end}" y2="${y}"${dashes}${arrives ? ` marker-end="url(#tip${style})"` : ""}/>`;
   const lost = mark.shape === "lost" ? `<path class="${style || "fault"}" d="${cross(end, y)}" stroke-width="2"/>` : "";
-  const room = Math.max(frame.step, Math.abs(goal - start)) - 10;
-  const name = `<text class="label" x="${(start + end) / 2}" y="${(top + y) / 2 - 3}" text-anchor="middle">${escaped(mark.name.length * WIDE > room ? mark.short : mark.name)}</text>`;
+  const name = `<text class="label" x="${(start + end) / 2}" y="${(top + y) / 2 - 3}" text-anchor="middle">${escaped(mark.name)}</text>`;
   const ring = mark.decisive ? `<circle class="halo" cx="${goal}" cy="${y}" r="11"/>` : "";
   return line + lost + ring + name;
 }

@@ -15,7 +15,7 @@ from msgspec import Struct
 from distlab.trace.causality import host
 from distlab.trace.event import Event, Kind, Trace
 from distlab.trace.files import Head
-from distlab.trace.labels import abbreviated, cut, event_words, plain
+from distlab.trace.labels import cut, event_words, plain
 from distlab.trace.layout import Life, Mark, Scene, Shape, compose
 
 ROWS = 60
@@ -109,7 +109,6 @@ def _mark(mark: Mark, scene: Scene, known: dict[int, Event]) -> dict[str, Any]:
         "from": column.get(mark.source, -1),
         "sent": mark.sent,
         "name": mark.name,
-        "short": abbreviated(mark.name, 8),
         "symbol": mark.symbol,
         "words": mark.words,
         "fields": _fields(event),

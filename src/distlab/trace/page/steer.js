@@ -1,8 +1,8 @@
 // What a reader does: choosing an event, walking from one to the next, asking what led to it.
 
 const SIGNS = {
-  call: "an operation begins", return: "an operation ends", timer: "a timer fires", sync: "data is on disk", write: "a write",
-  store: "the shared store", job: "a job", start: "a node starts", crash: "a node ends", pause: "a node stands still",
+  call: "an operation begins", return: "an operation ends", timer: "a timer fires", sync: "data is on disk", write: "a write that is not yet synced",
+  store: "the shared store", job: "a job", start: "a node starts", crash: "a node crashes", pause: "a node is paused",
   fault: "a fault", session: "a session",
 };
 const KEYS = [
@@ -174,7 +174,7 @@ function showHelp() {
   byId("help").innerHTML =
     KEYS.map(([keys, words]) => `<span>${keys.split(" ").map((key) => `<kbd>${key}</kbd>`).join(" ")} ${words}</span>`).join("") +
     signs.map(([symbol, words]) => `<span><svg width="24" height="20" style="display:inline">${sign(symbol, 12, 10)}</svg>${words}</span>`).join("") +
-    "<span>→ a message; ✗ it is lost; dashed: still under way</span><span>no line: the node is down; dotted: it stands still</span>";
+    "<span>→ a message; ✗ it is lost; dashed: still in flight</span><span>no line: the node is down; dotted: it is paused</span>";
 }
 
 function press(what) {
@@ -249,6 +249,8 @@ unpacked().then((runs) => {
     const what = target.closest("[data-do]");
     const where = target.closest("[data-go]");
     if (what) press(what.dataset.do);
+    const step = target.closest("[data-event]");
+    if (step) views[0].choose(views[0].run.markOf.get(Number(step.dataset.event)) ?? -1);
     if (where) present.choose(Number(where.dataset.go));
   });
   let width = innerWidth;
