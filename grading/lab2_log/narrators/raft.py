@@ -126,7 +126,7 @@ class Raft(Narrator):
                 yield from self._history_of_the_conflict()
 
     def _history_of_the_conflict(self) -> Iterator[Event]:
-        """Each election, and the first acknowledgement of the disputed index by each follower in each term."""
+        """The elections, each follower's first acknowledgement of the disputed index, and the one that committed it."""
         end = self.evidence[-1].id
         yield from (
             self.events[first] for _, _, first in self.facts.leaders.values() if first <= end
@@ -142,6 +142,9 @@ class Raft(Narrator):
             ):
                 seen.add(key)
                 yield ack
+        acks = [ack for ack in self.run.trace.delivered(q.AppendReply) if ack.what.success]
+        commit = self.evidence[0]
+        yield from [ack for ack in acks if ack.node == commit.node and ack.id < commit.id][-1:]
 
     @cached_property
     def _disputed(self) -> int:

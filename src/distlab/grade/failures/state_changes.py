@@ -51,13 +51,14 @@ def take_probes(
         nodes.clear()
 
     def watch(node: Node, event: int, handle: Callable[[], None]) -> None:
+        earlier = nodes.get(node.address, node)  # at a restart, the previous incarnation
         if event <= end:
             nodes[node.address] = node
         elif nodes:
             finish()
         if event not in steps:
             return handle()
-        before = _probe(node)
+        before = _probe(earlier)
         try:
             return handle()
         finally:

@@ -15,7 +15,7 @@ from distlab.faults import Cut, Delay, Drop, Duplicate, Flip, Partition
 from distlab.grade.failures.failure_location import last_news, troubled_by
 from distlab.grade.failures.recording import Recording
 from distlab.grade.failures.state_changes import Probes, changes, take_probes
-from distlab.grade.failures.story_events import EFFECTS, FAULTS, chosen_steps, step_of
+from distlab.grade.failures.story_events import EFFECTS, FAULTS, chosen_steps, faults, step_of
 from distlab.grade.lab import Lab, Part, Promise, Run
 from distlab.grade.narrator import Narrator
 from distlab.grade.reports.result import State
@@ -98,9 +98,9 @@ class _Telling:
         """Whether something failed to happen. Then the whole run matters, and no step is decisive."""
         proof = list(narrator.proof())
         shown = [*evidence, *(narrator.events[n] for n in also if n in narrator.events)]
-        self._end = max(
-            (e.id for e in (events if self._is_absence else (*shown, *proof))), default=0
-        )
+        # In a minimized run, a fault after the evidence is needed too: a crash that loses an acknowledged write.
+        last = events if self._is_absence else (*shown, *proof, *faults(events))
+        self._end = max((event.id for event in last), default=0)
         narrator.end = self._end
         if not shown and not proof:  # the judge found only a wrong final state
             shown = [*self._run.trace.of(Kind.RETURN)][-MOST_WAITING:] or last_news(self._run)
@@ -194,21 +194,25 @@ class _Telling:
         yield from (f"{name}: {change}" for name, change in shown.items())
         said = {change.replace("'", "") for change in shown.values()}
         before, after = self._recording.states.get(str(step), ({}, {}))
-        is_start = self._narrator.events[step].kind == Kind.START
+        if self._narrator.events[step].kind == Kind.START:
+            before = self._state_before_restart(node, step) or after
         own = [
             (name, change)
-            for name, change in changes({} if is_start else before, after)
-            if name not in shown
-            and change.replace("'", "") not in said
-            and not (is_start and change in ("{}", "[]", "set()", "()", "None", "0", "False"))
+            for name, change in changes(before, after)
+            if name not in shown and change.replace("'", "") not in said
         ]
-        if own and not (is_start and shown):
-            # Fields that change in every step, such as the time of the last heartbeat, explain the least.
-            often = self._change_counts(node)
-            for name, change in sorted(own, key=lambda item: often[item[0]])[
-                : max(1, MOST_CHANGES - len(shown))
-            ]:
-                yield f"self.{name}: {change}"
+        # Fields that change in every step, such as the time of the last heartbeat, explain the least.
+        often = self._change_counts(node)
+        own.sort(key=lambda item: often[item[0]])
+        yield from (
+            f"self.{name}: {change}" for name, change in own[: max(2, MOST_CHANGES - len(shown))]
+        )
+
+    def _state_before_restart(self, node: str, start: int) -> dict[str, str]:
+        """The node's fields after its last step in the previous incarnation. Empty if there was none."""
+        steps = (e.id for e in reversed(self._run.trace.events) if e.node == node and e.id < start)
+        states = self._recording.states
+        return next((states[str(step)][1] for step in steps if str(step) in states), {})
 
     def _change_counts(self, node: str) -> Counter[str]:
         events = self._narrator.events

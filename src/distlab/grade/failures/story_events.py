@@ -27,7 +27,7 @@ def step_of(event: Event) -> int:
 def chosen_steps(
     events: Sequence[Event], evidence: Sequence[Event], proof: Sequence[Event], end: int
 ) -> list[list[Event]]:
-    """The steps of the story, in order, each with its chosen events. Nothing after the event ``end`` is included."""
+    """The steps of the story, in order, each with its chosen events. No cause after the event ``end`` is added."""
     by_id = {event.id: event for event in events}
     steps: dict[int, dict[int, Event]] = {}
 
@@ -36,7 +36,7 @@ def chosen_steps(
         trigger = by_id.get(step_of(event), event)
         step.update({each.id: each for each in (trigger, event) if each.node == event.node})
 
-    for event in (*evidence, *proof, *_faults(events, end), *_calls(events, evidence)):
+    for event in (*evidence, *proof, *faults(events), *_calls(events, evidence)):
         if event.kind != Kind.PROBE:
             add(event)
     for event in () if proof else _causes(events, evidence):
@@ -49,14 +49,12 @@ def chosen_steps(
     return sorted((sorted(step.values()) for step in steps.values()), key=lambda step: step[-1].id)
 
 
-def _faults(events: Iterable[Event], end: int) -> Iterator[Event]:
+def faults(events: Iterable[Event]) -> Iterator[Event]:
     """The injected faults, and the restarts and failed syncs that follow from them. A crash is shown once."""
     for event in events:
         is_restart = event.kind == Kind.START and event.incarnation > 0
         is_fault = event.kind == Kind.FAULT and type(event.what).__name__ != "Crash"
-        if event.id <= end and (
-            is_restart or is_fault or event.kind in (Kind.CRASH, Kind.SYNC_FAILED, Kind.STOP)
-        ):
+        if is_restart or is_fault or event.kind in (Kind.CRASH, Kind.SYNC_FAILED, Kind.STOP):
             yield event
 
 

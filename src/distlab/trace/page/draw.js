@@ -85,7 +85,7 @@ function markRow(run, rows, n, place, y, frame, places) {
   else drawn = arrow(run, rows, n, mark, y, style, frame, places);
   const note = frame.notes
     ? `<text class="${style}" x="${frame.notes}" y="${y + 4}">${escaped(cutTo(words, (frame.width - frame.notes) * (mark.decisive ? 0.92 : 1)))}</text>`
-    : `<text class="label ${style || "dim"}" x="14" y="${y + 23}">${escaped(cutTo(words, (frame.width - 14) * 1.1))}</text>`;
+    : `<text class="label ${style || "dim"}" x="14" y="${y + 23}">${escaped(cutTo(words, frame.width - 14))}</text>`;
   return (
     `<g class="row" data-place="${place}"><title>${escaped(words)}</title>` +
     `<rect class="back" x="0" y="${y - ROW / 2}" width="${frame.width}" height="${ROW}"/>` +

@@ -17,6 +17,7 @@ from distlab.trace.event import Event, Kind, Trace
 from distlab.trace.files import Head
 from distlab.trace.labels import cut, event_words, plain
 from distlab.trace.layout import Life, Mark, Scene, Shape, compose
+from distlab.trace.story import story_of
 
 ROWS = 60
 """Most rows that are shown at first, the most important ones. A click on a gap shows the others."""
@@ -55,6 +56,14 @@ def as_plain(run: Run) -> dict[str, Any]:
     scene = draw(writes=True)
     first = {(mark.event, mark.time, mark.words) for mark in draw(rows=ROWS).marks}
     known = trace.by_id()
+    if (story := story_of(head)) is not None and story.rows:
+        told = {row.event for row in story.rows}
+        told |= {event.id for event in trace.events if event.cause in told}  # the steps' effects
+        told |= {
+            e.id for e in trace.events if e.cause in told and e.kind in (Kind.DELIVER, Kind.DROP)
+        }
+        marks = (mark for mark in scene.marks if mark.event in told or mark.decisive or mark.faults)
+        first = {(mark.event, mark.time, mark.words) for mark in marks}
     lines = head.about.get("lines", {})
     return {
         "name": run.name,

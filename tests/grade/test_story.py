@@ -1,0 +1,98 @@
+"""Stories of failures: they show the proof, the effects of faults and the state, and every narrator can tell them."""
+
+import statistics
+from random import Random
+
+import pytest
+
+import labs  # noqa: F401
+from distlab.cli.views.story import state_lines, story_lines
+from distlab.grade.failures import story as telling
+from distlab.grade.failures.recording import record
+from distlab.grade.failures.state_changes import difference
+from distlab.grade.limits.copies import in_copy
+from distlab.grade.narrator import Narrator
+from distlab.grade.selfcheck.witnesses import load_witness
+from distlab.grade.solution import find_mutant, lab_names, load_lab, load_solution
+from distlab.trace.story import Row, Story, as_html
+
+
+def story_of(lab_name, mutant_name, solution_name=None):
+    lab = load_lab(lab_name)
+    load_solution(lab, lab.parts[0], "reference")
+    witness = load_witness(lab, find_mutant(lab, mutant_name))
+    part = lab.part(witness.part)
+    solution = load_solution(lab, part, f"mutant:{mutant_name}")
+    solution.name = solution_name or solution.name
+    promise = next(promise for promise in part.promises if promise.code == witness.promise)
+    return telling.with_story(
+        lab, part, solution, record(part, solution, witness.scenario), promise
+    ).story
+
+
+def text_of(story):
+    return " ".join(" ".join(line.plain for line in story_lines(story, 100)).split())
+
+
+def test_a_double_vote_shows_both_votes_and_the_state_that_they_changed():
+    story = story_of("2", "votes-in-memory")
+    text = text_of(story)
+    assert text.count("grants its vote to") == 2
+    assert "self.voted_for: 's2' -> None" in text  # the restart
+    assert story.rows[-1].is_decisive
+    assert "self.voted_for: None -> 's3'" in story.rows[-1].changes
+
+
+def test_figure_8_shows_the_logs_and_names_the_cause():
+    story = story_of("2", "counts-old-terms")
+    assert [line[-1] for line in story.state] == ["log (terms)", "[1 1 3]", "[1 1]", "[1 2 4]"]
+    assert "committed an entry of term 1 without committing an entry of its own term" in story.why
+    assert "commit: 1 -> 2" in text_of(story)
+
+
+def test_a_crash_names_what_it_destroyed():
+    assert "(its directory entry was not synced)" in text_of(story_of("0", "name-not-synced"))
+
+
+def test_a_narrator_that_raises_on_a_students_program_is_replaced(monkeypatch):
+    class Failing(Narrator):
+        def proof(self):
+            raise KeyError("field")
+
+    monkeypatch.setattr(telling, "narrator_of", lambda lab, part: Failing)
+    assert story_of("0", "name-not-synced", "own").rows
+    with pytest.raises(KeyError):
+        story_of("0", "name-not-synced")
+
+
+@pytest.mark.parametrize("name", lab_names())
+def test_the_narrators_of_a_lab_tell_short_stories(name):
+    lab = load_lab(name)
+    load_solution(lab, lab.parts[0], "reference")
+    sizes = []
+    for part in (part for part in lab.parts if part.cluster is not None):
+        assert telling.narrator_of(lab, part) is not Narrator, part.code
+        witnessed = [m.name for m in lab.mutants() if m.part == part.code and load_witness(lab, m)]
+        chosen = Random(1).sample(witnessed, min(3, len(witnessed)))
+        stories = [in_copy(story_of, name, mutant) for mutant in chosen]
+        sizes += [len(story.rows) for story in stories if story is not None]
+    assert 2 <= statistics.median(sizes) <= 12
+
+
+def test_a_change_of_a_long_value_shows_the_items_that_differ_whole():
+    old = "{" + ", ".join(f"'key-{n}': ({n}, 'a, b')" for n in range(9)) + "}"
+    new = old.replace("(4, 'a, b')", "('4', 'a, b')")
+    assert difference(old, new) == "'key-4': (4, 'a, b') -> 'key-4': ('4', 'a, b')"
+
+
+def test_a_wide_state_view_is_wrapped_without_losing_a_value():
+    table = (("node", "first", "second"), ("s1", "x" * 30, "y" * 30))
+    lines = [line.plain for line in state_lines(table, 50)]
+    assert max(map(len, lines)) <= 50
+    assert [line.split()[-1] for line in lines] == ["x" * 30, "y" * 30]
+
+
+def test_a_students_text_stays_text_in_html():
+    row = Row(1, 0, "<script>", ("<b>",))
+    html = as_html(Story("", (row,), ("<i>",), "<u>", (("<s>",), ("<a>",))))
+    assert not [tag for tag in ("<script>", "<b>", "<i>", "<u>", "<s>", "<a>") if tag in html]
