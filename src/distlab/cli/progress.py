@@ -192,6 +192,7 @@ def evidence_for(
     frames: tuple[Frame, ...] = ()
     if broken is not None:
         frames = (*broken.decisive, *(broken.problem.frames if broken.problem else ()))
+        frames += broken.cause.places if broken.cause else ()
         if broken.counterexample:
             try:
                 trace, head = read((run or trace_file(broken.counterexample)).read_bytes())

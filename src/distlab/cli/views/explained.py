@@ -7,6 +7,7 @@ from collections.abc import Container, Mapping, Sequence
 from html import escape
 from types import MappingProxyType
 
+from distlab.cli.views.cause import cause_heading
 from distlab.cli.views.failure import is_nobodys
 from distlab.cli.views.lab_page import unit_tests_passed
 from distlab.cli.views.states import BROKEN, WORDS, with_state
@@ -74,6 +75,9 @@ def _section(
         ("Found", found_by(found.found)),
     )
     frames = found.decisive or (found.problem.frames if found.problem is not None else ())
+    heading = ""
+    if found.cause is not None:
+        frames, heading = found.cause.places, f"<p>{escape(cause_heading(found))}\n"
     picture = (
         f'<p><a class="picture" href="pictures/{escape(found.counterexample)}.html">See the smallest run</a>'
         f' · <a href="replay#{escape(found.counterexample)}">Replay it on your current code</a>'
@@ -86,7 +90,7 @@ def _section(
         f'<section><h3><span class="{style}">{word}</span> {_title(promise)}</h3>\n'
         f"<p>{escape(found.reason)}{escape(f' {story.why}') if story and story.why else ''}\n"
         f"{as_html(story) if story else ''}"
-        f"{''.join(map(_frame, frames[-3:]))}"
+        f"{heading}{''.join(map(_frame, frames[-3:]))}"
         f"<dl>{''.join(f'<dt>{name}<dd>{escape(text)}' for name, text in facts if text)}</dl>\n"
         f"{told}{_printed(found.printed)}"
         f"{picture}{_folded(hints)}</section>\n"

@@ -13,10 +13,12 @@ from msgspec import Struct
 from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, plural, rule, styled, wrapped
+from distlab.cli.views.cause import cause_heading
 from distlab.cli.views.lab_page import first_step
 from distlab.cli.views.story import story_lines
 from distlab.grade.commands import adapt_commands
 from distlab.grade.reports.result import (
+    Basis,
     Break,
     Frame,
     LabResult,
@@ -112,6 +114,8 @@ class FailureScreen:
     def _file(self) -> str:
         """The file at fault, if that is known; else the part. A run's decisive step may be right, and misled."""
         broken = self.promise.broken or Break("", "")
+        if broken.cause is not None and broken.cause.basis is not Basis.COVERAGE:
+            return broken.cause.places[0].file
         frames = broken.problem.frames if broken.problem else ()
         if broken.source is Source.UNIT_TEST or len(self.part.modules) == 1:
             frames = broken.decisive or frames
@@ -183,7 +187,27 @@ class FailureScreen:
             return [Text()]
         return [*lines, *drawn(trace, self.evidence.head, width, room), Text()]
 
+    def _cause(self, broken: Break, width: int) -> list[Text]:
+        assert broken.cause is not None
+        places = broken.cause.places
+        lines = [styled(line) for line in wrapped(cause_heading(broken, self.story), width)]
+        if len(places) == 1:
+            lines += quoted(places[0], self.evidence.sources, width)
+        else:
+            for place in places:
+                lines.append(styled(f"  {place.file}:{place.line}, in {place.function}"))
+                lines.append(styled(cut(f"      {place.code}", width), "dim"))
+        if broken.asked and broken.decisive:
+            lines += [
+                Text(),
+                styled(f"The test's last call was to {broken.decisive[-1].function}:"),
+            ]
+            lines += [styled(cut(f"  {line}", width)) for line in broken.asked]
+        return lines
+
     def _code(self, broken: Break, width: int) -> list[Text]:
+        if broken.cause is not None:
+            return self._cause(broken, width)
         problem = broken.problem
         frames = problem.frames[-3:] if problem is not None else broken.decisive[-3:]
         if broken.standing and self.story is None:
@@ -191,7 +215,7 @@ class FailureScreen:
             return [styled(title), *(styled(cut(f"  {x}", width)) for x in broken.standing)]
         if not frames:
             return []
-        title = "Your code at the decisive step:"
+        title = "The failure became visible here (the cause may be earlier):"
         if problem is not None:
             title = "Your code, where it happened:"
         elif broken.source is Source.UNIT_TEST:

@@ -65,7 +65,7 @@ def run_unit_tests(promise: Promise, solution: Solution, findings: Findings, exp
                 shown = _located(shown, unit_test, solution)
                 if explain:
                     shown = _with_last_call(shown, unit_test, solution)
-                findings.broken[promise.code] = Found(shown)
+                findings.broken[promise.code] = Found(shown, unit_test=(promise, unit_test))
 
 
 def _located(shown: Break, unit_test: UnitTest, solution: Solution) -> Break:

@@ -22,6 +22,7 @@ from msgspec import Struct
 from distlab.core.values import MS
 from distlab.faults import At, Doing, Fault, Noise, Nth
 from distlab.grade.engine.grading import Grading
+from distlab.grade.failures.cause.locator import Locator
 from distlab.grade.failures.counterexample import Counterexample, folder
 from distlab.grade.failures.failure_location import (
     decisive_line,
@@ -84,12 +85,18 @@ def replay(
     recording = record(part, solution, saved.scenario)
     performance = recording.performance
     broken, evidence = _judged(part, solution, saved, performance)
+    promise = next((p for p in part.promises if p.code == saved.promise), None)
+    also = []
+    if broken is not None and broken.problem is None and promise is not None:
+        locator = Locator(part, solution, lambda: progress(0, neighbours))
+        cause = locator.cause(promise, saved.scenario, broken.decisive, recording)
+        broken = msgspec.structs.replace(broken, cause=cause)
+        also = [cause.event] if cause else []
     trace = ""
     if performance.run is not None:
         whose = "today" if solution.name == saved.solution else solution.name.replace(":", "-")
         file = folder() / f"{saved.id}.{whose}.trace.jsonl"
-        promise = next((p for p in part.promises if p.code == saved.promise), None)
-        with_story(lab, part, solution, recording, promise).save(saved.id, evidence, file)
+        with_story(lab, part, solution, recording, promise, also).save(saved.id, evidence, file)
         trace = str(file)
     if broken is not None:
         broken = msgspec.structs.replace(broken, printed=printed_in_run(performance))

@@ -15,6 +15,7 @@ from msgspec import Struct
 
 from distlab.check import Verdict
 from distlab.core.errors import HarnessBug
+from distlab.grade.failures.cause.locator import Locator
 from distlab.grade.failures.counterexample import Counterexample, forget, save
 from distlab.grade.failures.failure_location import (
     decisive_line,
@@ -29,7 +30,7 @@ from distlab.grade.failures.prints import printed_in_run
 from distlab.grade.failures.recording import record
 from distlab.grade.failures.second_opinion import SecondOpinion
 from distlab.grade.failures.story import with_story
-from distlab.grade.lab import Lab, Part, Promise
+from distlab.grade.lab import Lab, Part, Promise, UnitTest
 from distlab.grade.limits.cpu_limit import BUSY_LIMIT, RETRY_LIMIT, RUN_LIMIT, Stuck
 from distlab.grade.reports.result import Break, Frame, Problem, State
 from distlab.grade.runs.perform import Performance, judge, perform, with_last_answer
@@ -53,6 +54,8 @@ class Found(Struct, frozen=True):
     """The broken promise; None for a crash."""
     is_smallest: bool = False
     """The scenario comes from an exhaustive search, and is the shortest one."""
+    unit_test: tuple[Promise, UnitTest] | None = None
+    """The unit test that failed without a crash, and its promise."""
 
 
 class Explainer:
@@ -72,6 +75,7 @@ class Explainer:
         self._still_there = still_there
         """Called after each run, to report progress."""
         self._reference = SecondOpinion(lab, part)
+        self._locator = Locator(part, solution, still_there)
 
     def close(self) -> None:
         self._reference.close()
@@ -87,6 +91,9 @@ class Explainer:
     def smaller(self, found: Found) -> Break:
         """The same, made small. Where that fails, it stays as it was found."""
         plain = self.as_found(found)
+        if found.unit_test is not None:
+            cause = self._locator.cause(*found.unit_test, plain.decisive)
+            return msgspec.structs.replace(plain, cause=cause)
         if found.scenario is None or not _can_be_smaller(found):
             return plain
         try:
@@ -153,25 +160,31 @@ class Explainer:
                 f"{promise.code}: the minimised scenario passes when everything is recorded"
             )
         saved = self.save(found, smallest, final.reason, performance.digest)
-        recording = with_story(self.lab, self.part, self.solution, recording, promise)
+        decisive = decisive_line(performance, final, self.solution)
+        cause = self._locator.cause(promise, smallest, decisive, recording)
+        also = [cause.event] if cause else []
+        recording = with_story(self.lab, self.part, self.solution, recording, promise, also)
         recording.save(saved.id, shown_by(performance, final))
         shown = msgspec.structs.replace(
             as_break(final, found.shown.found),
             counterexample=saved.id,
             size=found.shown.size or smallest.size(),
             was=scenario.size(),
-            decisive=decisive_line(performance, final, self.solution),
+            decisive=decisive,
+            cause=cause,
             standing=standing(performance, final),
             printed=printed_in_run(performance),
         )
         failure = performance.job_failure
         if failure is None:
             assert performance.run is not None
-            if not shown.decisive and (cause := stopped_before(performance.run)):
-                return msgspec.structs.replace(shown, reason=f"{shown.reason}. Before that {cause}")
+            if not shown.decisive and (stop := stopped_before(performance.run)):
+                return msgspec.structs.replace(shown, reason=f"{shown.reason}. Before that {stop}")
             return shown
         reason = f"{shown.reason}. Before that a job has raised {failure.text}"
-        return msgspec.structs.replace(shown, reason=reason, decisive=failure.frames, standing=())
+        return msgspec.structs.replace(
+            shown, reason=reason, decisive=failure.frames, standing=(), cause=None
+        )
 
     def _smallest(
         self,

@@ -57,7 +57,12 @@ def tell(
 
 
 def with_story(
-    lab: Lab, part: Part, solution: Solution, recording: Recording, promise: Promise | None
+    lab: Lab,
+    part: Part,
+    solution: Solution,
+    recording: Recording,
+    promise: Promise | None,
+    also: Sequence[int] = (),
 ) -> Recording:
     """The recording with the story of its crash, or of how it breaks the promise. Unchanged if the run passes."""
     performance = recording.performance
@@ -71,7 +76,7 @@ def with_story(
         return recording
     else:
         code = promise.code
-    return replace(recording, story=tell(lab, part, solution, recording, code, verdict))
+    return replace(recording, story=tell(lab, part, solution, recording, code, verdict, also))
 
 
 def narrator_of(lab: Lab, part: Part) -> type[Narrator]:
@@ -97,13 +102,14 @@ class _Telling:
         self._is_absence = narrator.verdict.is_absence or not evidence
         """Whether something failed to happen. Then the whole run matters, and no step is decisive."""
         proof = list(narrator.proof())
-        shown = [*evidence, *(narrator.events[n] for n in also if n in narrator.events)]
+        shown = [*evidence]
         # In a minimized run, a fault after the evidence is needed too: a crash that loses an acknowledged write.
         last = events if self._is_absence else (*shown, *proof, *faults(events))
         self._end = max((event.id for event in last), default=0)
         narrator.end = self._end
         if not shown and not proof:  # the judge found only a wrong final state
             shown = [*self._run.trace.of(Kind.RETURN)][-MOST_WAITING:] or last_news(self._run)
+        shown += [narrator.events[n] for n in also if n in narrator.events and n <= self._end]
         self._steps = chosen_steps(events, shown, proof, self._end)
         self._decisive = 0 if self._is_absence else step_of(evidence[-1])
         self._probes = Probes()

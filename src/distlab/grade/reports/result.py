@@ -61,6 +61,29 @@ class Problem(Struct, frozen=True):
     """Whether the sandboxed program ended its process or sent invalid data, which costs the whole part."""
 
 
+class Basis(StrEnum):
+    """The evidence for a :class:`Cause`, strongest first."""
+
+    FUNCTION = "function"
+    """The failure disappears with the reference's version of this one function."""
+    FUNCTIONS = "functions"
+    """The same holds for the first function, but the others could explain that too."""
+    FILE = "file"
+    """The failure disappears with the reference's version of the file. Its functions are ranked by coverage."""
+    COVERAGE = "coverage"
+    """The functions are ranked by their coverage in failing and passing tests."""
+
+
+class Cause(Struct, frozen=True):
+    """The functions in the student's files that most likely caused a failure."""
+
+    places: tuple[Frame, ...]
+    """One to three functions, most likely first, each with its most suspicious line."""
+    basis: Basis
+    event: int = 0
+    """The first step at which the run differs from the run with the reference's function; 0 if that is unknown."""
+
+
 class Break(Struct, frozen=True):
     """A broken promise, or a problem, as reports show it."""
 
@@ -77,7 +100,7 @@ class Break(Struct, frozen=True):
     was: str = ""
     """Its size before minimising: ``9 operations and 7 faults``."""
     decisive: tuple[Frame, ...] = ()
-    """The student's line that caused the failure, if it can be determined."""
+    """The student's stack where the failure became visible, if it can be determined."""
     standing: tuple[str, ...] = ()
     """For a liveness failure: the last new step of each node."""
     module: str = ""
@@ -90,6 +113,8 @@ class Break(Struct, frozen=True):
     """The kind of that test. None in results of release 0.1.0 and of replays, so read :attr:`source` instead."""
     printed: tuple[str, ...] = ()
     """The last lines that the program printed in that test (:mod:`distlab.grade.failures.prints`)."""
+    cause: Cause | None = None
+    """The likely cause (:mod:`distlab.grade.failures.cause`). None for a crash, and if it could not be located."""
 
     @property
     def source(self) -> Source:

@@ -1,0 +1,269 @@
+"""How often a failure report names the function that contains a planted bug.
+
+    python -m benchmarks.graders.planted_bugs DIRECTORY [--bugs 60] [--seed 1]
+
+DIRECTORY holds correct solutions, as ``lab2_log/election.py`` or ``AUTHOR/lab2_log/election.py``. They should not be
+derived from the reference, because the bug would then be in the only function that differs from it.
+
+Each bug deletes or edits one random statement. One part is graded up to its first failure, which is then located with
+and without the reference. A bug is skipped if the program crashes first, because a crash has a traceback, or if the
+unit tests and the first runs do not expose it.
+"""
+
+from __future__ import annotations
+
+import argparse
+import ast
+import contextlib
+import os
+import shutil
+import sys
+import tempfile
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+from random import Random
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from distlab.grade.engine.grading import Grading
+from distlab.grade.failures.cause.coverage import definitions
+from distlab.grade.failures.cause.locator import Locator
+from distlab.grade.failures.counterexample import load
+from distlab.grade.failures.explain import Explainer, Found
+from distlab.grade.failures.known_bugs import likeness
+from distlab.grade.lab import Part, UnitTest
+from distlab.grade.limits.copies import in_copy
+from distlab.grade.limits.cpu_limit import Silence, processor_time
+from distlab.grade.reports.result import Cause
+from distlab.grade.runs.perform import judge, perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import Solution, load_lab, load_solution, root
+
+EVENTS = 100_000
+"""The number of events after which the search for a failure ends."""
+
+OPERATORS: dict[type, type] = {
+    ast.Lt: ast.LtE,
+    ast.LtE: ast.Lt,
+    ast.Gt: ast.GtE,
+    ast.GtE: ast.Gt,
+    ast.Eq: ast.NotEq,
+    ast.NotEq: ast.Eq,
+    ast.Add: ast.Sub,
+    ast.Sub: ast.Add,
+    ast.And: ast.Or,
+    ast.Or: ast.And,
+}
+DELETABLE = (ast.Expr, ast.Assign, ast.AugAssign, ast.Delete, ast.If, ast.For)
+
+
+class Bug(NamedTuple):
+    file: Path
+    function: str
+    change: str
+    source: str
+
+    def is_named(self, cause: Cause | None, among: int = 3) -> bool:
+        wanted = (self.file.name, self.function.rpartition(".")[2])
+        places = cause.places[:among] if cause else ()
+        return wanted in [(Path(place.file).name, place.function) for place in places]
+
+
+class Outcome(NamedTuple):
+    promise: str
+    test: Scenario | str
+    """The minimized scenario, or the name of the unit test."""
+    with_reference: Cause | None
+    without_reference: Cause | None
+    seconds: float
+    """The CPU time of minimizing, locating, telling the story and comparing with known bugs."""
+
+
+def statements(file: Path) -> list[tuple[str, ast.stmt]]:
+    """The statements of all functions, except for docstrings and log lines."""
+    return [
+        (name, node)
+        for name, function in definitions(ast.parse(file.read_text()))
+        for node in ast.walk(function)
+        if isinstance(node, ast.stmt)
+        and node is not function
+        and not (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))
+        and not ast.unparse(node).startswith(("self.log.", "server.log."))
+    ]
+
+
+def plant(file: Path, number: int, deletes: bool, random: Random) -> Bug | None:
+    """Delete or edit the file's statement with this number. None if it does not allow that."""
+    function, chosen = statements(file)[number]
+    tree = ast.parse(file.read_text())
+    block, statement = next(
+        (field, node)
+        for parent in ast.walk(tree)
+        for _, field in ast.iter_fields(parent)
+        if isinstance(field, list)
+        for node in field
+        if isinstance(node, ast.stmt)
+        and (node.lineno, node.col_offset) == (chosen.lineno, chosen.col_offset)
+    )
+    if deletes:
+        if not isinstance(statement, DELETABLE):
+            return None
+        block.remove(statement)
+        block += [] if block else [ast.Pass()]
+    elif not edit(statement, random):
+        return None
+    change = f"{'deleted' if deletes else 'edited'} line {chosen.lineno}"
+    return Bug(file, function, change, ast.unparse(tree))
+
+
+def edit(statement: ast.stmt, random: Random) -> bool:
+    """Change one operator or constant of the statement itself. Returns whether it has any."""
+    edits: list[tuple[ast.AST, str, object]] = []
+    for expression in ast.iter_child_nodes(statement):
+        for node in ast.walk(expression) if isinstance(expression, ast.expr) else ():
+            match node:
+                case ast.Compare(ops=[operator]) if type(operator) in OPERATORS:
+                    edits.append((node, "ops", [OPERATORS[type(operator)]()]))
+                case ast.BinOp(op=op) | ast.BoolOp(op=op) if type(op) in OPERATORS:
+                    edits.append((node, "op", OPERATORS[type(op)]()))
+                case ast.Constant(value=int(value)):
+                    edits.append((node, "value", not value if type(value) is bool else value + 1))
+    if edits:
+        setattr(*random.choice(edits))
+    return bool(edits)
+
+
+def random_bugs(directory: Path, seed: int) -> Iterator[Bug]:
+    random = Random(seed)
+    files = sorted(directory.glob("**/lab*_*/*.py"))
+    places = [(file, number) for file in files for number in range(len(statements(file)))]
+    random.shuffle(places)
+    for file, number in places:
+        if bug := plant(file, number, random.random() < 0.5, random):
+            yield bug
+
+
+class FirstFailure(Grading):
+    """A grading that ends at the first failure or crash, or after :data:`EVENTS` events."""
+
+    def find(self) -> Found | None:
+        with contextlib.suppress(InterruptedError):
+            self._run_all_tests("")
+        first = next(iter(self._findings.broken.values()), None)
+        return None if first is None or first.shown.problem else first
+
+    def _report_lost(self) -> None:
+        if self._findings.broken or self._crashes.bad or self.events.total() > EVENTS:
+            raise InterruptedError
+
+
+def loaded(bug: Bug) -> tuple[Part, Solution]:
+    lab = load_lab(bug.file.parent.name)
+    part = next(part for part in lab.parts if bug.file.stem in part.modules)
+    return part, load_solution(lab, part)
+
+
+def cpu_seconds() -> float:
+    return sum(os.times()[:4])
+
+
+def evaluate(bug: Bug) -> Outcome | None:
+    sys.stdout = Silence()
+    part, solution = loaded(bug)
+    lab = solution.lab
+    processor_time.share = 0.4  # a bug that hangs is skipped anyway
+    found = FirstFailure(lab, replace(part, exhaustive=()), solution, guard_runs=0).find()
+    processor_time.share = 1
+    if found is None:
+        return None
+    began = cpu_seconds()
+    with contextlib.closing(
+        Explainer(lab, part, solution, 1, "reference", lambda: None)
+    ) as explainer:
+        shown = explainer.smaller(found)
+    if found.promise is not None:
+        likeness(lab, part, solution)
+    seconds = cpu_seconds() - began
+    promise, test = found.unit_test or (found.promise, load(shown.counterexample).scenario)
+    assert promise is not None
+    blind = Locator(part, solution, uses_reference=False).cause(promise, test, shown.decisive)
+    name = test.name if isinstance(test, UnitTest) else test
+    return Outcome(promise.code, name, shown.cause, blind, seconds)
+
+
+def passes(bug: Bug, outcome: Outcome) -> bool:
+    """Whether the program that is now in ``labs/`` passes the test that exposed the bug."""
+    sys.stdout = Silence()
+    part, solution = loaded(bug)
+    promise = next(promise for promise in part.promises if promise.code == outcome.promise)
+    if isinstance(outcome.test, str):
+        tests = (test for test in promise.unit_tests if test.name == outcome.test)
+        return not any(test.check(solution).is_broken for test in tests)
+    performance = perform(part, solution, outcome.test)
+    return performance.problem is None and not judge(promise, performance).is_broken
+
+
+def outcomes(directory: Path, seed: int) -> Iterator[tuple[Bug, Outcome | None]]:
+    """Plant one bug after the other in the project at :func:`root`. The outcome of a skipped bug is None."""
+    for bug in random_bugs(directory, seed):
+        lab = load_lab(bug.file.parent.name)
+        if not any(bug.file.stem in part.modules for part in lab.parts):
+            continue
+        folder = root() / "labs" / lab.name
+        shutil.copytree(bug.file.parent, folder, dirs_exist_ok=True)
+        (folder / bug.file.name).write_text(bug.source)
+        outcome = in_copy(evaluate, bug)
+        shutil.copy(bug.file, folder)
+        yield bug, outcome if outcome and in_copy(passes, bug, outcome) else None
+
+
+def measure(directory: Path, count: int, seed: int) -> None:
+    tally, seconds = Counter[str](), list[float]()
+    for bug, outcome in outcomes(directory, seed):
+        if outcome is None:
+            tally["skipped"] += 1
+            continue
+        seconds.append(outcome.seconds)
+        line = (
+            f"{bug.file.name} {bug.function}, {bug.change}: {outcome.promise}, {seconds[-1]:.1f} s"
+        )
+        for mode in ("with_reference", "without_reference"):
+            cause = getattr(outcome, mode)
+            basis = cause.basis if cause else "none"
+            tally[f"{mode}: named first"] += bug.is_named(cause, among=1)
+            tally[f"{mode}: named"] += bug.is_named(cause)
+            tally[f"{mode}: basis {basis}, {'right' if bug.is_named(cause) else 'wrong'}"] += 1
+            line += f"; {basis} {'right' if bug.is_named(cause) else 'WRONG'}"
+        print(line, flush=True)
+        if len(seconds) == count:
+            break
+    print(f"\n{len(seconds)} bugs")
+    for what, times in sorted(tally.items()):
+        print(f"{times:4} {what}")
+    if seconds:
+        ninth_decile = sorted(seconds)[(9 * len(seconds) - 1) // 10]
+        print(f"Explaining took at most {ninth_decile:.1f} CPU seconds for nine bugs in ten.")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("directory", type=Path)
+    parser.add_argument("--bugs", type=int, default=60)
+    parser.add_argument("--seed", type=int, default=1)
+    options = parser.parse_args()
+    if not any(options.directory.glob("**/lab*_*/*.py")):
+        parser.error(f"{options.directory} has no solutions, such as lab2_log/election.py")
+    sys.dont_write_bytecode = True  # Python would miss an edit that keeps a file's size
+    with tempfile.TemporaryDirectory() as project:
+        ignored = shutil.ignore_patterns("__pycache__")
+        shutil.copytree(root() / "labs", Path(project, "labs"), ignore=ignored)
+        for name in ("grading", "solutions"):
+            Path(project, name).symlink_to(root() / name)
+        os.environ["DISTLAB_ROOT"] = project
+        measure(options.directory.resolve(), options.bugs, options.seed)
+
+
+if __name__ == "__main__":
+    main()

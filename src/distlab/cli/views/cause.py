@@ -1,0 +1,35 @@
+"""The sentences that introduce the likely cause of a failure, and that say how certain it is."""
+
+from __future__ import annotations
+
+from distlab.grade.reports.result import Basis, Break
+from distlab.grade.reports.sources import Source
+from distlab.trace.story import Story
+
+
+def cause_heading(broken: Break, story: Story | None = None) -> str:
+    """The text above the places of ``broken.cause``."""
+    cause = broken.cause
+    assert cause is not None
+    is_unit_test = broken.source is Source.UNIT_TEST
+    cured = "the test passes" if is_unit_test else "the run keeps every promise"
+    title = "Possible cause" if len(cause.places) == 1 else "Possible causes, most likely first"
+    match cause.basis:
+        case Basis.FUNCTION:
+            text = f"Most likely cause: with a correct version of this function, {cured}."
+            for number, row in enumerate(story.rows if story else (), 1):
+                if row.event == cause.event:
+                    text += f" The two runs first differ at step {number}."
+            return text
+        case Basis.FUNCTIONS:
+            return (
+                f"{title}: with a correct version of the first function, {cured}. "
+                "The others are its helpers, or replacing them works too."
+            )
+        case Basis.FILE:
+            return (
+                f"{title}: with a correct version of this file, {cured}. "
+                "The function is a guess, based on which code ran in failing and in passing tests."
+            )
+        case Basis.COVERAGE:
+            return f"{title}: this is a guess, based on which code ran in failing and in passing tests."

@@ -1,0 +1,361 @@
+"""Finds the function that most likely caused a failure.
+
+The functions that the failing test executes are ranked by their coverage in a sample of passing and failing tests. Then
+the test is repeated with the reference's version of each module, and of each function in order of rank. A replacement
+is a *cure* if the test then keeps all promises. A replacement that changes nothing clears the student's version, and
+one that crashes proves nothing, because the two programs may represent their state differently.
+
+Without a reference or without ``fork``, only coverage is used. A sandboxed program runs in another process, so nothing
+is located. All budgets count events, and the failures of one part share them.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
+from functools import cached_property
+from itertools import chain, zip_longest
+from pathlib import Path
+from types import ModuleType
+from typing import NamedTuple, TypeVar
+
+from msgspec.structs import replace
+
+from distlab.core.overlay import is_there
+from distlab.grade.failures.cause.coverage import Coverage, Function
+from distlab.grade.failures.cause.ranking import Sample, suspicious_line, weights
+from distlab.grade.failures.cause.substitution import Reference
+from distlab.grade.failures.recording import Recording, record
+from distlab.grade.failures.story_events import step_of
+from distlab.grade.lab import Part, Promise, UnitTest
+from distlab.grade.limits.copies import HAS_COPIES, Copy
+from distlab.grade.limits.cpu_limit import Stuck
+from distlab.grade.reports.result import Basis, Cause, Frame, State
+from distlab.grade.runs.perform import frame_at, judge, perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import Solution, solutions_folder
+from distlab.sim import stream
+from distlab.trace import Kind
+
+T = TypeVar("T")
+Test = Scenario | UnitTest
+
+MOST_PLACES = 3
+SAMPLE_EVENTS = 60_000
+"""The budget for measuring the coverage of other tests."""
+TRIAL_EVENTS = 100_000
+"""The budget for repeating tests with replacements."""
+RUN_COST, UNIT_TEST_COST, FORK_COST = 500, 3_000, 1_500
+"""What a run, a unit test and a copy of the process cost besides their events, in events."""
+BLOCKS_PER_EVENT = 30
+"""The number of executed blocks that cost as much as one event."""
+NEIGHBORS = 6
+"""The most scenarios in the sample that lack one call or fault of the failing one."""
+CONFIRMATIONS = 3
+"""The most further failing tests on which a cure is checked."""
+CLEARED, UNHELPFUL = 0.001, 0.2
+"""The factors for a function whose replacement fails in the same way, and in another way."""
+
+_CRASH = frozenset({""})
+
+
+class _Result(NamedTuple):
+    """The result of one test."""
+
+    broken: frozenset[str]
+    fingerprint: object
+    """Equal for two executions that behave alike."""
+    cost: int
+
+
+class _Measured(NamedTuple):
+    test: Test
+    sample: Sample
+    result: _Result
+
+
+class Locator:
+    """Locates the causes of the failures of one part."""
+
+    def __init__(
+        self,
+        part: Part,
+        solution: Solution,
+        progress: Callable[[], None] = lambda: None,
+        *,
+        uses_reference: bool = True,
+    ) -> None:
+        self._part, self._solution, self._progress = part, solution, progress
+        self._uses_reference = uses_reference
+        self._measured: list[_Measured] = []
+        self._sample_budget, self._trial_budget = SAMPLE_EVENTS, TRIAL_EVENTS
+        self._cures: list[Function] = []
+        """The cures of the previous failure, which often explain the next one too."""
+
+    def cause(
+        self,
+        promise: Promise,
+        test: Test,
+        observed: Sequence[Frame] = (),
+        recording: Recording | None = None,
+    ) -> Cause | None:
+        """The cause of the test's failure, or None if it cannot be located.
+
+        ``observed`` is the student's stack where the failure became visible. ``recording`` is the scenario's run.
+        """
+        if self._solution.name != "own" or self._solution.is_sandboxed:
+            return None
+        try:
+            return self._locate(promise, test, observed, recording)
+        except (Exception, SystemExit, Stuck):  # the report is still useful without a cause
+            return None
+
+    def _locate(
+        self, promise: Promise, test: Test, observed: Sequence[Frame], recording: Recording | None
+    ) -> Cause | None:
+        failure = self._measure(test)
+        if not failure.sample.broken or failure.sample.broken == _CRASH:
+            return None
+        self._measure_others(promise, test)
+        samples = [each.sample for each in self._measured]
+        stack = {(Path(frame.file).name, frame.function) for frame in observed}
+        running = [f for f in self._coverage.sources if (Path(f.file).name, _name(f)) in stack]
+        weight = {
+            function: value
+            for function, value in weights(failure.sample, samples, running).items()
+            if self._coverage.sources[function] != self._reference.source(function)
+        }
+        files, cures = self._try_replacements(failure, weight) if HAS_COPIES else ([], [])
+        ranked = sorted(weight, key=lambda function: (-weight[function], function))
+        if cures:
+            # The reference's function may have cured the test by not calling a faulty helper of the student's.
+            helpers = [f for f in ranked if f not in cures and self._is_bypassed(f, cures[0])]
+            chosen = [*cures[:2], *helpers, *cures[2:]]
+            basis = Basis.FUNCTION if len(chosen) == 1 else Basis.FUNCTIONS
+        elif len(files) == 1:
+            chosen, basis = [f for f in ranked if f.module in files], Basis.FILE
+        else:
+            chosen, basis = ranked, Basis.COVERAGE
+        places = tuple(
+            frame_at(f.file, suspicious_line(f, failure.sample, samples), _name(f))
+            for f in chosen[:MOST_PLACES]
+        )
+        event = 0
+        if basis is Basis.FUNCTION and recording is not None:
+            event = self._first_difference(cures[0], recording)
+        return Cause(places, basis, event) if places else None
+
+    # -- coverage -------------------------------------------------------------------------------------------------
+
+    @cached_property
+    def _modules(self) -> list[ModuleType]:
+        """The loaded modules that the student writes: those of the lab's parts, and helpers of the student's own."""
+        lab, folder = self._solution.lab, self._solution.folders[0]
+        written = {module for part in lab.parts for module in part.modules}
+        ours = solutions_folder(lab.name) / "reference"
+        return [
+            module
+            for name, module in sorted(sys.modules.items())
+            if name.startswith(f"{lab.package}.")
+            and (file := Path(getattr(module, "__file__", None) or "")).is_relative_to(folder)
+            and (file.stem in written or not is_there(ours / file.name))
+        ]
+
+    @cached_property
+    def _coverage(self) -> Coverage:
+        return Coverage(self._modules)
+
+    def _measure(self, test: Test) -> _Measured:
+        for known in self._measured:
+            if known.test == test:
+                return known
+        with self._coverage.measured() as hits:
+            result = self._run(test)
+        result = result._replace(
+            cost=result.cost + max(hits.values(), default=0) // BLOCKS_PER_EVENT
+        )
+        self._sample_budget -= result.cost
+        self._measured.append(_Measured(test, Sample(hits, result.broken), result))
+        self._progress()
+        return self._measured[-1]
+
+    def _measure_others(self, promise: Promise, test: Test) -> None:
+        part = self._part
+        unit_tests = [each for p in (promise, *part.promises) for each in p.unit_tests]
+        unit_tests = [each for each in unit_tests if not each.is_timed]
+        schedules = [schedule.scenario for schedule in part.schedules]
+        others: Iterator[Test | None]
+        if isinstance(test, UnitTest):
+            others = chain(unit_tests, schedules, self._random_scenarios())
+        else:
+            mixed = zip_longest(schedules, self._random_scenarios(), unit_tests)
+            others = chain(_neighbors(test), chain.from_iterable(mixed))
+        for other in others:
+            if self._sample_budget <= 0:
+                break
+            if other is not None:
+                self._measure(other)
+
+    def _random_scenarios(self) -> Iterator[Scenario]:
+        if self._part.generate is not None:
+            for number in range(self._part.runs):
+                yield self._part.generate(stream(1, "cause", self._part.code, number))
+
+    def _run(self, test: Test) -> _Result:
+        """Run a test, and judge it by all promises. A hang uses up the budget."""
+        part, solution = self._part, self._solution
+        try:
+            if isinstance(test, UnitTest):
+                with solution.limited(solution.unit_test_limit(test)):
+                    verdict = test.check(solution)
+                codes = [p.code for p in part.promises if test in p.unit_tests] or [test.name]
+                broken = frozenset(codes if verdict.is_broken else ())
+                if not verdict.is_broken and not verdict.is_kept:
+                    broken = _CRASH
+                return _Result(broken, (verdict.reason, verdict.got), UNIT_TEST_COST)
+            performance = perform(part, solution, test)
+            cost = RUN_COST + performance.events
+            if performance.problem is not None:
+                is_stuck = performance.problem.state is State.STUCK
+                return _Result(_CRASH, None, TRIAL_EVENTS if is_stuck else cost)
+            judged = (p for p in part.promises if p.judge is not None)
+            broken = frozenset(p.code for p in judged if judge(p, performance).is_broken)
+            return _Result(broken, performance.digest, cost)
+        except (Exception, SystemExit):
+            return _Result(_CRASH, None, UNIT_TEST_COST)
+        except Stuck:
+            return _Result(_CRASH, None, TRIAL_EVENTS)
+
+    # -- replacements ---------------------------------------------------------------------------------------------
+
+    @cached_property
+    def _reference(self) -> Reference:
+        return Reference(self._solution, self._modules, self._uses_reference)
+
+    def _try_replacements(
+        self, failure: _Measured, weight: dict[Function, float]
+    ) -> tuple[list[str], list[Function]]:
+        """The modules and the functions whose replacement is a cure. Lowers the weights of the others."""
+        if self._cures and all(f in weight and self._cures_it(f, failure) for f in self._cures):
+            return [], self._cures
+        modules = sorted({f.module for f in weight} & self._reference.files.keys())
+        files = [m for m in modules if self._trial_budget > 0 and self._cures_it(m, failure)]
+        if len(files) > 1:
+            files = self._confirmed(files, failure)
+        cures = []
+        for function in sorted(weight, key=lambda function: (-weight[function], function)):
+            if files and function.module not in files:
+                weight[function] *= CLEARED
+            elif self._trial_budget > 0 and self._reference.source(function) is not None:
+                result = self._trial(function, failure)
+                if not result.broken:
+                    cures.append(function)
+                elif result.fingerprint == failure.result.fingerprint:
+                    weight[function] *= CLEARED
+                elif result.broken & failure.result.broken:
+                    weight[function] *= UNHELPFUL
+        self._cures = self._confirmed(cures, failure)
+        return files, self._cures
+
+    def _confirmed(self, cures: list[T], failure: _Measured) -> list[T]:
+        """The cures that also work for other tests which break the same promise.
+
+        A replacement may shift the timing of one run so that it happens to avoid the bug.
+        """
+        alike = [
+            each
+            for each in self._measured
+            if each is not failure and each.result.broken & failure.result.broken
+        ]
+        # The last ones differ most from the failing scenario, whose neighbors come first.
+        others = alike[-CONFIRMATIONS:]
+        cured = [
+            sum(self._cures_it(cure, other) for other in others)  # type: ignore[arg-type]
+            for cure in cures[: 2 * MOST_PLACES]
+        ]
+        needed = max([*cured, (len(others) + 1) // 2])
+        return [cure for cure, count in zip(cures, cured, strict=False) if count == needed]
+
+    def _cures_it(self, target: str | Function, failure: _Measured) -> bool:
+        return not self._trial(target, failure).broken
+
+    def _trial(self, target: str | Function, failure: _Measured) -> _Result:
+        result = self._with_replacement(target, lambda: self._run(failure.test))
+        result = result or _Result(_CRASH, None, 0)
+        self._trial_budget -= FORK_COST + max(result.cost, failure.result.cost)
+        return result
+
+    def _with_replacement(self, target: str | Function, work: Callable[[], T]) -> T | None:
+        """The result of ``work`` in a copy of this process that has the replacement; None if that fails."""
+
+        def answer(_: None) -> T | None:
+            try:
+                with self._solution.limited():
+                    self._reference.substitute(target)
+                return work()
+            except (Exception, SystemExit, Stuck):
+                return None
+
+        self._progress()
+        with closing(Copy(lambda: answer)) as copy:
+            try:
+                result: T | None = copy.ask(None)
+            except (EOFError, OSError):
+                return None
+        return result
+
+    def _is_bypassed(self, helper: Function, cure: Function) -> bool:
+        """Whether the student's version of ``cure`` refers to the helper, and the reference's version does not."""
+
+        def refers(source: str | None, function: Function) -> bool:
+            return repr(_name(function)) in (source or "")
+
+        sources = self._coverage.sources
+        callers = [f for f in sources if self._reference.source(f) is None]
+        callers = [cure, *(f for f in callers if refers(sources[cure], f))]
+        is_used = any(refers(sources[caller], helper) for caller in callers)
+        return is_used and not refers(self._reference.source(cure), helper)
+
+    def _first_difference(self, cure: Function, recording: Recording) -> int:
+        """The ID of the first step that has other effects than in the cured run, or 0."""
+        run = recording.performance.run
+        assert run is not None
+        cured = self._with_replacement(
+            cure, lambda: _steps(record(self._part, self._solution, run.scenario))
+        )
+        pairs = zip(_steps(recording).items(), (cured or {}).values(), strict=False)
+        step = next((number for (number, ours), other in pairs if ours != other), 0)
+        event = run.trace.by_id().get(step)
+        # Two correct versions often differ from the start, for example in how they set their timers.
+        return 0 if event is None or (event.kind == Kind.START and not event.incarnation) else step
+
+
+def _steps(recording: Recording) -> dict[int, list[str]]:
+    """For each step of the run: its event, its effects except for log lines, and the node's state afterwards."""
+    assert recording.performance.run is not None
+    steps: dict[int, list[str]] = {}
+    for event in recording.performance.run.trace.events:
+        if event.kind not in (Kind.LOG, Kind.PROBE):
+            text = repr((event.node, event.kind, event.peer, event.what))
+            steps.setdefault(step_of(event), []).append(text)
+    for number, texts in steps.items():
+        texts.append(repr(recording.states.get(str(number), ("", ""))[1]))
+    return steps
+
+
+def _neighbors(scenario: Scenario) -> list[Scenario]:
+    """The scenario without one of its faults or calls. If it is minimal, these pass with almost the same coverage."""
+    faults, calls = scenario.plan.faults, scenario.calls
+    plans = [
+        replace(scenario.plan, faults=faults[:n] + faults[n + 1 :]) for n in range(len(faults))
+    ]
+    fewer = [calls[:n] + calls[n + 1 :] for n in reversed(range(len(calls)))]
+    return [
+        *(replace(scenario, plan=plan) for plan in plans),
+        *(replace(scenario, calls=each) for each in fewer),
+    ][:NEIGHBORS]
+
+
+def _name(function: Function) -> str:
+    return function.name.rpartition(".")[2]

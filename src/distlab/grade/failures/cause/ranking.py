@@ -1,0 +1,61 @@
+"""Ranks the student's functions by how well their coverage separates failing tests from passing ones."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from math import sqrt
+from typing import NamedTuple
+
+from distlab.grade.failures.cause.coverage import Block, Function, Hits
+
+SHARPNESS = 16
+"""The exponent that turns a block's Ochiai coefficient into a weight. With 0, only a function's size would count."""
+
+MISSED = 0.2
+"""The factor for each test that breaks the same promise without executing the block."""
+
+OBSERVED = 2.0
+"""The factor for a function that was running when the failure became visible."""
+
+
+class Sample(NamedTuple):
+    """The coverage and the result of one test."""
+
+    hits: Hits
+    broken: frozenset[str]
+    """The codes of the promises that it breaks. A crash has the empty code."""
+
+
+def ochiai(failure: Sample, samples: Sequence[Sample]) -> dict[Block, float]:
+    """The Ochiai coefficient of each block that the failure executed. ``samples`` includes the failure."""
+    failing = sum(bool(sample.broken) for sample in samples)
+    scores = {}
+    for block in failure.hits:
+        results = [bool(sample.broken) for sample in samples if block in sample.hits]
+        scores[block] = sum(results) / sqrt(failing * len(results))
+    return scores
+
+
+def weights(
+    failure: Sample, samples: Sequence[Sample], observed: Collection[Function]
+) -> dict[Function, float]:
+    """How likely each executed function is to contain the bug, up to a common factor.
+
+    Any statement may be the faulty one, so a function's weight is the sum over its executed statements.
+    """
+    alike = [sample for sample in samples if sample.broken & failure.broken]
+    result: dict[Function, float] = defaultdict(float)
+    for block, score in ochiai(failure, samples).items():
+        weight = block.statements * score**SHARPNESS
+        weight *= MISSED ** sum(block not in sample.hits for sample in alike)
+        result[block.function] += weight * (OBSERVED if block.function in observed else 1)
+    return result
+
+
+def suspicious_line(function: Function, failure: Sample, samples: Sequence[Sample]) -> int:
+    """The first line of the function's most suspicious block, or its ``def`` line if no block stands out."""
+    scores = {b: score for b, score in ochiai(failure, samples).items() if b.function == function}
+    if len(set(scores.values())) < 2:
+        return function.line
+    return max(scores, key=lambda block: (scores[block], -block.line)).line

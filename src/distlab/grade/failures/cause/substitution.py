@@ -1,0 +1,126 @@
+"""Replaces one of the student's modules or functions by the reference's version.
+
+A replacement cannot be undone, so it must be made in a copy of the process.
+"""
+
+from __future__ import annotations
+
+import ast
+import sys
+from collections.abc import Callable, Sequence
+from types import FunctionType, ModuleType
+from typing import Any
+
+from distlab.core.overlay import code_of, modules_in, overlay, pins_of, text_of
+from distlab.grade.failures.cause.coverage import (
+    Function,
+    definitions,
+    function_object,
+    without_comments,
+)
+from distlab.grade.solution import Solution, root, solutions_folder
+
+
+class Reference:
+    """The reference's versions of the student's modules. Without ``is_used``, it has none."""
+
+    def __init__(self, solution: Solution, modules: Sequence[ModuleType], is_used: bool) -> None:
+        self._solution = solution
+        lab = solution.lab
+        files = modules_in(solutions_folder(lab.name) / "reference") if is_used else []
+        self._all = {f"{lab.package}.{file.stem}": file for file in files}
+        self.files = {m.__name__: self._all[m.__name__] for m in modules if m.__name__ in self._all}
+        self._sources = {
+            (module, name): without_comments(node)
+            for module, file in self.files.items()
+            for name, node in definitions(ast.parse(text_of(file)))
+        }
+        self._codes = {module: code_of(module, file) for module, file in self.files.items()}
+
+    def source(self, function: Function) -> str | None:
+        """The text of the reference's function with the same name, if there is one."""
+        return self._sources.get((function.module, function.name))
+
+    def substitute(self, target: str | Function) -> None:
+        """Replace a module, given by its full name, or a function."""
+        lab = self._solution.lab
+        given = root() / "grading" / lab.name / "given"
+        kept = [file.stem for file in given.glob("*.py")]
+        if isinstance(target, Function):
+            self._substitute_function(target)
+            return
+        # The result cache does not see what a copy reads, so it must not import further files of the student.
+        pins = {
+            file.stem: file
+            for module, file in self._all.items()
+            if (module == target or module not in sys.modules) and file.stem not in kept
+        }
+        folders = [given, *self._solution.folders]
+        overlay(lab.package, folders, pins | pins_of(lab.package), keep=kept)
+
+    def _substitute_function(self, target: Function) -> None:
+        ours = {module: self._load(module) for module in self.files}
+        original = function_object(sys.modules[target.module], target.name)
+        replacement = function_object(ours[target.module], target.name)
+        if original is None or replacement is None:
+            raise LookupError(target.name)
+        for name, module in ours.items():
+            _link(module, sys.modules[name])
+        # Changing the code instead of the name also reaches tables of functions and ``from`` imports.
+        original.__code__ = _forwarder(len(original.__code__.co_freevars)).__code__
+        original.__defaults__, original.__kwdefaults__ = None, {"_replacement": replacement}
+
+    def _load(self, name: str) -> ModuleType:
+        """Run the reference's module under another name. What it imports and the student's modules lack is added."""
+        module = sys.modules[f"{name}_reference"] = ModuleType(f"{name}_reference")
+        module.__package__ = self._solution.lab.package
+        try:
+            exec(self._codes[name], vars(module))
+        except ImportError:  # it needs a helper from a module that has not been linked yet
+            return module
+        for key, value in vars(module).items():
+            vars(sys.modules[name]).setdefault(key, value)
+        return module
+
+
+def _link(ours: ModuleType, theirs: ModuleType) -> None:
+    """Make the reference's code use the student's functions and classes where they have the same names."""
+    for name, value in list(vars(ours).items()):
+        other = vars(theirs).get(name, value)
+        if other is value:
+            continue
+        if isinstance(value, type) and isinstance(other, type):
+            _add_missing_members(value, other)
+            setattr(ours, name, other)
+        elif (
+            isinstance(value, FunctionType)
+            and isinstance(other, FunctionType)
+            and value.__code__.co_argcount == other.__code__.co_argcount
+        ):
+            setattr(ours, name, other)
+
+
+def _add_missing_members(ours: type, theirs: type) -> None:
+    for name, member in vars(ours).items():
+        if isinstance(member, FunctionType) and member.__code__.co_freevars == ("__class__",):
+            assert member.__closure__ is not None
+            member.__closure__[0].cell_contents = theirs  # for super()
+        is_helper = isinstance(member, FunctionType | staticmethod | classmethod) or name.isupper()
+        is_property = isinstance(member, property) and name not in getattr(
+            theirs, "state_fields", ()
+        )
+        if (is_helper or is_property) and not hasattr(theirs, name) and not name.startswith("__"):
+            setattr(theirs, name, member)
+
+
+def _forwarder(free_variables: int) -> Callable[..., Any]:
+    """A function that calls its argument ``_replacement``. A method that uses ``super()`` has one free variable."""
+
+    def plain(*arguments: Any, _replacement: Any, **options: Any) -> Any:
+        return _replacement(*arguments, **options)
+
+    def with_free_variable(*arguments: Any, _replacement: Any, **options: Any) -> Any:
+        _ = free_variables
+        return _replacement(*arguments, **options)
+
+    return with_free_variable if free_variables else plain

@@ -1,0 +1,185 @@
+"""A failure report names the function that caused the failure, and says how certain that is."""
+
+import shutil
+import sys
+from types import ModuleType
+
+import pytest
+from msgspec.structs import replace
+
+from distlab.cli.views.cause import cause_heading
+from distlab.cli.views.explained import explained
+from distlab.cli.views.failure import FailureScreen
+from distlab.grade.engine.grading import Grading
+from distlab.grade.engine.replay import replay
+from distlab.grade.failures.cause import locator
+from distlab.grade.failures.cause.coverage import Coverage
+from distlab.grade.failures.counterexample import load, trace_file
+from distlab.grade.limits.copies import in_copy
+from distlab.grade.reports.result import Basis, State
+from distlab.grade.solution import load_lab, load_solution
+from distlab.trace.files import read
+from distlab.trace.story import story_of
+from tests.grade import toygrader
+
+KEEPER = """\
+from distlab.core import Address, Node
+from labs.lab9_toy.protocol import Put, Stored
+
+
+class Keeper(Node):
+    kept: list[int]
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.kept = [each.id for each in self.disk.recover("wal", Put)]
+
+    def on_put(self, put: Put, sender: Address) -> None:
+        if self.kept.count(put.id) == 0:
+            self.kept += [put.id]
+            self.write(put)
+        self.send(sender, Stored(put.id))
+
+    def write(self, record: Put) -> None:
+        self.disk.append("wal", record)
+        self.disk.sync("wal", "/")
+
+    def probe(self) -> list[int]:
+        return list(self.kept)
+"""
+NO_SYNC = KEEPER.replace('        self.disk.sync("wal", "/")\n', "")
+KEEPS_TWICE = KEEPER.replace(
+    "        self.send(", "        else:\n            self.kept += [put.id]\n        self.send("
+)
+
+
+def loaded():
+    for name in [name for name in sys.modules if name.partition(".")[0] in ("grading", "labs")]:
+        del sys.modules[name]
+    lab = load_lab("9")
+    return lab, lab.parts[0], load_solution(lab, lab.parts[0])
+
+
+def graded():
+    return Grading(*loaded()).grade()
+
+
+def replayed(name):
+    return replay(*loaded(), load(name))
+
+
+@pytest.fixture
+def grade(tmp_path, monkeypatch):
+    """A function that grades a version of the toy lab's server in a copy of this process."""
+    toygrader.tree(tmp_path)
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.setattr(sys, "dont_write_bytecode", True)
+
+    def grade(source):
+        (tmp_path / "labs/lab9_toy/keeper.py").write_text(source)
+        return in_copy(graded)
+
+    return grade
+
+
+def cause_of(part):
+    return part.promises[0].broken.cause
+
+
+def names(part):
+    return [place.function for place in cause_of(part).places]
+
+
+@pytest.mark.parametrize(
+    ("source", "function"),
+    [
+        (NO_SYNC, "write"),
+        (KEEPS_TWICE, "on_put"),
+        (KEEPER.replace('"wal", Put)]', '"wal", Put)][1:]'), "on_start"),
+    ],
+    ids=["omission", "wrong branch", "method with super"],
+)
+def test_the_function_whose_replacement_cures_the_run_is_named(grade, source, function):
+    part = grade(source)
+    assert (cause_of(part).basis, names(part)) == (Basis.FUNCTION, [function])
+    (place,) = cause_of(part).places
+    assert place.file == "labs/lab9_toy/keeper.py"
+    assert place.code == source.splitlines()[place.line - 1].strip()
+
+
+def test_the_story_has_the_first_step_that_differs_from_the_cured_run(grade):
+    broken = grade(NO_SYNC).promises[0].broken
+    trace, head = read(trace_file(broken.counterexample).read_bytes())
+    assert "Put" in repr(trace.by_id()[broken.cause.event].what)
+    story = story_of(head)
+    number = [row.event for row in story.rows].index(broken.cause.event) + 1
+    assert f"step {number}" in cause_heading(broken, story)
+
+
+def test_a_faulty_helper_that_the_reference_lacks_is_named_with_its_caller(grade):
+    part = grade(NO_SYNC.replace("write(", "persist("))
+    assert (cause_of(part).basis, names(part)) == (Basis.FUNCTIONS, ["on_put", "persist"])
+
+
+def test_with_other_state_than_the_reference_only_the_file_is_certain(grade):
+    part = grade(KEEPS_TWICE.replace("kept", "ids"))
+    assert (cause_of(part).basis, names(part)[0]) == (Basis.FILE, "on_put")
+
+
+@pytest.mark.parametrize("missing", ["reference", "fork"])
+def test_coverage_alone_finds_the_line(grade, tmp_path, monkeypatch, missing):
+    if missing == "fork":
+        monkeypatch.setattr(locator, "HAS_COPIES", False)
+    else:
+        shutil.rmtree(tmp_path / "grading/lab9_toy/reference")
+    cause = cause_of(grade(KEEPS_TWICE))
+    assert cause.basis is Basis.COVERAGE
+    assert KEEPS_TWICE.splitlines()[cause.places[0].line - 2].strip() == "else:"
+
+
+def test_a_failed_unit_test_has_a_cause(grade):
+    part = grade(
+        KEEPER.replace("Stored(put.id))", "Stored(put.id))\n" + "        self.write(put)\n" * 20)
+    )
+    assert not part.promises[0].broken.counterexample
+    assert names(part) == ["on_put"]
+
+
+def test_a_crash_keeps_its_traceback(grade):
+    promise = grade(KEEPER.replace('self.disk.sync("wal", "/")', "raise KeyError")).promises[0]
+    assert (promise.state, promise.broken.cause) == (State.CRASHED, None)
+    assert promise.broken.problem.frames[-1].function == "write"
+
+
+def test_an_error_in_the_locator_loses_only_the_cause(grade, monkeypatch):
+    whole = grade(NO_SYNC).promises[0]
+    monkeypatch.setattr(locator, "weights", lambda *arguments: 1 / 0)
+    assert grade(NO_SYNC).promises[0] == replace(whole, broken=replace(whole.broken, cause=None))
+
+
+def test_a_replay_names_the_same_cause(grade):
+    broken = grade(NO_SYNC).promises[0].broken
+    assert in_copy(replayed, broken.counterexample).broken.cause == broken.cause
+
+
+def test_the_terminal_and_the_page_show_the_cause(tmp_path):
+    report = toygrader.grade(toygrader.tree(tmp_path, NO_SYNC))
+    lab = report.labs[0]
+    part = lab.parts[0]
+    lines = FailureScreen(report, lab, part, part.promises[0]).render(100)
+    assert "labs/lab9_toy/keeper.py:18, in write" in "\n".join(line.plain for line in lines)
+    assert "labs/lab9_toy/keeper.py:18</a> in write" in explained(part)
+
+
+def test_measuring_coverage_leaves_the_functions_as_they_were(tmp_path):
+    source = "def sign(x):\n    if x < 0:\n        return -1\n    return 1\n"
+    module = ModuleType("signs")
+    module.__file__ = str(tmp_path / "signs.py")
+    (tmp_path / "signs.py").write_text(source)
+    exec(source, vars(module))
+    code = module.sign.__code__
+    with Coverage([module]).measured() as hits:
+        assert module.sign(5) == 1
+    assert [block.line for block in hits] == [2, 4]
+    assert module.sign.__code__ is code
