@@ -165,18 +165,19 @@ class LogTransactions(Transactions):
 
     @cached_property
     def _repeated(self) -> list[Logged]:
-        """The first Prepare or Complete record that is in the coordinator's log twice, and its copy."""
-        first: dict[tuple[str, m.Identity], Logged] = {}
+        """The first Prepare or Complete record that one coordinator wrote twice before the violation, and its copy."""
+        first: dict[tuple[int, str, m.Identity], Logged] = {}
         for each in facts(self.run).logged:
-            if each.record.ended is not None:
-                earlier = first.setdefault((each.record.state, each.record.ended), each)
+            if each.record.ended is not None and each.event <= self.horizon:
+                epoch = self.events[each.event].what.epoch
+                earlier = first.setdefault((epoch, each.record.state, each.record.ended), each)
                 if earlier is not each:
                     return [earlier, each]
         return []
 
     @cached_property
     def subjects(self) -> list[Hashable]:
-        if self.promise == "TX-C1" and self._repeated:
+        if self._repeated:
             return [self._repeated[0].record.ended]
         return [*dict.fromkeys(map(self.subject, self._outputs))][-2:] or super().subjects
 
@@ -193,10 +194,17 @@ class LogTransactions(Transactions):
     def proof(self) -> Iterable[Event]:
         logged = [e for e in facts(self.run).logged if _transaction(e.record) in self.subjects]
         records = [self.events[each.event] for each in logged]
-        if self.promise == "TX-C1":
+        if self._repeated:
             copies = [self.events[each.event] for each in self._repeated]
             # The coordinator's steps that wrote the two copies show what triggered each.
             appends = [self.events[self.events[copy.cause].cause] for copy in copies]
+            between = [
+                event
+                for event in self.run.trace.delivered(m.MarkerWritten)
+                if appends[0].id < event.id < appends[1].id and self.subject(event) in self.subjects
+            ]
+            return [*copies, *appends, *between[:2], *self._latest_records()]
+        if self.promise == "TX-C1":
             markers = self.run.trace.sent(m.WriteMarker)
             repeated = [
                 e
@@ -204,7 +212,7 @@ class LogTransactions(Transactions):
                 for last in self.evidence
                 if (e.peer, e.what) == (last.peer, last.what)
             ]
-            return [*self.abridged(records), *copies, *appends, *repeated[:1]]
+            return [*self.abridged(records), *repeated[:1]]
         if self._outputs:
             decided = [self.events[e.event] for e in logged if e.record.state.startswith("Prepare")]
             offsets = [e for e in self.history() if isinstance(e.what, m.CommitOffsets)]
@@ -212,7 +220,11 @@ class LogTransactions(Transactions):
             resumed = self.run.trace.delivered(m.OffsetsAre)
             resumed = [e for e in resumed if e.node == last.node and e.id < last.id]
             return [*self._outputs, *offsets[:2], *resumed[-1:], *decided, *self._skipping(last)]
-        return self.abridged((*self.history(), *records))
+        return self.abridged((*self.history(), *(records or self._latest_records())))
+
+    def _latest_records(self) -> list[Event]:
+        logged = facts(self.run).logged
+        return [self.events[each.event] for each in logged if each.event <= self.horizon][-2:]
 
     def _skipping(self, write: Event) -> list[Event]:
         """The first committed offsets that are past the input of a record that ``write`` contains."""
@@ -232,7 +244,7 @@ class LogTransactions(Transactions):
         ][:1]
 
     def why(self) -> str:
-        if self.promise == "TX-C1" and self._repeated:
+        if self._repeated:
             record = self._repeated[0].record
             return f"The coordinator wrote {record.state} twice for {_producer(record.ended)}."
         return ""
