@@ -1,0 +1,181 @@
+"""The base classes of the narrators of lab 3."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from functools import cached_property
+from typing import Any
+
+from distlab.core import Ok
+from distlab.grade.narrator import Narrator, counted, summarized
+from distlab.trace import Event, Kind
+from labs.lab3_scheduler import attempts as a
+from labs.lab3_scheduler import cluster as c
+from labs.lab3_scheduler import offers as o
+from labs.lab3_scheduler.scheduling import ANY, Ask
+
+
+class ProtocolNarrator(Narrator):
+    """Builds captions from :meth:`name` and :meth:`operation`, and searches the trace."""
+
+    def operation(self, operation: Any) -> str:
+        """What a client does when it begins this operation."""
+        return f"calls {summarized(operation)}"
+
+    def result(self, operation: Any, value: Any) -> str:
+        """The value that the operation returned."""
+        return summarized(value)
+
+    def phrase(self, event: Event) -> str:
+        match event.kind:
+            case Kind.SEND:
+                return f"sends {self.name(event.what)} to {event.peer}"
+            case Kind.DELIVER:
+                return f"receives {self.name(event.what)} from {event.peer}"
+            case Kind.DROP:
+                return f"never receives {self.name(event.what[0])} from {event.peer}"
+            case Kind.CALL:
+                return self.operation(event.what[1])
+            case Kind.RETURN:
+                ticket, outcome = event.what
+                operation = next(
+                    call.what[1] for call in self.run.trace.of(Kind.CALL) if call.what[0] == ticket
+                )
+                if not isinstance(outcome, Ok):
+                    shown = f"{type(outcome).__name__}({outcome.reason!r})"
+                else:
+                    shown = "Ok" if outcome.value is None else self.result(operation, outcome.value)
+                return f"finishes {type(operation).__name__} with {shown}"
+            case Kind.TIMER:
+                return ""
+        return super().phrase(event)
+
+    @property
+    def until(self) -> int:
+        """The ID of the last event that can have caused the failure."""
+        if self.verdict.is_absence or not self.evidence:
+            return self.run.trace.events[-1].id
+        return self.evidence[-1].id
+
+    def find(
+        self,
+        kind: str,
+        *types: type,
+        until: int | None = None,
+        node: str = "",
+        peer: str = "",
+        **fields: Any,
+    ) -> list[Event]:
+        """The events up to ``until`` of this kind whose ``what`` has one of these types, and these field values."""
+        last = self.until if until is None else until
+        return [
+            event
+            for event in self.run.trace.of(kind)
+            if event.id <= last
+            and (not types or isinstance(event.what, types))
+            and node in ("", event.node)
+            and peer in ("", event.peer)
+            and all(getattr(event.what, name) == value for name, value in fields.items())
+        ]
+
+
+def first_of_each(events: Iterable[Event], key: Callable[[Event], Hashable]) -> list[Event]:
+    """The first event for each key, in order. This leaves out retransmissions."""
+    found: dict[Hashable, Event] = {}
+    for event in events:
+        found.setdefault(key(event), event)
+    return list(found.values())
+
+
+def labeled(message: Any, *details: object) -> str:
+    """The name of the message's class, followed by those details that are not empty."""
+    shown = ", ".join(str(detail) for detail in details if detail)
+    return type(message).__name__ + (f" ({shown})" if shown else "")
+
+
+def bracketed(items: Iterable[object]) -> str:
+    return f"[{', '.join(map(str, items))}]"
+
+
+def asked(ask: Ask) -> str:
+    """An ask with those of its options that are not the default."""
+    options = (
+        f"priority {ask.priority}" * bool(ask.priority),
+        f"{'preferably' if ask.relax else 'only'} on {ask.location}" * (ask.location != ANY),
+        f"label {ask.label!r}" * bool(ask.label),
+        "preemptible" * ask.preemptible,
+        f"gang {ask.gang!r}" * bool(ask.gang),
+    )
+    shown = ", ".join(filter(None, options))
+    return f"{ask.count} x {ask.capability}" + f" ({shown})" * bool(shown)
+
+
+def tagged(verb: str, items: Iterable[object]) -> str:
+    """``kill [#1, #2]``, or an empty string if there are no items."""
+    shown = [*items]
+    return f"{verb} {bracketed(shown)}" if shown else ""
+
+
+class Manager(ProtocolNarrator):
+    """A cluster whose tasks run as jobs."""
+
+    def number(self, number: int) -> str:
+        """A container's or an offer's number, with the epoch in its high bits if the run has several epochs."""
+        epoch, count = divmod(number, 1 << 40)
+        return f"#{epoch}.{count}" if epoch and self.has_failover else f"#{count}"
+
+    @cached_property
+    def has_failover(self) -> bool:
+        return any(getattr(send.what, "epoch", 0) > 1 for send in self.run.trace.of(Kind.SEND))
+
+    def task(self, job: Any) -> str:
+        return summarized(job)
+
+    def phrase(self, event: Event) -> str:
+        if event.kind == Kind.JOB:
+            return f"starts {self.task(event.what)}"
+        if event.kind == Kind.JOB_END:
+            job, outcome = event.what
+            return f"sees {self.task(job)} {'fail' if type(outcome).__name__ == 'Failed' else 'finish'}"
+        return super().phrase(event)
+
+    def operation(self, operation: Any) -> str:
+        match operation:
+            case c.RunApp(spec):
+                return f"submits application {spec.name!r} with {counted(len(spec.tasks), 'task')}"
+            case a.RunTasks(tasks) | o.RunJob(tasks):
+                return f"submits {counted(len(tasks), 'task')}"
+        return super().operation(operation)
+
+    def result(self, operation: Any, value: Any) -> str:
+        return f"Ok({summarized(value)})"
+
+    def waiting(self) -> Iterator[str]:
+        finished = {event.what[0] for event in self.find(Kind.RETURN)}
+        started = {self.task_name(event.what) for event in self.find(Kind.JOB)}
+        ended = {
+            self.task_name(e.what[0])
+            for e in self.find(Kind.JOB_END)
+            if type(e.what[1]).__name__ != "Failed"
+        }
+        for call in self.find(Kind.CALL):
+            ticket, operation = call.what
+            names = [
+                task.name for task in getattr(getattr(operation, "spec", operation), "tasks", ())
+            ]
+            if names and ticket not in finished:
+                states = (
+                    tagged(
+                        "tasks that never started:",
+                        (repr(name) for name in names if name not in started),
+                    ),
+                    tagged(
+                        "tasks that started but never finished:",
+                        (repr(name) for name in names if name in started - ended),
+                    ),
+                )
+                waiting = f"{call.node} is waiting for {type(operation).__name__} to finish"
+                yield "; ".join(filter(None, (waiting, *states))) + "."
+
+    def task_name(self, job: Any) -> str:
+        return str(getattr(job, "launch", job).task.name)
