@@ -20,7 +20,7 @@ def cause_heading(broken: Break, story: Story | None = None) -> str:
             for number, row in enumerate(story.rows if story else (), 1):
                 if row.event == cause.event:
                     text += f" The two runs first differ at step {number}."
-            return text
+            return f"{text} The marked line is a guess."
         case Basis.FUNCTIONS:
             return (
                 f"{title}: with a correct version of the first function, {cured}. "

@@ -42,17 +42,19 @@ T = TypeVar("T")
 Test = Scenario | UnitTest
 
 MOST_PLACES = 3
-SAMPLE_EVENTS = 60_000
+SAMPLE_EVENTS = 35_000
 """The budget for measuring the coverage of other tests."""
-TRIAL_EVENTS = 100_000
+TRIAL_EVENTS = 55_000
 """The budget for repeating tests with replacements."""
+COVERAGE_ONLY_EVENTS = 150_000
+"""The budget for measuring coverage if no replacements can be tried."""
 RUN_COST, UNIT_TEST_COST, FORK_COST = 500, 3_000, 1_500
 """What a run, a unit test and a copy of the process cost besides their events, in events."""
 BLOCKS_PER_EVENT = 30
 """The number of executed blocks that cost as much as one event."""
 NEIGHBORS = 6
 """The most scenarios in the sample that lack one call or fault of the failing one."""
-CONFIRMATIONS = 3
+CONFIRMATIONS = 2
 """The most further failing tests on which a cure is checked."""
 CLEARED, UNHELPFUL = 0.001, 0.2
 """The factors for a function whose replacement fails in the same way, and in another way."""
@@ -89,7 +91,7 @@ class Locator:
         self._part, self._solution, self._progress = part, solution, progress
         self._uses_reference = uses_reference
         self._measured: list[_Measured] = []
-        self._sample_budget, self._trial_budget = SAMPLE_EVENTS, TRIAL_EVENTS
+        self._trial_budget = TRIAL_EVENTS
         self._cures: list[Function] = []
         """The cures of the previous failure, which often explain the next one too."""
 
@@ -175,7 +177,6 @@ class Locator:
         result = result._replace(
             cost=result.cost + max(hits.values(), default=0) // BLOCKS_PER_EVENT
         )
-        self._sample_budget -= result.cost
         self._measured.append(_Measured(test, Sample(hits, result.broken), result))
         self._progress()
         return self._measured[-1]
@@ -191,8 +192,9 @@ class Locator:
         else:
             mixed = zip_longest(schedules, self._random_scenarios(), unit_tests)
             others = chain(_neighbors(test), chain.from_iterable(mixed))
+        budget = SAMPLE_EVENTS if HAS_COPIES and self._reference.files else COVERAGE_ONLY_EVENTS
         for other in others:
-            if self._sample_budget <= 0:
+            if sum(each.result.cost for each in self._measured) >= budget:
                 break
             if other is not None:
                 self._measure(other)
@@ -218,14 +220,14 @@ class Locator:
             cost = RUN_COST + performance.events
             if performance.problem is not None:
                 is_stuck = performance.problem.state is State.STUCK
-                return _Result(_CRASH, None, TRIAL_EVENTS if is_stuck else cost)
+                return _Result(_CRASH, None, COVERAGE_ONLY_EVENTS if is_stuck else cost)
             judged = (p for p in part.promises if p.judge is not None)
             broken = frozenset(p.code for p in judged if judge(p, performance).is_broken)
             return _Result(broken, performance.digest, cost)
         except (Exception, SystemExit):
             return _Result(_CRASH, None, UNIT_TEST_COST)
         except Stuck:
-            return _Result(_CRASH, None, TRIAL_EVENTS)
+            return _Result(_CRASH, None, COVERAGE_ONLY_EVENTS)
 
     # -- replacements ---------------------------------------------------------------------------------------------
 
@@ -272,7 +274,7 @@ class Locator:
         others = alike[-CONFIRMATIONS:]
         cured = [
             sum(self._cures_it(cure, other) for other in others)  # type: ignore[arg-type]
-            for cure in cures[: 2 * MOST_PLACES]
+            for cure in cures[: MOST_PLACES + 1]
         ]
         needed = max([*cured, (len(others) + 1) // 2])
         return [cure for cure, count in zip(cures, cured, strict=False) if count == needed]
