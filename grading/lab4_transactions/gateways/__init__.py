@@ -40,7 +40,8 @@ PART_B = Part(
     promises=(
         Promise(
             "DB-S1",
-            "a database that cannot promise keeps promises all the same, over any kill",
+            "The SQLite store must prepare, commit and roll back atomically and durably, even if it is "
+            "killed.",
             5,
             "a-database-that-cannot-promise",
             unit_tests=(
@@ -59,7 +60,8 @@ PART_B = Part(
         ),
         Promise(
             "TX2-H1",
-            "what was forced one way and decided the other way is reported, and nothing else is",
+            "A gateway must report a heuristic outcome if and only if it differs from the coordinator's "
+            "decision.",
             6,
             "no-mix-unreported",
             judge=judges.mixes_are_reported,
@@ -67,7 +69,7 @@ PART_B = Part(
         ),
         Promise(
             "TX2-H2",
-            "who is in doubt is listed, and so is who waits for whom",
+            "A gateway's probe must list the in-doubt transactions and which transactions wait for which.",
             3,
             "lists",
             judge=judges.lists_are_true,
@@ -75,7 +77,8 @@ PART_B = Part(
         ),
         Promise(
             "TX2-S1",
-            "as long as nobody interferes, a transaction has one outcome, everywhere and for ever",
+            "Atomic commit: unless an administrator forces an outcome, all nodes must reach one final "
+            "outcome.",
             4,
             "nobody-interferes",
             judge=all_of(
@@ -94,7 +97,7 @@ PART_B = Part(
         ),
         Promise(
             "TX2-L1",
-            "once all is well every transaction ends, and nothing stays locked or in doubt",
+            "Termination: once the system is stable, every transaction must finish and release its locks.",
             3,
             "gateways-end-it",
             judge=liveness.ends_in_time,
@@ -102,7 +105,8 @@ PART_B = Part(
         ),
         Promise(
             "TX2-L4",
-            "a deadlock costs one victim, and soon; and a queue costs none",
+            "The detector must break a deadlock quickly by aborting one transaction, and abort none "
+            "otherwise.",
             4,
             "deadlocks",
             judge=judges.few_victims,

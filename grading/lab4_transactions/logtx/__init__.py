@@ -44,7 +44,8 @@ PART_F1 = Part(
     promises=(
         Promise(
             "TX-S2",
-            "what is aborted is never handed out, what is committed always is, and once",
+            "Read committed: a consumer must get every committed record exactly once, and no aborted "
+            "record.",
             4,
             "handed-out",
             unit_tests=(
@@ -62,7 +63,8 @@ PART_F1 = Part(
         ),
         Promise(
             "TX-S6",
-            "what comes late or again is not appended, and what is next is",
+            "A partition must reject stale, duplicate and out-of-order batches, and accept the next "
+            "valid one.",
             3,
             "late-or-again",
             unit_tests=(
@@ -78,7 +80,8 @@ PART_F1 = Part(
         ),
         Promise(
             "TX-L4",
-            "the LSO is where the oldest open transaction begins: not behind it, and not before",
+            "The last stable offset must be the start of the oldest open transaction, or else the high "
+            "watermark.",
             2,
             "the-lso",
             unit_tests=(
@@ -87,7 +90,8 @@ PART_F1 = Part(
         ),
         Promise(
             "TX-L2",
-            "lag is counted to where one may read",
+            "Consumer lag must be the distance from the consumer's position to the last stable offset "
+            "(LSO).",
             1,
             "lag",
             unit_tests=(unit_test("lag", partition.lags, "txn_reader"),),
@@ -110,7 +114,8 @@ PART_F2 = Part(
     promises=(
         Promise(
             "TX-S1",
-            "in the end a transaction is committed in all its partitions, or in none, as it was answered",
+            "Atomicity: a transaction must commit in all its partitions or none, matching the client's "
+            "result.",
             3,
             "all-or-nothing",
             judge=safety.all_or_nothing,
@@ -118,7 +123,8 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-G1",
-            "a transaction reads what is committed, and no two read what the other wrote",
+            "Transactions must not read aborted records (G1a) or read each other's writes in a cycle "
+            "(G1c).",
             2,
             "reads",
             judge=safety.reads_are_committed,
@@ -126,7 +132,8 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-S3",
-            "an identity has one owner, and once a new producer has begun the old one commits nothing",
+            "Zombie fencing: a producer ID and epoch must have one owner, and a replaced producer must "
+            "not commit.",
             3,
             "zombies",
             judge=safety.zombies_are_fenced,
@@ -134,7 +141,7 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-S4",
-            "what a coordinator says is in its log before, and every marker says what the log says",
+            "The coordinator must log each state change before it sends the matching reply or markers.",
             2,
             "in-the-log-first",
             judge=safety.decided_first,
@@ -142,7 +149,8 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-L1",
-            "soon after all is well nothing is open, and everybody has an answer",
+            "Once the system is stable, every transaction must finish, and its client get a reply, "
+            "within 6 s.",
             2,
             "nothing-hangs",
             judge=liveness.nothing_hangs,
@@ -157,7 +165,7 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-C1",
-            "a transaction costs three records, and a marker for each of its partitions",
+            "In a fault-free run, the coordinator must not write redundant log records or resend markers.",
             1,
             "cost-of-a-transaction",
             judge=liveness.costs_little,
@@ -181,7 +189,8 @@ PART_F3 = Part(
     promises=(
         Promise(
             "TX-S5",
-            "each record of the inputs has its effect in the outputs once, in order, and nothing else has",
+            "Exactly-once processing: each committed input record must produce exactly one output, in "
+            "order.",
             4,
             "exactly-once",
             judge=exactly_once.exactly_once,
@@ -189,7 +198,7 @@ PART_F3 = Part(
         ),
         Promise(
             "TX-L5",
-            "soon after all is well everything has been processed",
+            "Once the system is stable, every committed input record must be processed within 6 s.",
             2,
             "processed-in-the-end",
             judge=exactly_once.processes_all,
@@ -197,7 +206,8 @@ PART_F3 = Part(
         ),
         Promise(
             "TX-C2",
-            "there is a transaction for what was read, and none for nothing",
+            "In a fault-free run, processors must use at most one transaction per input batch, and none "
+            "when idle.",
             1,
             "cost-of-processing",
             judge=exactly_once.processes_cheaply,

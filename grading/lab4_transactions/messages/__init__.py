@@ -29,7 +29,7 @@ PART_E2 = Part(
     promises=(
         Promise(
             "TX2-S11",
-            "a message is delivered if and only if its local transaction was committed",
+            "The broker must deliver a message if and only if the seller's local transaction committed.",
             5,
             "delivered",
             judge=judges.delivered_is_committed,
@@ -37,7 +37,7 @@ PART_E2 = Part(
         ),
         Promise(
             "TX2-L6",
-            "soon after all is well everything is decided and delivered",
+            "Once the system is stable, the broker must deliver or discard every message within 2 s.",
             3,
             "decided",
             judge=judges.settled_in_time,

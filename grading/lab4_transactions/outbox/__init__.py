@@ -32,7 +32,8 @@ PART_E1 = Part(
     promises=(
         Promise(
             "TX2-S7",
-            "published is what was committed: all of it, each once, in commit order",
+            "The consumer must apply exactly the events of committed transactions, once each, in commit "
+            "order.",
             6,
             "published",
             judge=judges.published_is_committed,
@@ -40,7 +41,8 @@ PART_E1 = Part(
         ),
         Promise(
             "TX2-L5",
-            "an event arrives soon after its commit, whoever else is still running",
+            "An event must reach the consumer within 1 s of its commit, even if other transactions are "
+            "open.",
             3,
             "arrives",
             judge=judges.arrives_in_time,
@@ -48,7 +50,7 @@ PART_E1 = Part(
         ),
         Promise(
             "TX2-C5",
-            "what was received goes, and is not said again and again",
+            "The outbox, the consumer's deduplication state and the messages per event must stay bounded.",
             1,
             "received",
             judge=judges.costs_little,

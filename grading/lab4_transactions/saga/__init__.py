@@ -31,7 +31,8 @@ PART_D = Part(
     promises=(
         Promise(
             "TX2-S8",
-            "exactly the steps that were done, or may have been, are undone, last first",
+            "A failed saga must compensate exactly the steps that may have been executed, in reverse "
+            "order.",
             8,
             "undone",
             judge=judges.compensates_exactly,
@@ -39,7 +40,7 @@ PART_D = Part(
         ),
         Promise(
             "TX2-S9",
-            "sagas about one subject come one after the other",
+            "Semantic lock: sagas with the same subject must run one at a time.",
             3,
             "semantic-lock",
             judge=judges.one_saga_per_subject,
@@ -47,7 +48,7 @@ PART_D = Part(
         ),
         Promise(
             "TX2-S10",
-            "nothing is undone once the pivot is done, or may be",
+            "A saga must not compensate any step once its pivot step may have been executed.",
             4,
             "pivot",
             judge=judges.no_way_back,
@@ -55,7 +56,7 @@ PART_D = Part(
         ),
         Promise(
             "TX2-L8",
-            "every saga ends, soon after all is well",
+            "Once the system is stable, every saga must finish within 6 s.",
             5,
             "every-saga-ends",
             judge=judges.ends_in_time,

@@ -37,7 +37,7 @@ PART_C = Part(
     promises=(
         Promise(
             "TX2-S4",
-            "money is neither made nor lost, and nobody has less than nothing",
+            "The total amount of money must stay constant, and no balance may become negative.",
             9,
             "conserved",
             judge=safety.money_is_conserved,
@@ -46,7 +46,8 @@ PART_C = Part(
         ),
         Promise(
             "TX2-S5",
-            "each branch is confirmed or has no effect; once cancelled, it is never tried",
+            "Each branch must be either confirmed or canceled, and a Try after its Cancel must have no "
+            "effect.",
             11,
             "fences",
             judge=safety.branches_end_once,
@@ -55,7 +56,8 @@ PART_C = Part(
         ),
         Promise(
             "TX2-S6",
-            "what is said twice happens once: branches, and transfers by their business key",
+            "Idempotence: a duplicate Try, Confirm, Cancel or transfer request must take effect only "
+            "once.",
             6,
             "idempotence",
             judge=safety.one_key_one_transfer,
@@ -64,7 +66,7 @@ PART_C = Part(
         ),
         Promise(
             "TX2-L7",
-            "soon after all is well every transfer is over, and nothing is frozen",
+            "Once the system is stable, every transfer must finish within 2 s and leave no money frozen.",
             6,
             "nothing-hangs",
             judge=liveness.ends_in_time,
@@ -72,7 +74,8 @@ PART_C = Part(
         ),
         Promise(
             "TX2-C3",
-            "few messages, and rows of what is over go",
+            "A branch must need at most 6 messages in a fault-free run, and banks must delete old fence "
+            "rows.",
             3,
             "rows",
             judge=liveness.costs_little,

@@ -44,7 +44,7 @@ PART_A = Part(
     promises=(
         Promise(
             "WAL-S1",
-            "a log is read back as it was written, up to what a crash tore off its end",
+            "Recovery must return every forced record, in order, and may discard only a torn tail.",
             4,
             "what-a-log-keeps",
             unit_tests=(
@@ -55,7 +55,7 @@ PART_A = Part(
         ),
         Promise(
             "WAL-S2",
-            "damage to what had been forced is reported, and never cut off",
+            "Corruption of a forced record must be reported, and the log must not be truncated.",
             2,
             "rot",
             unit_tests=(
@@ -66,7 +66,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-S1",
-            "a transaction has one outcome, everywhere and for ever, and commits only if all said yes",
+            "Atomic commit: all nodes must reach one final outcome, and commit only if all voted yes.",
             10,
             "one-outcome",
             judge=all_of(outcomes.one_outcome, outcomes.ends_as_expected),
@@ -74,7 +74,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-S2",
-            "a yes is on disk before it is said, and so is a commit",
+            "Durability: a yes vote, a commit decision and an Ack must be on disk before they are sent.",
             7,
             "on-disk-before-it-is-said",
             judge=outcomes.forced_before_said,
@@ -82,7 +82,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-S3",
-            "a participant in doubt decides nothing, and keeps its accounts locked",
+            "An in-doubt participant must keep its locks and wait for the coordinator's decision.",
             4,
             "in-doubt",
             judge=outcomes.waits_in_doubt,
@@ -90,7 +90,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-S4",
-            "money is neither made nor lost, and no account falls below zero",
+            "The total amount of money must stay constant, and no balance may become negative.",
             4,
             "money",
             judge=contents.money_stays,
@@ -98,7 +98,8 @@ PART_A = Part(
         ),
         Promise(
             "TX2-I1",
-            "committed transactions are as if they had run one after the other",
+            "Strict serializability: committed transactions must appear to run serially, in real-time "
+            "order.",
             6,
             "isolation",
             judge=contents.isolated,
@@ -106,7 +107,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-L1",
-            "once all is well every transaction ends, and nothing stays locked or in doubt",
+            "Termination: once the system is stable, every transaction must finish and release its locks.",
             6,
             "it-ends",
             judge=liveness.ends_in_time,
@@ -114,7 +115,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-L3",
-            "who waits for a lock gets it, or is told no in time",
+            "A transaction that waits for a lock must get it in FIFO order, or be refused in time.",
             3,
             "waiting-for-locks",
             judge=liveness.waits_for_locks,
@@ -122,7 +123,8 @@ PART_A = Part(
         ),
         Promise(
             "TX2-C1",
-            "a commit costs three forced writes in a row; an abort, and a look, cost none",
+            "A commit must need at most 3 sequential syncs; an abort or a read-only transaction must "
+            "need none.",
             3,
             "cost",
             judge=liveness.few_syncs,
@@ -130,7 +132,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-R1",
-            "what makes no sense is refused, in words, and changes nothing",
+            "An invalid transaction must be rejected with a reason and must change no balance.",
             1,
             "nonsense",
             judge=liveness.nonsense_is_refused,

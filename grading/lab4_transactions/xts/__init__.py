@@ -27,7 +27,8 @@ PART_E3 = Part(
     promises=(
         Promise(
             "TX2-S12",
-            "a payment is what its local transaction decided, everywhere, in the end",
+            "A payment must eventually take effect at every bank if and only if its local transaction "
+            "committed.",
             3,
             "local-decision",
             judge=judges.all_or_nothing,
@@ -35,7 +36,8 @@ PART_E3 = Part(
         ),
         Promise(
             "TX2-L2",
-            "phase 2 spares the peak and drains after it; nobody who pays waits for it",
+            "Phase 2 must pause during peak load, must finish afterward, and must not delay replies to "
+            "payments.",
             4,
             "peak",
             judge=judges.peak_is_spared,
