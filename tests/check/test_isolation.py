@@ -255,10 +255,10 @@ def raw(steps: tuple[Step, ...], answer: object) -> Entry:
 
 REFUSED = {
     "a transaction": [Entry(1, "a", Deposit(5), 0, 2, Ok(), 5, 3)],
-    "not its steps": [raw((a("x", 1),), None)],
-    "its answer 2": [raw((a("x", 1),), (a("x", 1), a("x", 2)))],
-    "was answered Append": [raw((a("x", 1),), (a("x", 2),))],
-    "was answered Read": [raw((Read("x"),), (Read("y", ()),))],
+    "instead of a list of its steps": [raw((a("x", 1),), None)],
+    "its result has 2": [raw((a("x", 1),), (a("x", 1), a("x", 2)))],
+    "its result has Append": [raw((a("x", 1),), (a("x", 2),))],
+    "its result has Read": [raw((Read("x"),), (Read("y", ()),))],
     "a step that is none": [raw(("x",), ("x",))],  # type: ignore[arg-type]
     "written twice": apart((a("x", 1),), (a("x", 1),)),
     "'x' is written twice": apart((a("x", 1), a("x", 1))),
@@ -279,7 +279,7 @@ REFUSED = {
         committed(2, "a", 5, 9, r("x", 1)),
     ],
     "ended before it began": [committed(1, "a", 9, 5, r("x"))],
-    "answered at no time": [Entry(1, "a", Transaction((r("x"),)), 0, 2, Ok((r("x"),)))],
+    "returned Ok but has no end time": [Entry(1, "a", Transaction((r("x"),)), 0, 2, Ok((r("x"),)))],
 }
 
 

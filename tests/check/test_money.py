@@ -25,7 +25,10 @@ def test_a_view_that_does_not_add_up_is_named() -> None:
     fine = {"a": 60, "b": 40}
     assert total_conserved(100, [(fine, None), (fine, LOOK)]).is_kept
     verdict = total_conserved(100, [(fine, None), ({"a": 60, "b": 35}, LOOK)])
-    assert verdict.reason == "5 disappeared: auditor (operation 7) saw a 60, b 35"
+    assert (
+        verdict.reason
+        == "Money was not conserved (5 disappeared): auditor (operation 7) read a = 60, b = 35."
+    )
     assert verdict.events == (14, 15)
     assert "5 appeared" in total_conserved(95, [(fine, None)]).reason
     assert total_conserved(100, [({"a": 60, "b": 35}, None)], frozen=5).is_kept
@@ -34,7 +37,9 @@ def test_a_view_that_does_not_add_up_is_named() -> None:
 def test_a_negative_balance_is_named() -> None:
     assert never_negative([({"a": 0, "b": 5}, None)]).is_kept
     verdict = never_negative([({"a": 5}, None), ({"a": -1, "b": 6}, LOOK)])
-    assert verdict.reason == "the balance of a is negative: auditor (operation 7) saw -1"
+    assert (
+        verdict.reason == "The balance of account 'a' is negative: auditor (operation 7) read -1."
+    )
 
 
 def test_nobody_looked_is_unknown() -> None:
@@ -75,7 +80,7 @@ def test_wrong_types_are_refused() -> None:
         total_conserved(1, [({"a": 0.5}, None)])  # type: ignore[dict-item]
     with pytest.raises(ScenarioError, match="not a whole number"):
         never_negative([({"a": True}, None)])
-    with pytest.raises(ScenarioError, match="no Transfer"):
+    with pytest.raises(ScenarioError, match="not a Transfer"):
         explained_by_transfers({}, History([Entry(1, "c", Other(), 0, 2)]), {})
     with pytest.raises(ScenarioError, match="not a whole number"):
         explained_by_transfers({}, History([transfer(1, "a", "b", "5")]), {})  # type: ignore[arg-type]

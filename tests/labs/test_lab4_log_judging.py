@@ -234,7 +234,7 @@ def test_the_half_that_is_committed_is_named(lab: Lab) -> None:
     name = "an EndTxn comes again, in the middle of the next transaction"
     found = verdict(lab, "F2", "TX-S1", "mutant:any-epoch-ends", name)
     assert found.is_broken
-    assert "answered Fail, and p in out-0 is committed" in found.reason
+    assert "returned Fail, but its record 'p' in out-0 is committed" in found.reason
 
 
 def test_a_record_that_is_processed_twice_is_named(lab: Lab) -> None:
@@ -249,4 +249,4 @@ def test_what_hangs_is_named_with_its_partition(lab: Lab) -> None:
     found = verdict(lab, "F2", "TX-L1", "mutant:endless-transactions", name)
     assert found.is_broken
     assert found.is_absence
-    assert "in out-0 everything from offset 0 on stays hidden" in found.reason
+    assert "out-0 never received a marker for the transaction at offset 0," in found.reason

@@ -126,10 +126,10 @@ def test_points_are_those_of_the_curriculum(lab: Lab) -> None:
 
 
 EXPLAINED = {
-    "answers-early": "transfer rent was answered Ok, and cancelled",
-    "key-in-memory": "transfer rent was done twice, as transactions 1 and ",
-    "confirms-every-time": "Confirm(1, 0) came 2 times, and each took effect",
-    "tried-when-full": "it said Tried(1, 1), and then that it cannot confirm that",
+    "answers-early": "Transfer 'rent' returned Ok but was canceled",
+    "key-in-memory": "Transfer 'rent' was executed twice, as transactions 1 and ",
+    "confirms-every-time": "replied Confirmed(1, 0) 2 times and applied the amount each time",
+    "tried-when-full": "replied Tried(1, 1) but later replied Impossible",
 }
 
 

@@ -119,10 +119,10 @@ def test_a_right_sqlite_store_passes_sealed(whose: str) -> None:
 @pytest.mark.parametrize(
     ("mutant", "unit_test"),
     [
-        ("in-two-steps", "killed before every statement"),
-        ("half-when-full", "full at every statement"),
+        ("in-two-steps", "a kill before each SQL statement"),
+        ("half-when-full", "a database error at each SQL statement"),
         ("forgets-the-way", "what was forced"),
-        ("journal-in-memory", "on disk, and not in memory"),
+        ("journal-in-memory", "SQLite's durability settings"),
     ],
 )
 def test_a_wrong_sqlite_store_fails_sealed(mutant: str, unit_test: str) -> None:

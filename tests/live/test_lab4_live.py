@@ -29,9 +29,9 @@ from labs.lab4_transactions.twophase import Ack, Decision, Seen, Txn, Vote  # no
 RUNS = {
     "": ("TX2-S4", "tm1, rm1"),
     "a": ("TX2-S2", "tm1, rm1 and rm2"),
-    "c": ("TX2-S5", "manager, bank-1, bank-2"),
-    "d": ("TX2-S8", "orchestrator, hotel, bank"),
-    "e": ("TX2-S12", "initiator, shop, bank-1, points, seller, broker"),
+    "c": ("TX2-S5", "manager, bank-1 and bank-2"),
+    "d": ("TX2-S8", "orchestrator, hotel and bank"),
+    "e": ("TX2-S12", "initiator, shop, bank-1, points, seller and broker"),
 }
 
 
@@ -57,7 +57,7 @@ def test_the_databases_are_asked_whether_it_adds_up(tmp_path: Path, solution: So
     verdict = live.holdings(databases, found)
     assert verdict.is_broken
     assert (verdict.expected, verdict.got) == ("400", "370")
-    assert found[-1] == "total 370 of 400; in doubt: nobody"
+    assert found[-1] == "total 370 of 400; in doubt: none"
 
 
 def test_a_database_that_is_gone_is_not_taken_for_an_empty_one(tmp_path: Path) -> None:
@@ -94,4 +94,4 @@ def test_books_count_who_is_in_doubt_and_what_a_look_adds_up_to() -> None:
     assert happens(Kind.SEND, Ack(txn))[-1].split() == ["rm1", "sqlite", "1", "0", "0"]
     assert happens(Kind.SEND, Vote(txn, "yes"))[-1].split()[-1] == "0", "an old yes said again"
     look = Ok((Seen("rm1/a", 60, None), Seen("rm1/b", 140, txn)))
-    assert "all accounts at once, 1 looks: 200" in happens(Kind.RETURN, (1, look))
+    assert "total balance in 1 reads of all accounts: 200" in happens(Kind.RETURN, (1, look))

@@ -18,13 +18,15 @@ from grading.lab4_transactions.twophase.generate import SMALLER
 from grading.lab4_transactions.twophase.judges import contents, liveness, outcomes
 from grading.lab4_transactions.twophase.schedules.calm import load
 
-FORCED = Situation("something was forced one way and decided the other way", judges.mixed)
-AGREED = Situation("something was forced, and decided the same way", judges.agreed)
+FORCED = Situation("a forced outcome differed from the coordinator's decision", judges.mixed)
+AGREED = Situation("a forced outcome matched the coordinator's decision", judges.agreed)
 FORCED_CRASH = Situation(
-    "a gateway crashed when something had been forced there", judges.crashed_after_force
+    "a gateway crashed after an outcome was forced on it", judges.crashed_after_force
 )
-LOOKED = Situation("somebody looked at what is in doubt and blocked", judges.looked_at_doubt)
-VICTIM = Situation("a victim was named", judges.somebody_gave_way)
+LOOKED = Situation(
+    "the gateways were probed while transactions were in doubt and blocked", judges.looked_at_doubt
+)
+VICTIM = Situation("the deadlock detector chose a victim", judges.somebody_gave_way)
 
 PART_B = Part(
     code="B",
@@ -45,17 +47,19 @@ PART_B = Part(
             5,
             "a-database-that-cannot-promise",
             unit_tests=(
+                unit_test("prepare, commit and rollback", sqlite_store.promises, "sqlite_store"),
                 unit_test(
-                    "prepared, committed, rolled back", sqlite_store.promises, "sqlite_store"
+                    "calls for finished or unknown transactions", sqlite_store.twice, "sqlite_store"
                 ),
-                unit_test("what is over", sqlite_store.twice, "sqlite_store"),
-                unit_test("what was forced", sqlite_store.heuristics, "sqlite_store"),
-                unit_test("two in doubt", sqlite_store.side_by_side, "sqlite_store"),
-                unit_test("opened again", sqlite_store.half_open, "sqlite_store"),
-                unit_test("killed before every statement", sqlite_store.killed, "sqlite_store"),
-                unit_test("full at every statement", sqlite_store.full, "sqlite_store"),
-                unit_test("the file has vanished", sqlite_store.vanished, "sqlite_store"),
-                unit_test("on disk, and not in memory", sqlite_store.durable, "sqlite_store"),
+                unit_test("forced (heuristic) outcomes", sqlite_store.heuristics, "sqlite_store"),
+                unit_test("two prepared transactions", sqlite_store.side_by_side, "sqlite_store"),
+                unit_test("reopening the database", sqlite_store.half_open, "sqlite_store"),
+                unit_test("a kill before each SQL statement", sqlite_store.killed, "sqlite_store"),
+                unit_test(
+                    "a database error at each SQL statement", sqlite_store.full, "sqlite_store"
+                ),
+                unit_test("a missing database file", sqlite_store.vanished, "sqlite_store"),
+                unit_test("SQLite's durability settings", sqlite_store.durable, "sqlite_store"),
             ),
         ),
         Promise(
@@ -112,12 +116,16 @@ PART_B = Part(
             judge=judges.few_victims,
             needs=(VICTIM,),
             unit_tests=(
-                unit_test("who gives way", deadlocks.chooses_victims, "deadlocks"),
-                unit_test("who is the youngest", deadlocks.goes_by_age, "deadlocks"),
-                unit_test("drawn for people", deadlocks.random_graphs, "deadlocks"),
-                unit_test("a victim that does not wait", deadlocks.late_victim, "gateway"),
-                unit_test("who waited yesterday", deadlocks.yesterday, "deadlocks"),
-                unit_test("who waits no more", deadlocks.over, "deadlocks"),
+                unit_test("the choice of deadlock victims", deadlocks.chooses_victims, "deadlocks"),
+                unit_test(
+                    "the youngest transaction is the victim", deadlocks.goes_by_age, "deadlocks"
+                ),
+                unit_test("the output of drawn()", deadlocks.random_graphs, "deadlocks"),
+                unit_test("a late Victim message", deadlocks.late_victim, "gateway"),
+                unit_test("old wait reports expire", deadlocks.yesterday, "deadlocks"),
+                unit_test(
+                    "a new wait report replaces the previous one", deadlocks.over, "deadlocks"
+                ),
                 under_load("B", cluster, load, free=TICKS),
             ),
         ),

@@ -50,10 +50,13 @@ def mixes_are_reported(run: Run) -> Verdict:
         wrong = forced.get((event.node, txn), done) != done
         if wrong or decided == done or decided != found.of(txn).is_committed:
             return broken(
-                f"{event.node} reports that {txn} was decided {_end(decided)} and is done {_end(done)}",
+                f"{event.node} sent a false Report for transaction {txn}, stating that the coordinator "
+                f"decided {_end(decided)} and that the database was forced {_end(done)}.",
                 event.id,
-                expected=f"decided {_end(found.of(txn).is_committed)}, done as it was forced; and no report "
-                "where both agree",
+                expected=(
+                    f"the actual decision ({_end(found.of(txn).is_committed)}) and forced outcome, reported "
+                    "only if they differ"
+                ),
                 got=event.what,
             )
     if not must_be_clean(run):
@@ -65,17 +68,18 @@ def mixes_are_reported(run: Run) -> Verdict:
         decided = found.of(txn).is_committed
         if decided != done and txn not in known:
             return broken(
-                f"{txn} was forced {_end(done)} at {event.node}, and decided {_end(decided)}, and the DBA was "
-                "never told",
+                f"Transaction {txn} was forced {_end(done)} at {event.node} and the coordinator decided "
+                f"{_end(decided)}, but the DBA never received a Report of this mismatch.",
                 event.id,
-                expected="a Report, again and again until it is noted",
-                got=f"reports of {', '.join(map(str, sorted(known))) or 'nothing'}",
+                expected="a Report, resent until the DBA replies Noted",
+                got=f"reports for {', '.join(map(str, sorted(known))) or 'no transaction'}",
             )
     for address, probe in run.probes.items():
         if isinstance(probe, Standing) and probe.forced:
             return broken(
-                f"{address} has not forgotten {probe.forced[0]}, which was forced",
-                expected="forgotten once it is known to agree, or noted",
+                f"{address} still lists transaction {probe.forced[0]} as forced. It must call forget() "
+                "once the decision matches the forced outcome or the DBA has replied Noted.",
+                expected="no forced transactions",
                 got=probe.forced,
             )
     return kept()
@@ -87,10 +91,11 @@ def yes_is_for_life(run: Run) -> Verdict:
         for node, no in known.no.items():
             if known.yes.get(node, no) < no < known.told.get(node, no + 1):
                 return broken(
-                    f"{node} has said yes to {known.txn}, and now says no",
+                    f"{node} voted yes on transaction {known.txn} and later voted no, before it had "
+                    "received the decision. A yes vote must never be withdrawn.",
                     known.yes[node],
                     no,
-                    expected="a yes is for life",
+                    expected="yes",
                     got="no",
                 )
     return kept()
@@ -119,7 +124,8 @@ def lists_are_true(run: Run) -> Verdict:
         }
         if set(probe.in_doubt) != doubts:
             return broken(
-                f"{address} lists {_names(probe.in_doubt)} as in doubt",
+                f"{address}'s probe() lists {_names(probe.in_doubt)} as in doubt, but it must list "
+                "exactly the transactions that it voted yes on and has no decision for.",
                 *(found.of(txn).yes[address] for txn in sorted(doubts)),
                 expected=_names(doubts),
                 got=_names(probe.in_doubt),
@@ -127,7 +133,8 @@ def lists_are_true(run: Run) -> Verdict:
         waits = _waits(run, address)
         if set(probe.blocked) != waits:
             return broken(
-                f"{address} does not say rightly who waits for whom",
+                f"The blocked list from {address}'s probe() does not match which transactions are waiting "
+                "for which.",
                 expected=_lines(waits),
                 got=_lines(set(probe.blocked)),
             )
@@ -168,8 +175,8 @@ def _names(txns: object) -> str:
 
 def _lines(waits: set[Wait]) -> str:
     return (
-        "; ".join(f"{w.waiter} for {w.holder} ({w.account})" for w in sorted(waits))
-        or "nobody waits"
+        "; ".join(f"{w.waiter} waits for {w.holder} ({w.account})" for w in sorted(waits))
+        or "no waiting transactions"
     )
 
 
@@ -188,16 +195,17 @@ def few_victims(run: Run) -> Verdict:
     failed = [entry for entry in calls if not entry.is_ok]
     if len(failed) > most:
         return broken(
-            f"{len(failed)} of {len(calls)} transactions failed, and {most} would have been enough",
+            f"{len(failed)} of {len(calls)} transactions failed, but at most {most} had to be aborted to "
+            "resolve deadlocks.",
             *(entry.ret for entry in failed if entry.ret),
-            expected=f"{most} victims",
+            expected=f"at most {most} aborted",
             got="; ".join(words(entry) for entry in failed),
         )
     within = expected(run, "within")
     for entry in calls:
         if entry.ended is None or entry.ended > entry.began + within:
             late = bounded_liveness(
-                entry.ended, entry.began + within, f"an answer to {words(entry)}"
+                entry.ended, entry.began + within, f"The reply to {words(entry)}"
             )
             return shown_by(late, entry.call)
     return kept()

@@ -53,13 +53,13 @@ def stage(solution: Solution, workspace: Path) -> LiveStage:
     try:
         home = postgres.make()
     except (postgres.NoServer, OSError) as error:
-        about = f"rm1 and rm2 are files of SQLite; PostgreSQL is left out: {error}"
+        about = f"rm1 and rm2 use SQLite files; PostgreSQL is not available: {error}"
     else:
         databases["rm2"] = f"postgres:{postgres.place(home)}/postgres"
         members["pg"] = Member(postgres.Server, postgres.ServerConfig(str(home)), "database")
         kills, victims = (*KILLS, KILL_SERVER), "tm1, rm1, PostgreSQL's server (pg) and rm2"
         ask = _with_server(home, holdings)
-        about = "rm1 is a file of SQLite, rm2 a database of PostgreSQL (PREPARE TRANSACTION)"
+        about = "rm1 uses an SQLite file, and rm2 uses PostgreSQL (PREPARE TRANSACTION)"
     everything = accounts(SHAPE)
     deadlocks = solution.module("deadlocks")
     gateway = solution.module("gateway").Gateway
@@ -86,9 +86,11 @@ def stage(solution: Solution, workspace: Path) -> LiveStage:
     return LiveStage(
         about=[
             about,
-            f"two applications have {sum(map(len, rounds))} transactions, by one coordinator",
+            f"two applications run {sum(map(len, rounds))} transactions, using one coordinator",
         ],
-        dangers=[f"{victims} will be killed (-9), one after the other, each behind its promise"],
+        dangers=[
+            f"{victims} will be killed (SIGKILL) one after another, each in the middle of a commit"
+        ],
         cluster=Cluster(members),
         faults=kills,
         noise=NOISE,
@@ -130,15 +132,23 @@ def holdings(databases: dict[str, str], found: list[str]) -> Verdict:
             seen = store.read((f"{rm}/a", f"{rm}/b"))
             doubts += [f"{doubt.txn} at {rm}" for doubt in store.recover()]
         except EnvironmentFault as error:
-            return broken(f"{rm} cannot be asked what it holds: {error}")
+            return broken(f"The grader could not read {rm}'s database after the run: {error}")
         total += sum(account.balance for account in seen.values())
         balances = ", ".join(f"{name} {account.balance}" for name, account in sorted(seen.items()))
         found.append(f"{rm} ({url.partition(':')[0]}) holds {balances}")
-    found.append(f"total {total} of {opening}; in doubt: {', '.join(doubts) or 'nobody'}")
+    found.append(f"total {total} of {opening}; in doubt: {', '.join(doubts) or 'none'}")
     if doubts:
-        return broken("a database is still in doubt", expected="nobody", got=", ".join(doubts))
+        return broken(
+            "A database still has an in-doubt transaction after the run.",
+            expected="no in-doubt transactions",
+            got=", ".join(doubts),
+        )
     if total != opening:
-        return broken("what the databases hold", expected=opening, got=total)
+        return broken(
+            "Money was not conserved: the balances in the databases do not add up to the opening total.",
+            expected=opening,
+            got=total,
+        )
     return kept()
 
 
@@ -149,7 +159,7 @@ def _with_server(home: Path, ask: Asking) -> Asking:
         try:
             server = postgres.start(home)
         except postgres.NoServer as error:
-            return broken(f"PostgreSQL does not recover: {error}")
+            return broken(f"PostgreSQL did not restart after it was killed: {error}")
         try:
             return ask(databases, found)
         finally:

@@ -86,7 +86,9 @@ def start(folder: Path) -> subprocess.Popen[bytes]:
             time.sleep(0.05)
         time.sleep(0.1)  # processes of a killed server may still be running: try again
     server.kill()
-    raise NoServer(f"the server does not answer: {(folder / 'log').read_text()[-200:]}")
+    raise NoServer(
+        f"the server did not accept connections in time: {(folder / 'log').read_text()[-200:]}"
+    )
 
 
 def stop(server: subprocess.Popen[bytes]) -> None:
@@ -134,7 +136,7 @@ def _program(name: str) -> str:
         (str(file) for file in sorted(Path("/usr/lib/postgresql").glob(f"*/bin/{name}"))), None
     )
     if found is None:
-        raise NoServer(f"there is no program {name} (Debian: apt install postgresql)")
+        raise NoServer(f"the program {name} was not found (Debian: apt install postgresql)")
     return found
 
 

@@ -10,7 +10,7 @@ from distlab.live import Line, from_plain
 from distlab.trace import Kind
 from labs.lab4_transactions.twophase import Ack, Decision, Refused, Vote
 
-HEAD = f"{'':<5}{'keeps its accounts in':<23}{'committed':>10}{'aborted':>9}{'in doubt':>10}"
+HEAD = f"{'':<5}{'storage':<23}{'committed':>10}{'aborted':>9}{'in doubt':>10}"
 
 
 class TxnStatus(Operations):
@@ -59,7 +59,7 @@ class TxnStatus(Operations):
         if self.totals:
             least, most = min(self.totals), max(self.totals)
             saw = f"{least}" if least == most else f"{least} to {most}"
-            first.append(f"all accounts at once, {len(self.totals)} looks: {saw}")
+            first.append(f"total balance in {len(self.totals)} reads of all accounts: {saw}")
         return [*first, "", HEAD, *(self._row(node) for node in self.kept)]
 
     def _row(self, node: str) -> str:

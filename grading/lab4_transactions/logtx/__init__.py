@@ -20,18 +20,22 @@ from grading.lab4_transactions.twophase import TICKS
 
 PAGE = "labs/lab4-log.md"
 
-TIMED_OUT = Situation("a transaction was aborted by its time-out", situations.timed_out)
-RIVALS = Situation("a producer took over while a transaction was open", situations.took_over)
-LATE_END = Situation("an EndTxn came too late", situations.late_end)
-SHORT = Situation("epochs ran out", situations.ran_out)
-TOOK_OVER = Situation("a coordinator took over behind a decision", situations.decided_elsewhere)
-LATE_DATA = Situation("a batch came behind its marker", situations.late_data)
-ABORTED = Situation("something in a partition was aborted", situations.aborted)
-LOST = Situation("a marker, or its answer, was lost", situations.lost_marker)
-READ = Situation("a transaction read what another one wrote", situations.read_and_wrote)
-MOVED = Situation("an input went from one processor to another", situations.moved)
-REFUSED = Situation("offsets of an old generation were refused", situations.refused)
-UNSTABLE = Situation("offsets were not stable", situations.unstable)
+TIMED_OUT = Situation("a transaction timed out and was aborted", situations.timed_out)
+RIVALS = Situation(
+    "a new producer started while the old one had an open transaction", situations.took_over
+)
+LATE_END = Situation("an EndTxn was rejected with PRODUCER_FENCED", situations.late_end)
+SHORT = Situation("a producer ID ran out of epochs", situations.ran_out)
+TOOK_OVER = Situation(
+    "a new coordinator took over a decided but incomplete transaction", situations.decided_elsewhere
+)
+LATE_DATA = Situation("a batch arrived after its transaction's marker", situations.late_data)
+ABORTED = Situation("a partition contained aborted records", situations.aborted)
+LOST = Situation("a marker or its acknowledgement was lost", situations.lost_marker)
+READ = Situation("a transaction read another transaction's writes", situations.read_and_wrote)
+MOVED = Situation("an input partition moved to another processor", situations.moved)
+REFUSED = Situation("the group rejected offsets from an old generation", situations.refused)
+UNSTABLE = Situation("the group replied UNSTABLE_OFFSET_COMMIT", situations.unstable)
 
 SLOW_TICKS = {"timers": 3 * TICKS["timers"], "lines executed": 300}
 """What is free for each unit of the coordinator's load, which takes three times as long as others."""
@@ -49,16 +53,16 @@ PART_F1 = Part(
             4,
             "handed-out",
             unit_tests=(
-                unit_test("logs in pieces of every size", partition.reads_rightly, "txn_reader"),
                 unit_test(
-                    "what was aborted, in every piece of a log",
+                    "read_committed() with every fetch size", partition.reads_rightly, "txn_reader"
+                ),
+                unit_test(
+                    "aborted() for every range of offsets",
                     partition.lists_aborted,
                     "txn_index",
                 ),
-                unit_test("what was aborted long ago", partition.lists_all_aborted, "txn_index"),
-                unit_test(
-                    "what a forgotten producer had aborted", partition.still_told, "txn_index"
-                ),
+                unit_test("aborted() on a long log", partition.lists_all_aborted, "txn_index"),
+                unit_test("aborted() after a producer expires", partition.still_told, "txn_index"),
             ),
         ),
         Promise(
@@ -69,13 +73,11 @@ PART_F1 = Part(
             "late-or-again",
             unit_tests=(
                 unit_test(
-                    "everything that may come, at every moment",
+                    "verdict() for every possible next batch",
                     partition.judges_batches,
                     "txn_index",
                 ),
-                unit_test(
-                    "who is forgotten, and who is not", partition.forgets_rightly, "txn_index"
-                ),
+                unit_test("expiry of idle producers", partition.forgets_rightly, "txn_index"),
             ),
         ),
         Promise(
@@ -85,7 +87,11 @@ PART_F1 = Part(
             2,
             "the-lso",
             unit_tests=(
-                unit_test("every log, every high watermark", partition.is_stable, "txn_index"),
+                unit_test(
+                    "the last stable offset for every high watermark",
+                    partition.is_stable,
+                    "txn_index",
+                ),
             ),
         ),
         Promise(
@@ -156,10 +162,12 @@ PART_F2 = Part(
             judge=liveness.nothing_hangs,
             needs=(TIMED_OUT, TOOK_OVER, LOST, SHORT),
             unit_tests=(
-                unit_test("another one coordinates", questions.does_not_lead),
-                unit_test("there is nothing to end", questions.nothing_to_end),
                 unit_test(
-                    "EndTxn again, after a fail-over", questions.same_answer_after_a_fail_over
+                    "requests to a coordinator that is not the leader", questions.does_not_lead
+                ),
+                unit_test("EndTxn without an open transaction", questions.nothing_to_end),
+                unit_test(
+                    "a retried EndTxn after a failover", questions.same_answer_after_a_fail_over
                 ),
             ),
         ),

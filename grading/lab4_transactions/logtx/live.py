@@ -83,11 +83,12 @@ def stage(solution: Solution) -> LiveStage:
     ]
     return LiveStage(
         about=[
-            f"two applications write {2 * ROUNDS} transactions of orders, and take back every fourth one; "
-            "two processors make totals"
+            f"two applications write orders in {2 * ROUNDS} transactions and abort every fourth one; two "
+            "processors compute totals"
         ],
         dangers=[
-            "c1, p1 and out-0 will be killed (-9), each at its worst moment; p2 will be stopped (SIGSTOP)"
+            "c1, p1 and out-0 will be killed (SIGKILL) in the middle of a transaction; p2 will be paused "
+            "(SIGSTOP)"
         ],
         cluster=Cluster(members),
         faults=FAULTS,
@@ -134,6 +135,6 @@ class Decisions(Operations):
         words = {"Ok": "committed", "Fail": "aborted", "Info": "unknown"}
         return [
             self.ended("transactions", words),
-            f"transactions of the processors {self.processed}",
+            f"processor transactions {self.processed}",
             f"messages lost {self.lost}",
         ]

@@ -10,10 +10,12 @@ from grading.lab4_transactions.messages.cluster import cluster
 from grading.lab4_transactions.messages.generate import generate
 from grading.lab4_transactions.messages.schedules import SCHEDULES
 
-ASKED = Situation("a sale was decided because the broker had asked", judges.decided_by_check)
-RUNNING = Situation("the broker asked about a sale that was not over", judges.asked_while_running)
-SELLER = Situation("the seller died", died("seller"))
-BROKER = Situation("the broker died", died("broker"))
+ASKED = Situation("the broker learned of a commit after sending a Check", judges.decided_by_check)
+RUNNING = Situation(
+    "the broker sent a Check for a sale that was still running", judges.asked_while_running
+)
+SELLER = Situation("the seller crashed", died("seller"))
+BROKER = Situation("the broker crashed", died("broker"))
 
 PART_E2 = Part(
     code="E2",

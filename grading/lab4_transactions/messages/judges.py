@@ -29,23 +29,25 @@ def delivered_is_committed(run: Run) -> Verdict:
     for event in sent:
         if event.what.id not in sold:
             return broken(
-                f"message {event.what.id} was delivered, and its sale was never committed", event.id
+                f"The broker delivered message {event.what.id}, but the seller never committed that sale.",
+                event.id,
             )
     missing = sorted(sold - taken)
     if missing and broker.halves == broker.ready == 0:
         decisions = run.trace.delivered(Decide)
         return broken(
-            f"sale {missing[0]} was committed, and its message is gone: the broker keeps nothing",
+            f"The seller committed sale {missing[0]}, but its message was lost: the consumer does not "
+            "have it and the broker no longer stores it.",
             *[e.id for e in decisions if e.what.id == missing[0]][-1:],
-            expected="it is delivered",
-            got="never",
+            expected="delivery of the message",
+            got="no delivery",
         )
     for entry in run.history.of_type(Sell):
         op: Sell = entry.operation
         if (entry.is_ok and op.id not in sold) or (entry.is_failed and op.id in sold):
             return broken(
-                f"sale {op.id} was answered {'Ok' if entry.is_ok else 'Fail'}, and its row is "
-                f"{'there' if op.id in sold else 'not there'}",
+                f"Sale {op.id} returned {'Ok' if entry.is_ok else 'Fail'}, but its row is "
+                f"{'in' if op.id in sold else 'not in'} the seller's database.",
                 entry.ret,
             )
     return kept()
@@ -59,20 +61,22 @@ def settled_in_time(run: Run) -> Verdict:
     broker: BrokerView = run.probes[BROKER]
     what = ""
     if sold - taken:
-        what = f"sale {min(sold - taken)} was committed, and its message has not arrived"
+        what = (
+            f"the message of committed sale {min(sold - taken)} had still not reached the consumer"
+        )
     elif broker.halves or broker.ready:
-        what = f"the broker still keeps {broker.halves} half messages and {broker.ready} whole ones"
+        what = f"the broker still stored {broker.halves} undecided (half) and {broker.ready} committed message(s)"
     if what:
         return never(
-            f"all was well for {IN_TIME // MS} ms, and {what}",
-            expected="everything is decided and delivered",
+            f"After the system had been stable for {IN_TIME // MS} ms, {what}.",
+            expected="every message delivered or discarded",
         )
     taken_at = {event.what.id: event.time for event in reversed(run.trace.sent(Taken))}
     for entry in run.history.of_type(Sell):
         deadline = max(run.well_from, entry.ended or 0) + IN_TIME
         if entry.is_ok and taken_at[entry.operation.id] > deadline:
             return never(
-                f"sale {entry.operation.id} was committed, and its message came late",
+                f"The message of committed sale {entry.operation.id} reached the consumer too late.",
                 entry.ret,
                 expected=f"by {deadline // MS} ms",
                 got=f"at {taken_at[entry.operation.id] // MS} ms",
@@ -82,20 +86,30 @@ def settled_in_time(run: Run) -> Verdict:
     for entry in run.history.of_type(Sell):
         op: Sell = entry.operation
         if is_fine and entry.is_failed and not op.fails:
-            return broken("it can be sold, and the sale fails", entry.ret, got=entry.outcome)
+            return broken(
+                "A valid sale failed, although the seller could have stored its half message at the broker "
+                "by retrying.",
+                entry.ret,
+                got=entry.outcome,
+            )
         took = (entry.ended or run.time) - entry.began
         if stated(run, "in_vain") and took > 2 * SELLER_CONFIG.patience:
             return never(
-                f"sale {op.id} waits for a broker that is silent",
+                f"Sale {op.id} kept waiting for an unresponsive broker instead of failing after "
+                "config.patience.",
                 entry.call,
-                expected=f"it fails after {SELLER_CONFIG.patience // MS} ms",
-                got=f"answered after {took // MS} ms",
+                expected=f"Fail after {SELLER_CONFIG.patience // MS} ms",
+                got=f"a wait of {took // MS} ms",
             )
     # A crash takes the operations of that life with it. Those of the last life must have an answer.
     lives = [e.time for e in run.trace.of(Kind.START) if e.node == "seller"]
     for entry in run.history.of_type(Sell):
         if entry.is_open and entry.began >= max(lives, default=0):
-            return never(f"sale {entry.operation.id} has no answer", entry.call)
+            return never(
+                f"The seller never replied to sale {entry.operation.id}, although it did not restart after "
+                "the call.",
+                entry.call,
+            )
     return _asked_in_vain(run)
 
 
@@ -113,7 +127,8 @@ def _asked_in_vain(run: Run) -> Verdict:
             case Kind.SEND, Check(id) if id in decided:
                 if event.time - decided[id].time > 2 * BROKER_CONFIG.check_after:
                     return broken(
-                        f"the broker asks about message {id}, and was told how it ended",
+                        f"The broker kept sending Check for message {id} after it had received the "
+                        "seller's decision.",
                         decided[id].id,
                         event.id,
                     )

@@ -44,11 +44,13 @@ def stage(solution: Solution) -> LiveStage:
     members = {name: member for each in stages for name, member in each.cluster.members.items()}
     return LiveStage(
         about=[
-            f"{ROUNDS} times: two orders at a shop, a sale by a seller, two payments by an initiator",
-            f"the peak begins in round {PEAK[0]} and is over in round {PEAK[1]}",
+            f"each of {ROUNDS} rounds has two orders (outbox), one sale (transactional message) and two "
+            "payments (XTS)",
+            f"the peak begins in round {PEAK[0]} and ends in round {PEAK[1]}",
         ],
         dangers=[
-            "initiator, shop, bank-1, points, seller, broker will be killed (-9), each at its worst moment"
+            "initiator, shop, bank-1, points, seller and broker will be killed (SIGKILL) just as they "
+            "send a message"
         ],
         cluster=patient(Cluster(members), patience=800 * MS, retry=150 * MS, check_after=300 * MS),
         rounds=_rounds(),
@@ -96,11 +98,11 @@ def _words(view: Any) -> str:
         case ShopView(sales, waiting):
             return f"{len(sales)} orders committed, {waiting} events in the outbox"
         case ConsumerView(points):
-            return f"{sum(each.count for each in points)} events have had their effect"
+            return f"{sum(each.count for each in points)} events applied"
         case BrokerView(halves, ready):
             return f"{halves} half messages, {ready} to deliver"
         case InitiatorView(_, committed, pending):
-            return f"{len(committed)} payments committed, {pending} with a second phase to come"
+            return f"{len(committed)} payments committed, {pending} waiting for phase 2"
         case Statement(_, accounts, tried):
             paid = sum(account.available for account in accounts)
             return f"{paid} received, {tried} branches TRIED"

@@ -13,10 +13,12 @@ from grading.lab4_transactions.outbox.generate import generate
 from grading.lab4_transactions.outbox.schedules import SCHEDULES, load
 from grading.lab4_transactions.twophase import TICKS
 
-LATE = Situation("a smaller id was committed after a greater one", judges.late_committer)
-TWICE = Situation("an event came twice", judges.came_twice)
+LATE = Situation(
+    "a row with a smaller ID committed after a row with a larger ID", judges.late_committer
+)
+TWICE = Situation("an event was delivered twice", judges.came_twice)
 GAP = Situation("a transaction was rolled back", judges.rolled_back)
-DIED = Situation("the shop died", died("shop"))
+DIED = Situation("the shop crashed", died("shop"))
 
 PART_E1 = Part(
     code="E1",

@@ -54,7 +54,7 @@ def published_is_committed(run: Run) -> Verdict:
     for event in run.trace.sent(Publish):
         if event.what.value not in committed:
             return broken(
-                f"an event was published, and its transaction was never committed: {event.what}",
+                f"The relay published {event.what}, but that event's transaction never committed.",
                 event.id,
             )
     if (verdict := _tells_the_row(run)).is_broken:
@@ -63,11 +63,12 @@ def published_is_committed(run: Run) -> Verdict:
         states = _prefixes(shop.sales, points.customer)
         if points not in states:
             return broken(
-                f"{points.customer}'s points are not what any of the first sales make",
+                f"The points of customer {points.customer!r} do not match any prefix of that customer's "
+                "sales, so an event was skipped, applied twice or applied out of order.",
                 *_last_event(run, points.customer),
                 expected=f"{_sales(len(states) - 1)}, {states[-1].total} points, in commit order",
                 got=f"{points.count} events, {points.total} points"
-                + (": out of order" if points.total == states[-1].total else ""),
+                + (", applied out of order" if points.total == states[-1].total else ""),
             )
     verdict = _received_is_kept(run, shop, consumer)
     if verdict.is_broken:
@@ -77,7 +78,8 @@ def published_is_committed(run: Run) -> Verdict:
             last = _prefixes(shop.sales, customer)[-1]
             if last not in consumer.points:
                 return broken(
-                    f"the outbox is empty, and the consumer has not got all that {customer} bought",
+                    "The outbox is empty, but the consumer has not applied all events of customer "
+                    f"{customer!r}, so an event was lost.",
                     *_last_event(run, customer),
                     expected=f"{last.count} events, {last.total} points",
                     got=next((p for p in consumer.points if p.customer == customer), "nothing"),
@@ -93,7 +95,7 @@ def _tells_the_row(run: Run) -> Verdict:
     for event in run.trace.sent(Publish):
         if event.what.id != rows[event.what.value]:
             return broken(
-                f"an event was published, and its id is not its row's: {event.what}",
+                f"The relay published {event.what}, but its id is not the ID of that event's outbox row.",
                 event.id,
                 expected=rows[event.what.value],
                 got=event.what.id,
@@ -112,10 +114,11 @@ def _received_is_kept(run: Run, shop: ShopView, consumer: ConsumerView) -> Verdi
         owed = sum(s.customer == customer and s.commit <= most.what.commit for s in shop.sales)
         if counts.get(customer, 0) < owed:
             return broken(
-                f"the consumer said Received({most.what.commit}), and has not got all that {customer} had bought",
+                f"The consumer sent Received({most.what.commit}), but its state lacks some events of "
+                f"customer {customer!r} up to that commit.",
                 most.cause or most.id,
-                expected=f"the effect of {owed} events or more",
-                got=f"of {counts.get(customer, 0)}",
+                expected=f"at least {owed} events applied",
+                got=f"{counts.get(customer, 0)} events applied",
             )
     return kept()
 
@@ -149,7 +152,8 @@ def arrives_in_time(run: Run) -> Verdict:
         at = next((e.time for e in received if e.what.commit >= commit), None)
         if at is None or at > deadline:
             return never(
-                f"the event of commit {commit}, of {op.customer}'s order of {op.value}, did not arrive in time",
+                f"The consumer did not acknowledge the event of commit {commit} (customer "
+                f"{op.customer!r}, value {op.value}) in time.",
                 entry.ret,
                 expected=f"by {deadline // MS} ms",
                 got="never" if at is None else f"at {at // MS} ms",
@@ -157,8 +161,9 @@ def arrives_in_time(run: Run) -> Verdict:
     # An outbox that still has every row never removes any. That is for TX2-C5 to judge.
     if 0 < views[0].waiting < len(views[0].sales):
         return never(
-            f"every event had its effect in time, and {views[0].waiting} are still in the outbox",
-            expected="what was received is removed",
+            f"The consumer acknowledged every event, but {views[0].waiting} of them remained in the "
+            "outbox.",
+            expected="an empty outbox",
         )
     return kept()
 
@@ -171,11 +176,13 @@ def costs_little(run: Run) -> Verdict:
     shop, consumer = views
     if shop.waiting:
         return broken(
-            "everything was received, and the outbox keeps it", expected=0, got=shop.waiting
+            "The relay did not remove all events from the outbox in a run in which no message was lost.",
+            expected=0,
+            got=shop.waiting,
         )
     if consumer.remembered > FEW_ROWS:
         return broken(
-            f"the consumer keeps rows of {len(shop.sales)} events, to recognise them",
+            f"The consumer stores too many deduplication rows after {len(shop.sales)} events.",
             expected=f"at most {FEW_ROWS}",
             got=consumer.remembered,
         )
@@ -183,14 +190,16 @@ def costs_little(run: Run) -> Verdict:
     early, late = sum(writes[2:12]), sum(writes[-10:])
     if len(writes) >= max(len(shop.sales), ENOUGH) and late > GROWTH * early:
         return broken(
-            f"the more events the consumer has had, the more it writes for each: {len(shop.sales)} of them",
+            f"The number of bytes that the consumer writes per event grew over a run of {len(shop.sales)} "
+            "events, but it must stay constant.",
             expected=f"at most {GROWTH} times as much for the last ten as for the first ten",
             got=f"{early} bytes, then {late}",
         )
     messages = [e.id for e in run.trace.sent(Publish, Received)]
     if len(messages) > FEW_MESSAGES * len(shop.sales):
         return broken(
-            "nothing was lost, and everything was said too often",
+            "The relay and the consumer exchanged too many messages in a run in which no message was "
+            "lost.",
             messages[-1],
             expected=f"at most {FEW_MESSAGES} messages for each of {len(shop.sales)} events",
             got=len(messages),

@@ -9,12 +9,12 @@ from grading.lab4_transactions.saga.cluster import cluster
 from grading.lab4_transactions.saga.generate import SMALLER, generate
 from grading.lab4_transactions.saga.schedules import SCHEDULES
 
-SEVERAL = Situation("several steps were undone", judges.several_undone)
-UNKNOWN = Situation("the outcome of a step was unknown", judges.outcome_unknown)
-DIED = Situation("the orchestrator died going back", judges.died_going_back)
-WAITED = Situation("two sagas wanted one subject", judges.waited_for_subject)
-DOUBT = Situation("a pivot was in doubt", judges.pivot_in_doubt)
-MOOD = Situation("a compensation failed at first", judges.refused_to_undo)
+SEVERAL = Situation("a step after the first one was compensated", judges.several_undone)
+UNKNOWN = Situation("a step timed out, so its outcome was unknown", judges.outcome_unknown)
+DIED = Situation("the orchestrator crashed after it started compensating", judges.died_going_back)
+WAITED = Situation("two concurrent sagas had the same subject", judges.waited_for_subject)
+DOUBT = Situation("the outcome of a pivot step was unknown", judges.pivot_in_doubt)
+MOOD = Situation("a service replied NotNow to an Undo", judges.refused_to_undo)
 
 PART_D = Part(
     code="D",

@@ -109,7 +109,10 @@ def violations(run: Run) -> list[Violation]:
             case Kind.DELIVER, m.Done():
                 known.done.add(what.step)
                 if op is not None and not _is_saga(op):
-                    reason = f"{what.saga} is no saga, and its step {what.step} was done"
+                    reason = (
+                        f"Saga {what.saga!r} has an unknown service or an invalid amount and must be "
+                        f"rejected, but its step {what.step} was executed."
+                    )
                     found.append(_violation("TX2-S8", reason, event.id))
             case Kind.DELIVER, m.Declined():
                 known.declined[what.step] = event
@@ -119,7 +122,10 @@ def violations(run: Run) -> list[Violation]:
                 if what.step not in known.begun and op is not None:
                     found += _forward(event, what, known, sagas, books)
                 if known.undoing:
-                    reason = f"{what.saga} goes forward again with step {what.step}, after it had turned round"
+                    reason = (
+                        f"The orchestrator sent Do for step {what.step} of saga {what.saga!r} after it had "
+                        "started compensating that saga."
+                    )
                     found.append(_violation("TX2-S8", reason, *known.undoing.values(), event.id))
                 known.begun.setdefault(what.step, event.id)
             case Kind.SEND, m.Undo():
@@ -141,14 +147,20 @@ def _forward(
 ) -> list[Violation]:
     found = []
     if missing := [i for i in range(do.step) if i not in known.done]:
-        reason = f"{do.saga} begins step {do.step}, and step {missing[0]} is not done"
+        reason = (
+            f"The orchestrator sent Do for step {do.step} of saga {do.saga!r} before it had received Done for "
+            f"step {missing[0]}."
+        )
         found.append(_violation("TX2-S8", reason, event.id))
     subject = books[do.saga].subject
     for name, other in sagas.items():
         if name == do.saga or name not in books or books[name].subject != subject:
             continue
         if do.step == 0 and not other.is_over(len(books[name].steps)):
-            reason = f"{do.saga} begins while {name} is not over, and both are about {subject}"
+            reason = (
+                f"The orchestrator started saga {do.saga!r} before saga {name!r} had finished, although both "
+                f"have the subject {subject!r}."
+            )
             found.append(_violation("TX2-S9", reason, *list(other.begun.values())[:1], event.id))
     return found
 
@@ -159,7 +171,10 @@ def _back(
     step, found = undo.step, []
     newest = max(known.begun, default=-1)
     if step > newest + (1 if has_crashed else 0):
-        reason = f"{undo.saga}: step {step} is undone, and was never begun"
+        reason = (
+            f"The orchestrator sent Undo for step {step} of saga {undo.saga!r}, although it had never started "
+            "that step."
+        )
         found.append(_violation("TX2-S8", reason, event.id))
     declined = known.declined.get(step)
     # Only a decline counts that this life had heard before the handler ran. (A disk may delay what the handler sends.)
@@ -170,18 +185,23 @@ def _back(
         and not known.undoing
         and not _may_have_crossed(event, declined, known.asked_at + PATIENCE)
     ):
-        reason = f"{undo.saga}: step {step} is undone, which was declined: there is nothing to undo"
+        reason = (
+            f"The orchestrator sent Undo for step {step} of saga {undo.saga!r}, although the service had "
+            "declined that step, so there was nothing to compensate."
+        )
         found.append(_violation("TX2-S8", reason, event.id))
     if later := [i for i in known.in_effect if i > step]:
         reason = (
-            f"{undo.saga}: step {step} is undone before step {max(later)}, which came after it and "
-            f"{'is done' if max(later) in known.done else 'may be done'}"
+            f"The orchestrator sent Undo for step {step} of saga {undo.saga!r} before it had compensated "
+            f"the later step {max(later)}, which {'was' if max(later) in known.done else 'may have been'} "
+            "executed."
         )
         found.append(_violation("TX2-S8", reason, event.id))
     if op.pivot in known.in_effect:
-        reason = f"{undo.saga}: step {step} is undone, and the pivot, step {op.pivot}, " + (
-            "is done" if op.pivot in known.done else "may be done"
-        )
+        reason = (
+            f"The orchestrator sent Undo for step {step} of saga {undo.saga!r}, although the pivot (step "
+            f"{op.pivot}) "
+        ) + ("had been executed." if op.pivot in known.done else "may have been executed.")
         found.append(_violation("TX2-S10", reason, event.id))
     return found
 
@@ -196,7 +216,10 @@ def _told(event: Event, begin: m.Begin | None, sagas: dict[str, SagaFacts]) -> l
     missing = [step for step in range(len(begin.steps)) if step not in done] if begin else []
     if not begin or not missing:
         return []
-    reason = f"{begin.saga} is answered Ok, and nobody has said that its step {missing[0]} is done"
+    reason = (
+        f"The orchestrator reported saga {begin.saga!r} as completed before it had received Done for step "
+        f"{missing[0]}."
+    )
     return [_violation("TX2-S8", reason, event.id)]
 
 
@@ -238,18 +261,28 @@ def _ends_match(run: Run) -> Verdict:
         op = _op(entry)
         first = outcomes.setdefault(op.saga, entry)
         if entry.operation == first.operation and entry.is_ok != first.is_ok:
-            return broken(f"{op.saga} was answered Ok and Fail", first.ret, entry.ret)
+            return broken(
+                f"Two identical requests for saga {op.saga!r} got different results: one returned Ok and the "
+                "other Fail.",
+                first.ret,
+                entry.ret,
+            )
         if entry.is_ok and not op.steps:
-            return broken(f"{op.saga} was answered Ok, and has no steps", entry.ret)
+            return broken(
+                f"Saga {op.saga!r} returned Ok, but a saga without steps must be rejected.",
+                entry.ret,
+            )
         if entry.is_ok and not all(0 < step.amount <= m.MAX_AMOUNT for step in op.steps):
             return broken(
-                f"{op.saga} was answered Ok, and takes an amount that is none",
+                f"Saga {op.saga!r} returned Ok, but one of its amounts is below 1 or above MAX_AMOUNT.",
                 entry.ret,
                 got=op.steps,
             )
         if entry.is_ok and op != wanted.get(op.saga):
             return broken(
-                f"{op.saga} was answered Ok, and another saga of that name was run", entry.ret
+                f"A request for saga {op.saga!r} returned Ok, but the orchestrator ran a different saga "
+                "with the same name.",
+                entry.ret,
             )
         if entry.is_ok:
             outcomes[op.saga] = entry
@@ -261,15 +294,16 @@ def _ends_match(run: Run) -> Verdict:
             state = deeds.get((op.saga, number), "not done")
             if entry.is_ok and state != "done":
                 return broken(
-                    f"{op.saga} was answered Ok, and its step {number} is {state}",
+                    f"Saga {op.saga!r} returned Ok, but the service shows its step {number} as {state!r}.",
                     entry.ret,
-                    expected="all steps are done",
+                    expected="every step done",
                 )
             if entry.is_failed and state == "done" and op == wanted.get(op.saga):
                 return broken(
-                    f"{op.saga} was answered Fail, and its step {number} is done",
+                    f"Saga {op.saga!r} returned Fail, but its step {number} was executed and never "
+                    "compensated.",
                     entry.ret,
-                    expected="no step is done",
+                    expected="no step left in effect",
                 )
             if entry.is_ok:
                 left[step.service, step.item] -= step.amount
@@ -277,8 +311,9 @@ def _ends_match(run: Run) -> Verdict:
         for stock in shown.stock:
             if stock.left != left[service, stock.item]:
                 return broken(
-                    f"the {service} has {stock.left} of {stock.item} left",
-                    expected=f"{left[service, stock.item]}: what the sagas that were answered Ok leave",
+                    f"Service '{service}' has {stock.left} of item {stock.item!r} left, which does not "
+                    "match the sagas that returned Ok.",
+                    expected=f"{left[service, stock.item]}",
                     got=stock.left,
                 )
     return kept()
@@ -295,12 +330,12 @@ def ends_in_time(run: Run) -> Verdict:
         op = _op(entry)
         deadline, what = max(heal_at, entry.began) + IN_TIME, ""
         if op.subject in (stated(run, "free") or ()):
-            deadline, what = entry.began + FREE, ", and no other saga is about its subject"
+            deadline, what = entry.began + FREE, ", although no other saga has the same subject"
         if (entry.ended or run.time) > deadline or entry.is_open:
-            return late(f"{op.saga} has not ended{what}", entry, deadline)
+            return late(f"Saga {op.saga!r} did not finish in time{what}.", entry, deadline)
         if stated(run, "fine") and entry.is_failed:
             return broken(
-                "nothing goes wrong, and a saga that can be done is not done",
+                "A saga failed, although all of its steps could have been executed.",
                 entry.ret,
                 expected="Ok",
                 got=entry.outcome,

@@ -37,10 +37,12 @@ def stage(solution: Solution) -> LiveStage:
     cluster = simulated(solution, Scenario(shape=SHAPE)).cluster
     return LiveStage(
         about=[
-            f"a client books {SAGAS} trips of two to four steps; every third one fails on the way",
-            "airline will be stopped (SIGSTOP); each service says NotNow once to everything",
+            f"a client books {SAGAS} trips of two to four steps each; every third trip fails at its last "
+            "step",
+            "airline will be paused (SIGSTOP); each service replies NotNow to the first attempt of every "
+            "request",
         ],
-        dangers=["orchestrator, hotel, bank will be killed (-9), each at its worst moment"],
+        dangers=["orchestrator, hotel and bank will be killed (SIGKILL) in the middle of a saga"],
         cluster=patient(cluster, patience=700 * MS, retry=60 * MS),
         rounds=_rounds(),
         faults=FAULTS,
@@ -88,4 +90,6 @@ def keep(run: Run) -> list[str]:
     there = sum(_counted(view)[0] for view in run.probes.values() if isinstance(view, Books))
     booked: list[Any] = [e.operation for e in run.history.of_type(Book) if e.is_ok]
     wanted = sum(len(book.steps) for book in booked)
-    return [f"steps that are done: {there}; steps of the trips that were booked: {wanted}"]
+    return [
+        f"steps in effect at the services: {there}; steps in the trips that returned Ok: {wanted}"
+    ]

@@ -13,13 +13,15 @@ from grading.lab4_transactions.tcc.unit_tests import ORDERS, unit_tests
 from grading.lab4_transactions.twophase import TICKS
 
 COMMITTED = Situation("a transfer was committed", situations.some_committed)
-REFUSED = Situation("a branch was refused", situations.some_refused)
-EMPTY = Situation("a Cancel reached a bank that had seen no Try", situations.empty_rollback)
+REFUSED = Situation("a bank refused a Try", situations.some_refused)
+EMPTY = Situation("a Cancel reached a bank before its Try", situations.empty_rollback)
 HANGING = Situation("a Try arrived after its Cancel", situations.try_after_cancel)
 TWICE = Situation("a Confirm arrived twice", situations.confirmed_twice)
-BETWEEN = Situation("the manager died between decision and end", situations.died_between)
+BETWEEN = Situation(
+    "the manager crashed after deciding a transfer but before finishing it", situations.died_between
+)
 BANK_DIED = Situation(
-    "a bank died that had reserved something", situations.bank_died_with_reservations
+    "a bank crashed after accepting a Try", situations.bank_died_with_reservations
 )
 
 PART_C = Part(
@@ -42,7 +44,9 @@ PART_C = Part(
             "conserved",
             judge=safety.money_is_conserved,
             needs=(COMMITTED, REFUSED, BANK_DIED),
-            unit_tests=unit_tests("TX2-S4", "nonsense", "no more than there is"),
+            unit_tests=unit_tests(
+                "TX2-S4", "invalid Try requests", "frozen money cannot be reserved again"
+            ),
         ),
         Promise(
             "TX2-S5",
@@ -52,7 +56,9 @@ PART_C = Part(
             "fences",
             judge=safety.branches_end_once,
             needs=(EMPTY, HANGING),
-            unit_tests=unit_tests("TX2-S5", ORDERS, "branches are apart", "tombstones stay"),
+            unit_tests=unit_tests(
+                "TX2-S5", ORDERS, "branches are independent", "a canceled branch stays canceled"
+            ),
         ),
         Promise(
             "TX2-S6",
@@ -81,7 +87,7 @@ PART_C = Part(
             judge=liveness.costs_little,
             needs=(COMMITTED,),
             unit_tests=(
-                *unit_tests("TX2-C3", "rows go"),
+                *unit_tests("TX2-C3", "Forget deletes old fence rows"),
                 under_load("C", cluster, load, free=TICKS),
             ),
         ),

@@ -38,10 +38,11 @@ def stage(solution: Solution) -> LiveStage:
     cluster = simulated(solution, Scenario(shape=SHAPE)).cluster
     return LiveStage(
         about=[
-            f"a teller has {TRANSFERS} transfers between three banks, some of them twice; an auditor looks",
-            "bank-3 will be stopped (SIGSTOP); one Try comes to bank-2 three seconds late",
+            f"a teller requests {TRANSFERS} transfers between three banks, some of them twice; an auditor "
+            "reads the balances",
+            "bank-3 will be paused (SIGSTOP); one Try to bank-2 will be delayed by 3 s",
         ],
-        dangers=["manager, bank-1, bank-2 will be killed (-9), each at its worst moment"],
+        dangers=["manager, bank-1 and bank-2 will be killed (SIGKILL) in the middle of a transfer"],
         cluster=patient(cluster, patience=800 * MS, retry=150 * MS),
         rounds=_rounds(),
         faults=FAULTS,
@@ -99,5 +100,5 @@ def keep(run: Run) -> list[str]:
     total = sum(a.available + a.frozen for view in views.values() for a in view.accounts)
     opening = len(views) * sum(balance for _, balance in OPENING)
     open_ = sum(view.tried for view in views.values())
-    moving = "nothing is frozen" if not open_ else f"{open_} branches are not over yet"
+    moving = "nothing is frozen" if not open_ else f"{open_} branches have not finished"
     return [f"total {total} of {opening} at {len(views)} banks; {moving}"]

@@ -57,20 +57,25 @@ def _money(world: World) -> tuple[int, int] | None:
 def nothing_hangs(world: World) -> str | None:
     money = _money(world)
     if money not in (None, FREE, FROZEN):
-        return "the branch is neither reserved nor free, and nobody confirmed it"
+        return (
+            "The account shows neither its opening balance nor a single reservation, although no Confirm was "
+            "sent."
+        )
     if money == FROZEN and world.messages(m.Cancelled):
-        return "the bank has said Cancelled, and the money is frozen: nobody will ever free it"
+        return (
+            "The bank replied Cancelled, but the money is still frozen and will never be released."
+        )
     return None
 
 
 def once_confirmed(world: World) -> str | None:
     money = _money(world)
     if money not in (None, FREE, FROZEN, SPENT):
-        return "the amount was taken more than once, or in part"
+        return "The bank reserved or deducted the amount more than once, or only in part."
     if money not in (None, SPENT) and world.messages(m.Confirmed):
-        return "the bank has said Confirmed, and the money was not taken"
+        return "The bank replied Confirmed, but it has not deducted the money."
     if money == FREE and world.messages(m.Tried):
-        return "the bank has said Tried, and nothing is reserved"
+        return "The bank replied Tried, but it has not reserved the money."
     return None
 
 

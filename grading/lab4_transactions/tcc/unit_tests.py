@@ -40,7 +40,7 @@ class Bank(Bench):
         self.start()
 
     def wait(self, duration: int = 31 * SECOND) -> None:
-        self.steps.append(f"{duration // SECOND} s")
+        self.steps.append(f"a pause of {duration // SECOND} s")
         self.advance(duration)
 
     def money(self, name: str = "alice") -> tuple[int, int]:
@@ -49,7 +49,13 @@ class Bank(Bench):
         return shown.get(name, (0, 0))
 
     def require(self, holds: object, code: str, why: str, wanted: object, got: object) -> None:
-        require(holds, f"{', '.join(self.steps)}: {why}", wanted, got, code)
+        require(
+            holds,
+            f"The test ran these steps on one bank: {', '.join(self.steps)}. {why}",
+            wanted,
+            got,
+            code,
+        )
 
     def has(self, money: tuple[int, int], code: str, why: str) -> None:
         """Require what alice has: (available, frozen)."""
@@ -140,16 +146,28 @@ def _send_in_order(bank: Bank, order: str, amount: int, between: Between) -> Non
         answers = bank.say(message)
         wanted, unwanted = _answers(before, letter)
         names = {type(answer) for answer in answers}
-        got = ", ".join(_short(a) for a in answers) or "no answer"
+        got = ", ".join(_short(a) for a in answers) or "no reply"
         if wanted is not None:
-            bank.require(wanted in names, code, "wrong answer", wanted.__name__, got)
+            bank.require(
+                wanted in names,
+                code,
+                "The bank did not send the required reply to the last message.",
+                wanted.__name__,
+                got,
+            )
         for bad in unwanted:
-            bank.require(bad not in names, code, "wrong answer", f"not {bad.__name__}", got)
+            bank.require(
+                bad not in names,
+                code,
+                "The bank sent a reply that is not allowed for the last message.",
+                f"not {bad.__name__}",
+                got,
+            )
         expected = _account(state, amount)
         bank.require(
             bank.money() == expected,
             code,
-            f"the branch is {state}, and the account shows something else",
+            f"The balance of account 'alice' is wrong for a branch whose state is {state!r}.",
             f"{expected[0]} available, {expected[1]} frozen",
             "{} available, {} frozen".format(*bank.money()),
         )
@@ -214,22 +232,54 @@ def nonsense(solution: Solution) -> None:
     ):
         answers = bank.say(m.Try(len(bank.steps) + 10, 0, name, amount))
         is_refused = not any(isinstance(answer, m.Tried) for answer in answers)
-        bank.require(is_refused, "TX2-S4", "it was reserved", "Refused", answers)
+        bank.require(
+            is_refused,
+            "TX2-S4",
+            "The bank accepted the last Try, although its account or amount is invalid or the balance is too "
+            "low.",
+            "Refused",
+            answers,
+        )
         unchanged = bank.money() == (100, 0) and bank.money("bob") == (0, 0)
-        bank.require(unchanged, "TX2-S4", "money moved", "100 for alice", bank.money())
+        bank.require(
+            unchanged,
+            "TX2-S4",
+            "The last Try must be refused, but it changed a balance.",
+            "(100, 0) available and frozen for 'alice', (0, 0) for 'bob'",
+            bank.money(),
+        )
     answers = bank.say(m.Try(2, 0, "bob", m.MAX_AMOUNT))
     is_tried = any(isinstance(answer, m.Tried) for answer in answers)
-    bank.require(is_tried, "TX2-S4", "the largest amount is one", "Tried", answers)
+    bank.require(
+        is_tried,
+        "TX2-S4",
+        "The bank did not accept the last Try, although MAX_AMOUNT is a valid amount.",
+        "Tried",
+        answers,
+    )
     bank.say(m.Cancel(2, 0))
     bank.say(m.Try(1, 0, "alice", -30))
     for name, amount in (("alice", -20), ("alice", 30), ("bob", -30), ("bob", 30), ("alice", -60)):
         answers = bank.say(m.Try(1, 0, name, amount))
         is_refused = not any(isinstance(answer, m.Tried) for answer in answers)
-        reason = "another content, and it was reserved"
+        reason = (
+            "The bank accepted the last Try, although that branch was already tried with a different account "
+            "or amount."
+        )
         bank.require(is_refused, "TX2-S4", reason, "Refused", answers)
-        bank.has((70, 30), "TX2-S4", "money moved")
+        bank.has(
+            (70, 30),
+            "TX2-S4",
+            "The last Try conflicts with an earlier Try for that branch, but it changed the (available, "
+            "frozen) balance of 'alice'.",
+        )
     bank.say(m.Confirm(1, 0))
-    bank.has((70, 0), "TX2-S4", "what was confirmed")
+    bank.has(
+        (70, 0),
+        "TX2-S4",
+        "The (available, frozen) balance of 'alice' is wrong: Confirm must deduct the 30 that the branch's "
+        "first Try froze.",
+    )
 
 
 def no_more_than_there_is(solution: Solution) -> None:
@@ -237,7 +287,12 @@ def no_more_than_there_is(solution: Solution) -> None:
     bank = Bank(solution)
     for branch in range(4):
         bank.say(m.Try(1, branch, "alice", -30))
-    bank.has((10, 90), "TX2-S4", "frozen twice")
+    bank.has(
+        (10, 90),
+        "TX2-S4",
+        "The (available, frozen) balance of 'alice' is wrong: an opening balance of 100 covers exactly three "
+        "reservations of 30.",
+    )
 
 
 def branches_are_apart(solution: Solution) -> None:
@@ -245,13 +300,26 @@ def branches_are_apart(solution: Solution) -> None:
     bank = Bank(solution)
     for xid, branch in ((1, 0), (1, 1), (2, 0)):
         bank.say(m.Try(xid, branch, "alice", -10))
-    bank.has((70, 30), "TX2-S5", "three branches")
+    bank.has(
+        (70, 30),
+        "TX2-S5",
+        "The (available, frozen) balance of 'alice' is wrong: each of the three branches must freeze 10.",
+    )
     bank.say(m.Confirm(1, 0))
     bank.say(m.Cancel(1, 1))
     bank.crash()
-    bank.has((80, 10), "TX2-S5", "one of each")
+    bank.has(
+        (80, 10),
+        "TX2-S5",
+        "The (available, frozen) balance of 'alice' is wrong: one branch is confirmed, one is canceled and "
+        "one is still tried.",
+    )
     bank.say(m.Cancel(2, 0))
-    bank.has((90, 0), "TX2-S5", "all are over")
+    bank.has(
+        (90, 0),
+        "TX2-S5",
+        "The (available, frozen) balance of 'alice' is wrong: one branch is confirmed and two are canceled.",
+    )
 
 
 def tombstones_stay(solution: Solution) -> None:
@@ -263,7 +331,13 @@ def tombstones_stay(solution: Solution) -> None:
     bank.say(m.Forget(5))
     for xid in range(100, 300):
         bank.say(m.Cancel(xid, 0))
-    bank.steps = ["Cancel(5, 0)", "Try(6, 0)", "Cancel(6, 0)", "Forget(5)", "200 others"]
+    bank.steps = [
+        "Cancel(5, 0)",
+        "Try(6, 0)",
+        "Cancel(6, 0)",
+        "Forget(5)",
+        "Cancel for 200 other transactions",
+    ]
     for pause in (31 * SECOND, 24 * 3600 * SECOND):
         bank.wait(pause)
         bank.crash()
@@ -282,8 +356,19 @@ def tombstones_stay(solution: Solution) -> None:
 def _stays_cancelled(bank: Bank, xid: int) -> None:
     answers = bank.say(m.Try(xid, 0, "alice", -10))
     is_refused = not any(isinstance(answer, m.Tried) for answer in answers)
-    bank.require(is_refused, "TX2-S5", "it was reserved: a hanging branch", "Refused", answers)
-    bank.has((100, 0), "TX2-S5", "frozen")
+    bank.require(
+        is_refused,
+        "TX2-S5",
+        "The bank accepted the last Try, although that branch was already canceled, so the reservation will "
+        "never be released.",
+        "Refused",
+        answers,
+    )
+    bank.has(
+        (100, 0),
+        "TX2-S5",
+        "A Try for a canceled branch changed the (available, frozen) balance of 'alice'.",
+    )
 
 
 def rows_go(solution: Solution) -> None:
@@ -297,26 +382,43 @@ def rows_go(solution: Solution) -> None:
     bank.say(m.Forget(201))
     for _ in range(2):
         rows = bank.node.probe().fences
-        bank.steps = ["200 transactions", "Forget(201)"]
-        bank.require(rows <= ROOM, "TX2-C3", "rows are kept", f"at most {ROOM}", rows)
-        bank.has(before, "TX2-C3", "money moved")
+        bank.steps = ["200 finished transactions", "Forget(201)"]
+        bank.require(
+            rows <= ROOM,
+            "TX2-C3",
+            "The bank kept too many fence rows below the horizon that Forget set.",
+            f"at most {ROOM}",
+            rows,
+        )
+        bank.has(before, "TX2-C3", "Forget changed the (available, frozen) balance of 'alice'.")
         bank.crash()
     for xid in range(1, 201):
         if not (xid % 3 and xid % 5):
             bank.say(m.Cancel(xid, 0))
     bank.say(m.Forget(202))
-    bank.steps = ["200 transactions", "Forget(201)", "each Cancel once more", "Forget(202)"]
+    bank.steps = [
+        "200 finished transactions",
+        "Forget(201)",
+        "a duplicate of each Cancel",
+        "Forget(202)",
+    ]
     rows = bank.node.probe().fences
-    bank.require(rows <= ROOM, "TX2-C3", "rows are kept", f"at most {ROOM}", rows)
+    bank.require(
+        rows <= ROOM,
+        "TX2-C3",
+        "The bank kept too many fence rows. A duplicate Cancel below the horizon must not leave a new row.",
+        f"at most {ROOM}",
+        rows,
+    )
 
 
-ORDERS = "every order of Try, Confirm and Cancel, with crashes and 31 s"
+ORDERS = "every order of Try, Confirm and Cancel, with crashes and pauses"
 RULES: dict[str, Check] = {
-    "nonsense": nonsense,
-    "no more than there is": no_more_than_there_is,
-    "branches are apart": branches_are_apart,
-    "tombstones stay": tombstones_stay,
-    "rows go": rows_go,
+    "invalid Try requests": nonsense,
+    "frozen money cannot be reserved again": no_more_than_there_is,
+    "branches are independent": branches_are_apart,
+    "a canceled branch stays canceled": tombstones_stay,
+    "Forget deletes old fence rows": rows_go,
 }
 
 

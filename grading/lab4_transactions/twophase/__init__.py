@@ -18,16 +18,19 @@ from grading.lab4_transactions.twophase.schedules.calm import load
 TICKS = {"timers": 30}
 """Timers that are free for each unit of load, which takes 50 ms: ticks of 5 ms on three nodes."""
 
-IN_DOUBT = Situation("a participant crashed in doubt, and came back", situations.came_back_in_doubt)
+IN_DOUBT = Situation(
+    "a participant crashed while in doubt and restarted", situations.came_back_in_doubt
+)
 BEHIND = Situation(
-    "a coordinator crashed with its decision on disk, and told it later",
+    "a coordinator crashed after logging a commit and sent the decision after restarting",
     situations.died_behind_the_point,
 )
 BEFORE = Situation(
-    "a coordinator crashed between votes and decision", situations.died_before_the_point
+    "a coordinator crashed after requesting votes but before deciding",
+    situations.died_before_the_point,
 )
-LONG = Situation("somebody was in doubt for 50 ms", situations.was_in_doubt_for_long)
-CROSSED = Situation("transactions met on an account", situations.crossed)
+LONG = Situation("a participant was in doubt for more than 50 ms", situations.was_in_doubt_for_long)
+CROSSED = Situation("concurrent transactions conflicted on an account", situations.crossed)
 REFUSED = Situation("a transaction was refused", situations.somebody_was_refused)
 
 PART_A = Part(
@@ -48,9 +51,9 @@ PART_A = Part(
             4,
             "what-a-log-keeps",
             unit_tests=(
-                unit_test("the format", unit_tests.layout, "wal"),
-                unit_test("every crash of a small script", unit_tests.survives, "wal"),
-                unit_test("one sync for many records", unit_tests.one_sync, "wal"),
+                unit_test("the record format", unit_tests.layout, "wal"),
+                unit_test("recovery after a crash at every point", unit_tests.survives, "wal"),
+                unit_test("one sync forces many records", unit_tests.one_sync, "wal"),
             ),
         ),
         Promise(
@@ -59,9 +62,9 @@ PART_A = Part(
             2,
             "rot",
             unit_tests=(
-                unit_test("every bit of what was forced", unit_tests.rot, "wal"),
-                unit_test("every bit of the last record", unit_tests.nothing_wrong, "wal"),
-                unit_test("a long record", unit_tests.long, "wal"),
+                unit_test("a bit flip in a forced record", unit_tests.rot, "wal"),
+                unit_test("a bit flip in the last record", unit_tests.nothing_wrong, "wal"),
+                unit_test("a bit flip in a long record", unit_tests.long, "wal"),
             ),
         ),
         Promise(

@@ -57,17 +57,18 @@ def stage(solution: Solution) -> LiveStage:
     rounds = list(_rounds())
     return LiveStage(
         about=[
-            f"two applications move money between {len(rms)} participants, "
-            f"{sum(map(len, rounds))} transactions by two coordinators"
+            f"two applications run {sum(map(len, rounds))} transactions on {len(rms)} participants, using "
+            "two coordinators"
         ],
         dangers=[
-            "tm1, rm1 and rm2 will be killed (-9), each at its worst moment; tm2 will be stopped (SIGSTOP)"
+            "tm1, rm1 and rm2 will be killed (SIGKILL) in the middle of a commit; tm2 will be paused "
+            "(SIGSTOP)"
         ],
         cluster=Cluster(members),
         faults=FAULTS,
         noise=LOSSY,
         rounds=rounds,
-        progress=TxnStatus(rounds, dict.fromkeys(rms, "a log of its own"), len(opening)),
+        progress=TxnStatus(rounds, dict.fromkeys(rms, "a write-ahead log"), len(opening)),
         judge=judged_by(LAB.part("A").promises, JUDGED),
         shape=SHAPE,
         record=NOTICED | RECORD_MESSAGES | {Kind.WRITE},

@@ -28,7 +28,7 @@ def one_word(world: World) -> str | None:
     for _, word in said_of(world, Decision, Outcome):
         commit = word.commit if isinstance(word, Decision) else word.committed
         if said.setdefault(word.txn, commit) != commit and word.txn in voted:
-            return f"{word.txn} is said to be committed, and to be aborted"
+            return f"Transaction {word.txn} was reported both as committed and as aborted."
     return None
 
 
@@ -40,7 +40,7 @@ def all_said_yes(world: World) -> str | None:
             txn = decision.txn
             voters = {who for who, vote in votes if vote.txn == txn and vote.vote == "yes"}
             if len(voters) < 2:
-                return f"{txn} is committed with a yes of {sorted(voters)} only"
+                return f"Transaction {txn} committed with yes votes from only {sorted(voters)}."
     return None
 
 

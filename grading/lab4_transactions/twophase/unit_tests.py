@@ -62,7 +62,8 @@ def layout(solution: Solution) -> None:
     wanted = bytes.fromhex(LOG)
     if disk.read(PATH) != wanted:
         raise Wrong(
-            "three records, the first two of them forced, do not stand in the file as they should",
+            "After append(b'prepared'), append(b''), force() and append(b'ended'), the file's bytes do "
+            "not match the record format in the handout.",
             wanted.hex(" ", 4),
             disk.read(PATH).hex(" ", 4),
         )
@@ -77,7 +78,10 @@ def _lives(module: Any) -> None:
         forced = _run(wal, probe, script)
         for done in range(len(probe.under_way) + 1):
             safe = max((count for syncs, count in forced if syncs <= done), default=0)
-            words = f"appended {', '.join(map(_shown, script))}; {done} syncs done; power fails"
+            words = (
+                f"The test wrote [{', '.join(map(_shown, script))}] to the log, and the power failed after "
+                f"{done} sync(s) had completed"
+            )
             for left, names in crash_results(min(len(bodies) - safe, 3)):
                 for then, is_forced in product(WORST, (False, True)):
                     disk = CrashingDisk()
@@ -93,8 +97,11 @@ def _lives(module: Any) -> None:
                         disk.complete(len(disk.under_way))
                     wal.append(disk, b"yyyy")
                     disk.crash(then, 9)
-                    forces = ", forced" if is_forced else ""
-                    after = f"{words}; opened, appended xxxx{forces}, yyyy; power fails"
+                    forces = ", FORCE" if is_forced else ""
+                    after = (
+                        f"{words}. It then reopened the log and wrote [xxxx{forces}, yyyy], and the power "
+                        "failed again"
+                    )
                     _, again = module.open_wal(disk, PATH)
                     least = len(found) + is_forced
                     _is_prefix(after, again, [*found, b"xxxx", b"yyyy"], least)
@@ -115,7 +122,10 @@ def _repairs(module: Any) -> None:
         module.open_wal(disk, PATH)
         disk.complete(min(done, len(disk.under_way)))
         disk.crash((left,), names)
-        words = "appended aaaa, FORCE, bbbb; power fails; opened; power fails"
+        words = (
+            "The test wrote [aaaa, FORCE, bbbb] to the log, and a power failure tore the last record. It "
+            "reopened the log, and the power failed again"
+        )
         wal, found = module.open_wal(disk, PATH)
         _is_prefix(words, found, [b"aaaa"], 1)
         _run(wal, disk, ("xxxx", None))
@@ -123,19 +133,27 @@ def _repairs(module: Any) -> None:
         disk.crash((), 0)
         _, found = module.open_wal(disk, PATH)
         _is_prefix(
-            f"{words}; opened, appended xxxx, FORCE; power fails", found, [b"aaaa", b"xxxx"], 2
+            f"{words}. It then reopened the log and wrote [xxxx, FORCE], and the power failed a third time",
+            found,
+            [b"aaaa", b"xxxx"],
+            2,
         )
 
 
 def _is_prefix(where: str, found: list[bytes], bodies: list[bytes], safe: int) -> None:
     if found != bodies[: len(found)]:
         raise Wrong(
-            f"{where}: the log has what was never in it, or not in that order",
-            f"the first {safe} of {bodies!r}, or more of them",
+            f"{where}. After that, open_wal() returned records that are not a prefix of the records "
+            "written.",
+            f"at least the first {safe} of {bodies!r}",
             found,
         )
     if len(found) < safe:
-        raise Wrong(f"{where}: what was forced is gone", f"at least {bodies[:safe]!r}", found)
+        raise Wrong(
+            f"{where}. After that, open_wal() lost a record that had been forced or already recovered.",
+            f"at least {bodies[:safe]!r}",
+            found,
+        )
 
 
 def _shown(body: str | None) -> str:
@@ -148,8 +166,9 @@ def survives(solution: Solution) -> None:
         _repairs(solution.module("wal"))
     except DamagedFile as error:
         raise Wrong(
-            "the power fails, no bit is changed, and the log is said to be damaged",
-            "a torn tail is cut off",
+            "open_wal() raised DamagedFile after a power failure, although the log had only a torn tail "
+            "and no forced record was corrupted.",
+            "truncation of the torn tail",
             error,
         ) from None
 
@@ -161,11 +180,21 @@ def one_sync(solution: Solution) -> None:
     for number in range(50):
         wal.append(disk, b"%d" % number)
     if disk.syncs > 0:
-        raise Wrong("append syncs", "that is for force", f"{disk.syncs} syncs")
+        raise Wrong(
+            "The test opened a new log and called only append(), but the disk was synced. Only force() may "
+            "sync a new log.",
+            "0 syncs",
+            f"{disk.syncs} syncs",
+        )
     wal.force(disk)
     wal.force(disk)
     if disk.syncs != 1:
-        raise Wrong("50 records are forced, and then nothing new is", "1 sync", disk.syncs)
+        raise Wrong(
+            "After 50 calls of append(), two calls of force() must cost exactly one sync, because the second "
+            "call has nothing new to force.",
+            "1 sync",
+            disk.syncs,
+        )
 
 
 ROTTEN: tuple[tuple[Script, ...], ...] = (
@@ -197,11 +226,15 @@ def rot(solution: Solution) -> None:
             try:
                 _, found = module.open_wal(disk, PATH)
             except DamagedFile:
-                why = f"bit {bit} is flipped: reported, and cut all the same"
+                why = (
+                    f"After bit {bit} of the file was flipped, open_wal() raised DamagedFile but also changed "
+                    "the file's size. It must leave a corrupted file unchanged."
+                )
                 require(disk.size(PATH) == len(whole), why)
                 continue
             raise Wrong(
-                f"bit {bit} of a record is flipped that had been forced, with records behind it",
+                f"Bit {bit} of the file was flipped, in a forced record that later records follow, but "
+                "open_wal() did not report the corruption.",
                 "DamagedFile",
                 f"a log of {found!r}",
             )
@@ -222,7 +255,12 @@ def nothing_wrong(solution: Solution) -> None:
             _, found = module.open_wal(disk, PATH)
         except DamagedFile:
             continue
-        expect(found, [b"aaaa"], f"bit {bit}, in the last record, is flipped")
+        expect(
+            found,
+            [b"aaaa"],
+            f"Bit {bit} of the file was flipped, in the last record. open_wal() must drop only that record or "
+            "raise DamagedFile, but it did neither.",
+        )
 
 
 def long(solution: Solution) -> None:
@@ -232,14 +270,19 @@ def long(solution: Solution) -> None:
     _run(wal, disk, ("a" * LONG, None, "bbbb", None))
     disk.complete(len(disk.under_way))
     _, found = module.open_wal(disk, PATH)
-    expect([len(body) for body in found], [LONG, 4], "the lengths of two forced records")
+    expect(
+        [len(body) for body in found],
+        [LONG, 4],
+        "After a long and a short record were forced, open_wal() did not return records of the same lengths.",
+    )
     disk.model.flip(PATH, 100 * 8)
     try:
         _, found = module.open_wal(disk, PATH)
     except DamagedFile:
         return
     raise Wrong(
-        f"a bit is flipped in a forced record of {LONG} bytes, with a record behind it",
+        f"A bit was flipped in a forced record of {LONG} bytes that another record follows, but "
+        "open_wal() did not report the corruption.",
         "DamagedFile",
         f"a log of {len(found)} records",
     )

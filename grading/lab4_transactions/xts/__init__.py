@@ -9,9 +9,9 @@ from grading.lab4_transactions.xts.cluster import cluster
 from grading.lab4_transactions.xts.generate import generate
 from grading.lab4_transactions.xts.schedules import SCHEDULES
 
-BACKLOG = Situation("five payments were answered in a peak", judges.backlog)
-DIED = Situation("the initiator died with payments answered", judges.died_with_backlog)
-CANCELLED = Situation("a payment was cancelled", judges.some_cancelled)
+BACKLOG = Situation("five payments succeeded during a peak", judges.backlog)
+DIED = Situation("the initiator crashed after replying to a request", judges.died_with_backlog)
+CANCELLED = Situation("a payment was canceled", judges.some_cancelled)
 
 PART_E3 = Part(
     code="E3",

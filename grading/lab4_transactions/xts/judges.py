@@ -41,27 +41,33 @@ def all_or_nothing(run: Run) -> Verdict:
                     kept()
                 )  # a restart lost an answer, so either request may be the one that counts
             return broken(
-                f"payment {entry.operation.id} was requested twice with different contents, and neither request failed",
+                f"Payment {entry.operation.id} was requested twice with different contents, but neither "
+                "request failed.",
                 entry.ret or entry.call,
-                expected="an id means one payment: the second one fails",
-                got=entry.outcome or "no answer",
+                expected="Fail for the second request",
+                got=entry.outcome or "no reply",
             )
     for payment, entry in asked.items():
         is_paid = payment in initiator.committed
         if (entry.is_ok and not is_paid) or (entry.is_failed and is_paid):
             return broken(
-                f"payment {payment} was answered {'Ok' if entry.is_ok else 'Fail'}, and was "
-                f"{'committed' if is_paid else 'not committed'}",
+                f"Payment {payment} returned {'Ok' if entry.is_ok else 'Fail'}, but the initiator's probe "
+                f"shows it as {'committed' if is_paid else 'not committed'}.",
                 entry.ret,
             )
     is_finished = not initiator.pending and not any(s.tried for s in banks.values())
     expected = Counter({("initiator", name): balance for name, balance in BUYERS})
     for payment in initiator.committed:
         if payment not in asked:
-            return broken(f"payment {payment} was committed, and nobody has asked for it")
+            return broken(
+                f"The initiator committed payment {payment}, which no client had requested."
+            )
         op: Pay = asked[payment].operation
         if not op.shares or any(each.amount <= 0 for each in op.shares):
-            return broken(f"payment {payment} was committed, and is none", got=op.shares)
+            return broken(
+                f"The initiator committed payment {payment}, although it has no shares or an amount below 1.",
+                got=op.shares,
+            )
         for each in op.shares:
             expected["initiator", op.buyer] -= each.amount
             expected[each.bank, each.account] += each.amount
@@ -69,7 +75,8 @@ def all_or_nothing(run: Run) -> Verdict:
         owned = account.available + account.frozen
         if owned != expected["initiator", account.name] or account.available < 0:
             return broken(
-                f"{account.name} has not what the committed payments leave",
+                f"The balance of buyer {account.name!r} is negative or does not match the committed "
+                "payments.",
                 expected=expected["initiator", account.name],
                 got=f"{account.available} available, {account.frozen} frozen",
             )
@@ -77,7 +84,8 @@ def all_or_nothing(run: Run) -> Verdict:
         for account in statement.accounts:
             if account.available != expected[bank, account.name]:
                 return broken(
-                    f"everything is over, and {account.name} at {bank} has not what it was paid",
+                    f"All payments have finished, but the balance of account {account.name!r} at {bank} "
+                    "does not match the committed payments.",
                     expected=expected[bank, account.name],
                     got=account.available,
                 )
@@ -116,10 +124,11 @@ def _deferred(run: Run) -> Verdict:
         for begun, over in peaks:
             if begun < event.cause and event.id < over:
                 return broken(
-                    f"in the midst of a peak the initiator says {type(event.what).__name__}",
+                    f"The initiator sent {type(event.what).__name__} during a peak, when phase 2 must be "
+                    "paused.",
                     begun,
                     event.id,
-                    expected="phase 2 waits until the peak is over",
+                    expected="no Confirm or Cancel until the peak ends",
                 )
     return kept()
 
@@ -132,22 +141,23 @@ def _prompt(run: Run) -> Verdict:
         took = (entry.ended or run.time) - entry.began
         if stated(run, "fine") and entry.is_failed:
             return broken(
-                "all banks are well, and a payment that can be made is not",
+                "A valid payment failed, although the buyer had enough money and all banks were "
+                "available.",
                 entry.ret,
                 expected="Ok",
                 got=entry.outcome,
             )
         if took > limit and not (entry.is_failed and stated(run, "dead")):
-            what = "for what is not its phase 1"
+            what = "although the reply needs to wait only for phase 1"
             if stated(run, "patient"):
-                what = "for a bank that is silent"
+                what = "although it must fail after config.patience if a bank does not reply"
             elif entry.is_failed:
-                what = "for others, though it is refused, or there is not enough money"
+                what = "although a refused or unaffordable payment can fail immediately"
             return never(
-                f"payment {entry.operation.id} waits {what}",
+                f"Payment {entry.operation.id} did not get a reply in time, {what}.",
                 entry.call,
-                expected=f"an answer within {limit // MS} ms",
-                got="none" if entry.ended is None else f"after {took // MS} ms",
+                expected=f"a reply within {limit // MS} ms",
+                got="no reply" if entry.ended is None else f"a reply after {took // MS} ms",
             )
     return kept()
 
@@ -161,9 +171,10 @@ def _paced(run: Run) -> Verdict:
         times = [time for time in times if time > event.time - CONFIG.tick] + [event.time]
         if len(times) > 2 * CONFIG.batch:
             return broken(
-                f"{len(times)} messages of phase 2 within {CONFIG.tick // MS} ms: the banks are flooded",
+                f"The initiator sent {len(times)} Confirm or Cancel messages within {CONFIG.tick // MS} "
+                "ms, which exceeds the rate limit for phase 2.",
                 event.id,
-                expected=f"at most {CONFIG.batch} for each tick",
+                expected=f"at most {CONFIG.batch} per tick",
             )
     return kept()
 
@@ -184,7 +195,8 @@ def _fair(run: Run) -> Verdict:
                 and confirmed.get((op.id, branch), deadline + 1) > deadline
             ):
                 return never(
-                    f"payment {op.id} to {each.bank} is not confirmed in time, whatever keeps the others",
+                    f"The branch of payment {op.id} at {each.bank} was not confirmed in time. An outage "
+                    "of another bank must not delay it.",
                     entry.ret,
                     expected=f"by {deadline // MS} ms",
                 )
@@ -197,14 +209,19 @@ def _drained(run: Run) -> Verdict:
         return kept()
     if views[0].pending or any(statement.tried for statement in views[1].values()):
         return never(
-            f"{IN_TIME // MS} ms after all is well, {views[0].pending} payments are not over, and the banks "
-            f"have {sum(s.tried for s in views[1].values())} branches that are TRIED",
-            expected="the backlog has drained",
+            f"The phase 2 backlog did not drain within {IN_TIME // MS} ms once the system was stable: "
+            f"{views[0].pending} payment(s) are unfinished, and the banks have "
+            f"{sum(s.tried for s in views[1].values())} branch(es) in state TRIED.",
+            expected="an empty backlog",
         )
     last = max([e.time for e in run.trace.of(Kind.START) if e.node == "initiator"], default=0)
     for entry in run.history:
         if entry.is_open and entry.began >= last:
-            return never(f"{type(entry.operation).__name__} has no answer", entry.call)
+            return never(
+                f"The initiator never replied to a {type(entry.operation).__name__} operation, although it "
+                "did not restart after the call.",
+                entry.call,
+            )
     return kept()
 
 

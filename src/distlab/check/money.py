@@ -33,16 +33,20 @@ def total_conserved(total: int, views: Iterable[View], *, frozen: int = 0) -> Ve
         found = sum(_checked(balances).values()) + frozen
         if found != total:
             shown = ", ".join(
-                f"{account} {balance}" for account, balance in sorted(balances.items())
+                f"{account} = {balance}" for account, balance in sorted(balances.items())
             )
             change = f"{abs(found - total)} {'appeared' if found > total else 'disappeared'}"
             return broken(
-                f"{change}: {_who(entry)} {shown}",
+                f"Money was not conserved ({change}): {_who(entry)} {shown}.",
                 *_events(entry),
-                expected=f"{total} in all",
+                expected=f"a total of {total}",
                 got=found,
             )
-    return kept() if number else unknown("nobody looked at the accounts")
+    return (
+        kept()
+        if number
+        else unknown("No operation read the account balances, so there is nothing to check.")
+    )
 
 
 def never_negative(views: Iterable[View]) -> Verdict:
@@ -53,12 +57,16 @@ def never_negative(views: Iterable[View]) -> Verdict:
             number += 1
             if balance < 0:
                 return broken(
-                    f"the balance of {account} is negative: {_who(entry)} {balance}",
+                    f"The balance of account {account!r} is negative: {_who(entry)} {balance}.",
                     *_events(entry),
                     expected="0 or more",
                     got=balance,
                 )
-    return kept() if number else unknown("nobody looked at the accounts")
+    return (
+        kept()
+        if number
+        else unknown("No operation read the account balances, so there is nothing to check.")
+    )
 
 
 def explained_by_transfers(
@@ -75,7 +83,7 @@ def explained_by_transfers(
     for entry in history:
         transfer = entry.operation
         if not isinstance(transfer, Transfer):
-            raise ScenarioError(f"operation {entry.ticket} is no Transfer")
+            raise ScenarioError(f"operation {entry.ticket} is not a Transfer")
         _checked({"": transfer.amount})
         if entry.is_open:
             doubt.append(entry)
@@ -101,12 +109,14 @@ def explained_by_transfers(
                 return kept()
             if len(reached) > budget:
                 return unknown(
-                    f"more than {budget} ways to choose among {len(doubt)} transfers in doubt"
+                    f"The search was stopped, because the {len(doubt)} transfers with unknown outcomes "
+                    f"have more than {budget} combined effects."
                 )
     left = ", ".join(f"{a} {c:+d}" for a, c in zip(accounts, target, strict=True) if c)
     return broken(
-        "the balances do not follow from the transfers: those that were answered Ok leave a difference of "
-        f"{left}, and no choice of the {len(doubt)} in doubt makes it",
+        "The final balances do not match the transfers. The transfers that returned Ok leave a "
+        f"difference of {left}, which no subset of the {len(doubt)} transfer(s) with unknown outcomes "
+        "explains.",
         *(event for entry in doubt for event in _events(entry)),
         expected="no difference",
         got=left,
@@ -129,4 +139,4 @@ def _events(entry: Entry | None) -> tuple[int, ...]:
 
 
 def _who(entry: Entry | None) -> str:
-    return f"{entry.client} (operation {entry.ticket}) saw" if entry else "at the end there was"
+    return f"{entry.client} (operation {entry.ticket}) read" if entry else "the final state shows"

@@ -23,11 +23,12 @@ def late_victim(solution: Solution) -> None:
             gateway.deliver(Prepare(T1, life), "tm1")
         gateway.deliver(Victim(T1), "detector")
         if gateway.said(Refused) or "rm1/a" not in gateway.node.probe().locked:
-            when = "that is prepared" if is_prepared else "that has its locks"
+            when = "was already prepared" if is_prepared else "already held all its locks"
             raise Wrong(
-                f"a victim is named {when}, and gives way",
-                "only who waits gives way",
-                "refused, or not locked any more",
+                "The gateway aborted a transaction on a late Victim message, although the transaction "
+                f"{when} and was not waiting.",
+                "no effect on a transaction that is not waiting",
+                "Refused, or a released lock",
             )
 
 
@@ -41,8 +42,9 @@ def yesterday(solution: Solution) -> None:
     detector.deliver(Waits(other), "rm2")
     if detector.said(Victim):
         raise Wrong(
-            "what a gateway said two seconds ago, and has not said again, makes a victim",
-            "nobody",
+            "The detector chose a victim based on a Waits report that was 2 s old and had not been "
+            "repeated. Such a report must expire.",
+            "no victim",
             "a victim",
         )
     for _ in range(4):
@@ -50,7 +52,11 @@ def yesterday(solution: Solution) -> None:
         detector.deliver(Waits(other), "rm2")
         detector.advance(25 * MS)
     if not detector.said(Victim):
-        raise Wrong("two wait for each other, and both are said again and again", "a victim")
+        raise Wrong(
+            "Two gateways repeatedly reported that two transactions wait for each other, but the detector "
+            "sent no Victim message.",
+            "a victim",
+        )
 
 
 def over(solution: Solution) -> None:
@@ -64,8 +70,9 @@ def over(solution: Solution) -> None:
         detector.advance(35 * MS)
     if victims := detector.said(Victim):
         raise Wrong(
-            "a wait that a gateway has left out of its next list makes a victim",
-            "nobody: the new list takes the place of the one before",
+            "The detector chose a victim based on a wait that was missing from the gateway's latest "
+            "Waits report. Each report must replace the previous one.",
+            "no victim",
             victims[0],
         )
 
@@ -79,15 +86,23 @@ def _w(waiter: int, holder: int, account: str = "rm1/a") -> Wait:
 
 
 GRAPHS: tuple[tuple[str, tuple[Wait, ...], tuple[int, ...]], ...] = (
-    ("nobody waits", (), ()),
-    ("a queue", (_w(2, 1), _w(3, 1), _w(3, 2), _w(4, 3)), ()),
-    ("two", (_w(1, 2), _w(2, 1)), (2,)),
-    ("two, and others behind them", (_w(1, 2), _w(2, 1), _w(9, 1), _w(8, 9)), (2,)),
-    ("a ring of four", (_w(1, 2), _w(2, 3), _w(3, 4), _w(4, 1)), (4,)),
-    ("two rings with one in common", (_w(5, 1), _w(1, 5), _w(5, 2), _w(2, 5)), (5,)),
-    ("two rings with an old one in common", (_w(1, 4), _w(4, 1), _w(1, 3), _w(3, 1)), (4, 3)),
-    ("two rings apart", (_w(1, 2), _w(2, 1), _w(7, 8), _w(8, 7)), (8, 2)),
-    ("through two accounts", (_w(1, 2), _w(1, 2, "rm2/b"), _w(2, 1)), (2,)),
+    ("no waits", (), ()),
+    ("a queue without a cycle", (_w(2, 1), _w(3, 1), _w(3, 2), _w(4, 3)), ()),
+    ("a cycle of two", (_w(1, 2), _w(2, 1)), (2,)),
+    ("a cycle of two with other waiters", (_w(1, 2), _w(2, 1), _w(9, 1), _w(8, 9)), (2,)),
+    ("a cycle of four", (_w(1, 2), _w(2, 3), _w(3, 4), _w(4, 1)), (4,)),
+    (
+        "two cycles that share their youngest transaction",
+        (_w(5, 1), _w(1, 5), _w(5, 2), _w(2, 5)),
+        (5,),
+    ),
+    (
+        "two cycles that share their oldest transaction",
+        (_w(1, 4), _w(4, 1), _w(1, 3), _w(3, 1)),
+        (4, 3),
+    ),
+    ("two separate cycles", (_w(1, 2), _w(2, 1), _w(7, 8), _w(8, 7)), (8, 2)),
+    ("a cycle with waits on two accounts", (_w(1, 2), _w(1, 2, "rm2/b"), _w(2, 1)), (2,)),
 )
 
 
@@ -113,13 +128,18 @@ def chooses_victims(solution: Solution) -> None:
     victims = solution.module("deadlocks").victims
     for name, waits, wanted in GRAPHS:
         if tuple(victims(waits)) != tuple(map(_t, wanted)):
-            raise Wrong(f"{name}: {_said(waits)}", wanted, victims(waits))
+            raise Wrong(
+                f"victims() returned the wrong transactions for this wait-for graph ({name}): {_said(waits)}.",
+                wanted,
+                victims(waits),
+            )
     random = Random(4)
     for _ in range(150):
         pairs = [random.sample(range(1, 9), 2) for _ in range(random.randint(1, 14))]
         waits = tuple(_w(a, b, f"rm{a % 3}/a") for a, b in pairs)
         if tuple(victims(waits)) != _plain_victims(waits):
-            raise Wrong(_said(waits), _plain_victims(waits), victims(waits))
+            why = f"victims() returned the wrong transactions for this wait-for graph: {_said(waits)}."
+            raise Wrong(why, _plain_victims(waits), victims(waits))
 
 
 def goes_by_age(solution: Solution) -> None:
@@ -129,7 +149,12 @@ def goes_by_age(solution: Solution) -> None:
         a, b = (_t(number, tm, epoch) for number, tm, epoch in (old, young))
         got = tuple(victims((Wait(a, b, "rm1/a"), Wait(b, a, "rm2/a"))))
         if got != (b,):
-            raise Wrong(f"{a} and {b} wait for each other", b, got)
+            raise Wrong(
+                f"Transactions {a} and {b} wait for each other, but victims() did not return just the younger "
+                "one, as defined by age().",
+                b,
+                got,
+            )
 
 
 def random_graphs(solution: Solution) -> None:
@@ -140,8 +165,9 @@ def random_graphs(solution: Solution) -> None:
     other = (_w(6, 5, "rm2/a"), _w(5, 6, "rm1/b"))
     for waits, wanted in ((one, two), ((*one, *other, _w(5, 1)), [*two, *more]), (one[:1], [])):
         if list(drawn(waits)) != wanted:
-            raise Wrong(_said(waits), wanted, drawn(waits))
+            why = f"drawn() returned the wrong lines for this wait-for graph: {_said(waits)}."
+            raise Wrong(why, wanted, drawn(waits))
 
 
 def _said(waits: tuple[Wait, ...]) -> str:
-    return ", ".join(f"{w.waiter.number} waits for {w.holder.number}" for w in waits) or "nothing"
+    return ", ".join(f"{w.waiter.number} waits for {w.holder.number}" for w in waits) or "no edges"

@@ -27,7 +27,7 @@ TM = Address("tm1")
 T1, T2 = Txn(TM, 1, 1), Txn(TM, 12, 305)
 
 
-UNWATCHED = "the store does not use sqlite3.connect"
+UNWATCHED = "The grader cannot observe the store's SQL statements, because the store does not use sqlite3.connect."
 
 
 class Bank:
@@ -81,7 +81,10 @@ def _on_bench(check: Callable[[Bank], Verdict | None]) -> Check:
     def examined(solution: Solution) -> Verdict | None:
         store = solution.module("sqlite_store")
         if solution.is_sandboxed and not HAS_MEMORY_FILES:
-            return unknown("a sealed store needs SQLite 3.36 or newer: grade it plain")
+            return unknown(
+                "Grading the store in the sandbox needs SQLite 3.36 or newer. Upgrade SQLite, or grade "
+                "without the sandbox."
+            )
         bench = solution.beside(SqliteBench)(store.__name__, solution.is_sandboxed)
         with tempfile.TemporaryDirectory() as folder:
             try:
@@ -99,20 +102,47 @@ def promises(bank: Bank) -> None:
     store = bank.opened()
     store.prepare(T1, CHANGES)
     store = bank.opened()
-    expect(_balances(store), (100, 50), "prepared is not done")
+    expect(
+        _balances(store),
+        (100, 50),
+        "The balances changed after prepare() and a reopen, but they must not change until commit().",
+    )
     if [(d.txn, d.changes) for d in store.recover()] != [(T1, CHANGES)]:
-        raise Wrong("recover, after opening the file anew", (T1, CHANGES), store.recover())
+        raise Wrong(
+            "After prepare() and a reopen, recover() did not return the prepared transaction with its "
+            "changes.",
+            (T1, CHANGES),
+            store.recover(),
+        )
     store.commit(T1)
     seen = bank.again().read((*NAMES, "rm1/none"))
     if {n: (s.balance, s.by) for n, s in seen.items()} != {"rm1/a": (70, T1), "rm1/b": (80, T1)}:
-        raise Wrong("after a commit", "70 and 80, written by " + str(T1), seen)
+        raise Wrong(
+            "After commit(), read() did not return exactly the existing accounts with their new balances and "
+            "writer.",
+            "70 and 80, written by " + str(T1),
+            seen,
+        )
     if list(seen := store.read(("rm1/b", "rm1/none"))) != ["rm1/b"]:
-        raise Wrong("one account is read, and one that there is not", "one", seen)
+        raise Wrong(
+            "read() was called for 'rm1/b' and for an account that does not exist, but it did not return "
+            "just 'rm1/b'.",
+            "only 'rm1/b'",
+            seen,
+        )
     store.prepare(T2, (Change("rm1/a", 70, 0),))
-    expect(_prepared(bank.again()), [T2], "recover, with another one in doubt")
+    expect(
+        _prepared(bank.again()),
+        [T2],
+        "After one transaction committed and a second one was prepared, recover() did not return just the "
+        "second one.",
+    )
     store.rollback(T2)
     if _balances(bank.again()) != (70, 80) or _prepared(store):
-        raise Wrong("after a rollback", "nothing is changed, nothing in doubt")
+        raise Wrong(
+            "After rollback(), a balance had changed or the transaction was still in doubt.",
+            "unchanged balances and no in-doubt transaction",
+        )
 
 
 @_on_bench
@@ -125,15 +155,19 @@ def twice(bank: Bank) -> None:
     store.prepare(forced, (Change("rm1/a", 70, 0),))
     store.force(forced, False)
     for words, method, arguments in (
-        ("a second commit", "commit", (T1,)),
-        ("a rollback after a commit", "rollback", (T1,)),
-        ("a commit of what never was", "commit", (T2,)),
-        ("forcing what is over", "force", (T1, False)),
-        ("forcing what was forced", "force", (forced, True)),
+        ("commit() for a committed transaction", "commit", (T1,)),
+        ("rollback() for a committed transaction", "rollback", (T1,)),
+        ("commit() for a transaction that was never prepared", "commit", (T2,)),
+        ("force() for a committed transaction", "force", (T1, False)),
+        ("force() for a transaction that was already forced", "force", (forced, True)),
     ):
         raised, _, _ = bank.bench.attempt(store, method, arguments, ("UnknownTransaction",))
         if not raised or _balances(store) != (70, 80):
-            raise Wrong(words, "UnknownTransaction, and nothing changes", _balances(store))
+            raise Wrong(
+                f"{words} must raise UnknownTransaction and change no balance.",
+                "UnknownTransaction, and balances (70, 80)",
+                _balances(store),
+            )
 
 
 @_on_bench
@@ -144,26 +178,51 @@ def heuristics(bank: Bank) -> None:
     store.force(T1, True)
     store = bank.again()
     if store.forced() != {T1: True} or _prepared(store) or _balances(store) != (70, 80):
-        raise Wrong("forced to commit", "done, listed, not in doubt", store.forced())
+        raise Wrong(
+            "After force() committed a transaction, the store must have applied its changes and must list it "
+            "in forced() but not in recover().",
+            "changes applied, listed as forced, not in doubt",
+            store.forced(),
+        )
     for method in ("commit", "rollback"):
         _, _, was = bank.bench.attempt(store, method, (T1,), ("WasForced",))
         if not was.get("commit") or _balances(store) != (70, 80):
-            raise Wrong("ended after it was forced", "WasForced, and nothing changes")
+            raise Wrong(
+                f"{method}() for a transaction that was forced to commit must raise WasForced with "
+                "commit=True and change no balance.",
+                "WasForced, and unchanged balances",
+            )
     store.prepare(T2, (Change("rm1/a", 70, 0),))
     store.force(T2, False)
     if bank.again().forced() != {T1: True, T2: False} or _balances(store) != (70, 80):
-        raise Wrong("forced to abort", "not done, and listed so", (store.forced(), _all(store)))
+        raise Wrong(
+            "After force() aborted a second transaction, the balances must be unchanged and forced() must "
+            "list both transactions with their outcomes.",
+            "unchanged balances, and the transaction listed as aborted",
+            (store.forced(), _all(store)),
+        )
     _, _, was = bank.bench.attempt(store, "commit", (T2,), ("WasForced",))
     if was.get("commit"):
-        raise Wrong("committed after it was forced to abort", "WasForced, to abort")
+        raise Wrong(
+            "commit() raised WasForced with commit=True for a transaction that was forced to abort.",
+            "WasForced with commit=False",
+        )
     store.forget(T1)
     store.forget(T1)
-    expect(bank.again().forced(), {T2: False}, "one of two is forgotten")
+    expect(
+        bank.again().forced(),
+        {T2: False},
+        "After forget() for the older of two forced transactions, forced() did not return just the newer one.",
+    )
     later = Txn(TM, 13, 1)
     store.prepare(later, (Change("rm1/a", 70, 0),))
     store.force(later, False)
     store.forget(later)
-    expect(bank.again().forced(), {T2: False}, "the later one of two is forgotten")
+    expect(
+        bank.again().forced(),
+        {T2: False},
+        "After forget() for the newer of two forced transactions, forced() did not return just the older one.",
+    )
 
 
 @_on_bench
@@ -179,7 +238,8 @@ def side_by_side(bank: Bank) -> None:
         store.force(one, True) if name == "force" else getattr(store, name)(one)
         if _prepared(bank.again()) != [other] or _balances(store) != (wanted, 50):
             raise Wrong(
-                f"{one} and {other} are in doubt, and then there is a {name} of {one}",
+                f"Transactions {one} and {other} were prepared. After {name}() for {one}, the balances or "
+                "the list of in-doubt transactions were wrong.",
                 f"balances {(wanted, 50)}, {other} in doubt",
                 _all(store),
             )
@@ -218,7 +278,10 @@ def killed(bank: Bank) -> Verdict | None:
         bank.opened()
         if (found := bank.again().read(NAMES)).keys() != set(NAMES):
             raise Wrong(
-                "killed (-9) in the midst of open, and opened again", "every account", found
+                "The store was killed during open(). After it was opened again, some accounts were "
+                "missing.",
+                "every account",
+                found,
             )
         if not was_killed:
             break
@@ -235,8 +298,9 @@ def killed(bank: Bank) -> Verdict | None:
                 break
         if len(ends - {before, after}):
             raise Wrong(
-                f"killed (-9) in the midst of {name}",
-                f"as before ({before}) or as after ({after})",
+                f"{name}() is not atomic: after the store was killed during the call, the database "
+                "contained only part of its changes.",
+                f"the state before the call ({before}) or after it ({after})",
                 sorted(ends - {before, after})[0],
             )
     return None if seen_any else unknown(UNWATCHED)
@@ -257,9 +321,19 @@ def full(bank: Bank) -> Verdict | None:
                 break
             seen_any = True
             if raised != "DatabaseFailed":
-                said = said or "nothing at all, as if it were done"
-                raise Wrong(f"{what}, in {name}", "DatabaseFailed", said)
-            expect(_all(store), before, f"{what}, in {name}: not all of it was undone")
+                said = said or "no exception"
+                raise Wrong(
+                    f"SQLite failed during {name}() because the database was {what}, but the store did not "
+                    "raise DatabaseFailed.",
+                    "DatabaseFailed",
+                    said,
+                )
+            expect(
+                _all(store),
+                before,
+                f"{name}() raised DatabaseFailed because the database was {what}, but it did not roll back "
+                "all of its changes.",
+            )
             getattr(store, name)(*arguments)  # the trouble is over
     return None if seen_any else unknown(UNWATCHED)
 
@@ -272,9 +346,10 @@ def vanished(bank: Bank) -> None:
     raised, _, _ = bank.bench.attempt(bank.again(), "prepare", (T1, CHANGES), ("Exception",))
     if not raised and _prepared(bank.opened()) != [T1]:
         raise Wrong(
-            "the file is gone, and prepare returns as if it were done",
+            "The database file was missing, but prepare() returned normally without preparing the "
+            "transaction.",
             "an exception",
-            "no exception, and nothing in doubt",
+            "no exception and no prepared transaction",
         )
 
 
@@ -294,7 +369,11 @@ def half_open(bank: Bank) -> None:
     store.prepare(T1, CHANGES)
     store.commit(T1)
     bank.opened()
-    expect(_balances(store), (70, 80), "opened once more")
+    expect(
+        _balances(store),
+        (70, 80),
+        "Calling open() on an existing database changed the committed balances.",
+    )
 
 
 @_on_bench
@@ -306,13 +385,15 @@ def durable(bank: Bank) -> Verdict | None:
         return unknown(UNWATCHED)
     if said["journal_mode"] in ("off", "memory"):
         raise Wrong(
-            f"journal_mode is {said['journal_mode']}: killed while it commits, the file is damaged",
+            f"SQLite's journal_mode is {said['journal_mode']!r}, so a crash during a commit can corrupt "
+            "the database file.",
             "a journal on disk",
             said["journal_mode"],
         )
     if said["synchronous"] in ("0", "1"):
         raise Wrong(
-            "synchronous is below FULL: power fails, and what was promised is gone",
+            "SQLite's synchronous setting is below FULL, so a power failure can lose a prepared "
+            "transaction.",
             "FULL (2), or EXTRA (3)",
             said["synchronous"],
         )

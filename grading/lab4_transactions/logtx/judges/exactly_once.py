@@ -41,31 +41,40 @@ def exactly_once(run: Run) -> Verdict:
         there = made.pop(result, [])
         if len(there) > 1:
             return broken(
-                f"{value}, read once, was processed {len(there)} times",
+                f"Input record {value!r} was processed {len(there)} times: the outputs contain more than "
+                "one committed result for it.",
                 *_written(run, result),
-                expected=f"{result} once in {to}",
-                got=" and ".join(f"in {n} at {o}" for n, o in there),
+                expected=f"{result!r} once in {to}",
+                got=" and ".join(f"in {n} at offset {o}" for n, o in there),
             )
         if not there and offset < read.get(name, 0):
             return broken(
-                f"{value} is lost: the group has read {name} up to {read[name]}, and {result} is nowhere",
+                f"Input record {value!r} was skipped: the group's committed offset in {name} is "
+                f"{read[name]}, which is past that record, but its result {result!r} is not committed in "
+                "any output.",
                 *_written(run, result),
-                expected=f"{result} in {to}",
+                expected=f"{result!r} in {to}",
             )
         if there:
             place, at = there[0]
             if place != to:
-                return broken(f"{result} is in {place}", expected=to, got=place)
+                return broken(
+                    f"Result {result!r} was written to partition {place}, but it belongs in {to}.",
+                    expected=to,
+                    got=place,
+                )
             before = latest.get((name, to), (-1, ""))
             if at < before[0]:
                 return broken(
-                    f"{before[1]} comes before {result} in {name}, and behind it in {to}",
+                    f"Results are out of order in {to}: {result!r} precedes {before[1]!r}, but their "
+                    f"inputs are in the opposite order in {name}.",
                     *_written(run, result),
                 )
             latest[name, to] = at, result
     for value in made:
         return broken(
-            f"{value} is committed in the outputs, and nothing that is committed in the inputs made it",
+            f"Output record {value!r} is committed, but it is not the result of any committed input "
+            "record.",
             *_written(run, value),
         )
     return kept()
@@ -109,9 +118,9 @@ def is_processed(run: Run) -> Verdict:
         result = processed(value, OUTPUTS)[1]
         if result not in made:
             return never(
-                f"{value}, at {offset} in {name}, is not processed",
-                expected=f"{result} in the outputs",
-                got="never",
+                f"Record {value!r} (partition {name}, offset {offset}) was never processed.",
+                expected=f"{result!r} committed in the outputs",
+                got="no committed result",
             )
     return kept()
 
@@ -130,7 +139,7 @@ def processes_cheaply(run: Run) -> Verdict:
     batches = sum(p.fate == COMMIT for name in INPUTS for p in found.placed[name])
     if len(begun) > batches:
         return broken(
-            f"{batches} batches in the inputs were processed in {len(begun)} transactions",
+            f"The processors used {len(begun)} transactions for only {batches} committed input batch(es).",
             *[logged.event for logged in found.logged[-1:]],
             expected=f"at most {batches}",
             got=len(begun),

@@ -32,27 +32,34 @@ def nothing_hangs(run: Run) -> Verdict:
             continue  # the client crashed, and its operation with it
         is_late = entry.client != READER and (entry.ended or run.time) > deadline
         if entry.ended is None or is_late:
-            return late("a transaction has no answer", entry, deadline)
+            return late(
+                "A client's transaction did not finish in time, although the system was stable.",
+                entry,
+                deadline,
+            )
         if entry.client == expected(run, "replaced") and entry.is_ok:
             return broken(
-                f"a new producer begins, and the open transaction of {entry.client} goes on",
+                f"{entry.client}'s open transaction committed, although a new producer with the same "
+                "transactional ID had sent InitProducer, which must abort it.",
                 entry.call,
                 end_of(entry),
-                expected="it is aborted: the new one need not wait for it",
+                expected="an abort",
                 got=entry.outcome,
             )
         if entry.client == expected(run, "overdue") and entry.is_ok:
             return broken(
-                f"a transaction of {entry.client} is open for much longer than its time-out, and is committed",
+                f"{entry.client}'s transaction committed, although it had been open for much longer than "
+                "its timeout.",
                 entry.call,
                 end_of(entry),
-                expected="it is aborted when its time is up, whatever was added meanwhile",
+                expected="an abort when the timeout expires, even if partitions were added",
                 got=entry.outcome,
             )
         op: Transact = entry.operation
         if stated(run, "fine") and op.commit and not entry.is_ok:
             return broken(
-                "nothing goes wrong, and a transaction is not committed",
+                "A transaction did not commit, although its producer requested the commit in time and no "
+                "fault prevented it.",
                 end_of(entry),
                 expected="Ok",
                 got=entry.outcome,
@@ -64,13 +71,15 @@ def nothing_hangs(run: Run) -> Verdict:
         first = found.opening(name)
         if first < end:
             return never(
-                f"a transaction hangs: in {name} everything from offset {first} on stays hidden",
+                f"Hanging transaction: partition {name} never received a marker for the transaction at "
+                f"offset {first}, so consumers cannot read from that offset on.",
                 expected=f"an LSO of {end}, {by}",
                 got=f"an LSO of {first}",
             )
         if found.stable[name] < end:
             return never(
-                f"nothing is open in {name}, and its LSO is {found.stable[name]}",
+                f"Partition {name} has no open transaction, but its last stable offset stayed at "
+                f"{found.stable[name]} instead of reaching the end of the log.",
                 expected=f"{end}",
                 got="never",
             )
@@ -78,7 +87,8 @@ def nothing_hangs(run: Run) -> Verdict:
     for record in last.values():
         if record.state in (ONGOING, PREPARE_COMMIT, PREPARE_ABORT):
             return never(
-                f"the transaction of {record.transactional_id} stays {record.state}",
+                f"The transaction with transactional ID {record.transactional_id!r} never completed: its "
+                f"last state in the coordinator's log is {record.state}.",
                 expected=f"CompleteCommit or CompleteAbort, {by}",
                 got="never",
             )
@@ -104,8 +114,8 @@ def costs_little(run: Run) -> Verdict:
     bound = 2 * len(begun) + len(added) + len(inits)
     if sum(records.values()) > bound:
         return broken(
-            f"{len(begun)} transactions and {len(inits)} beginnings cost "
-            f"{sum(records.values())} records in the coordinator's log",
+            f"The coordinator wrote {sum(records.values())} log records for {len(begun)} transaction(s) "
+            f"and {len(inits)} InitProducer request(s), which is more than they need.",
             *[logged.event for logged in found.logged[-1:]],
             expected=f"at most {bound}",
             got=sum(records.values()),
@@ -116,7 +126,8 @@ def costs_little(run: Run) -> Verdict:
     for (identity, partition), events in sent.items():
         if len(events) > 1:
             return broken(
-                f"nothing is lost, and {partition} is sent {len(events)} markers of {shown(identity)}",
+                f"The coordinator sent the marker for ({shown(identity)}) to partition {partition} "
+                f"{len(events)} times, although no message was lost.",
                 *events[-1:],
                 expected="1",
                 got=len(events),

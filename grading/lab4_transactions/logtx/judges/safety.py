@@ -27,7 +27,7 @@ def transactions(run: Run) -> Iterator[tuple[Entry, m.Transact]]:
 
 
 def shown(identity: m.Identity | None) -> str:
-    return "nobody" if identity is None else f"producer {identity.id}, epoch {identity.epoch}"
+    return "no producer" if identity is None else f"producer {identity.id}, epoch {identity.epoch}"
 
 
 def all_or_nothing(run: Run) -> Verdict:
@@ -44,9 +44,10 @@ def all_or_nothing(run: Run) -> Verdict:
         if other.fate != placed.fate:
             one, two = sorted((other, placed), key=lambda p: p.fate != m.COMMIT)
             return broken(
-                f"the transaction of {shown(producer)} is committed in {one.partition} and aborted in {two.partition}",
+                f"The transaction of ({shown(producer)}) was committed in partition {one.partition} but "
+                f"aborted in partition {two.partition}.",
                 *markers_of(run, producer),
-                expected="one way everywhere",
+                expected="the same outcome in every partition",
             )
     places: dict[str, list[Placed]] = {}
     for placed in found.everything():
@@ -67,25 +68,29 @@ def _as_answered(entry: Entry, op: m.Transact, places: dict[str, list[Placed]]) 
         copies = [p for p in places.get(value, []) if p.fate == m.COMMIT]
         if len(copies) > 1:
             return broken(
-                f"{value} is committed twice", end_of(entry), expected="once", got=len(copies)
+                f"Record {value!r} was written once by the client, but it is committed more than once.",
+                end_of(entry),
+                expected="once",
+                got=len(copies),
             )
-        (there if copies else missing).append(f"{value} in {partition}")
+        (there if copies else missing).append(f"record {value!r} in {partition}")
     if entry.is_ok and missing:
         return broken(
-            f"a transaction was answered Ok, and {missing[0]} is not committed",
+            f"A transaction returned Ok, but its {missing[0]} is not committed.",
             end_of(entry),
-            expected="all of it is committed",
-            got=f"{len(missing)} of {len(values)} records are missing",
+            expected="all of its records committed",
+            got=f"{len(missing)} of {len(values)} records not committed",
         )
     if entry.is_failed and there:
         return broken(
-            f"a transaction was answered Fail, and {there[0]} is committed",
+            f"A transaction returned Fail, but its {there[0]} is committed.",
             end_of(entry),
-            expected="none of it is committed",
+            expected="none of its records committed",
         )
     if there and missing:
         return broken(
-            f"half a transaction is committed: {there[0]}, and not {missing[0]}", end_of(entry)
+            f"A transaction is only partly committed: {there[0]} is committed, but {missing[0]} is not.",
+            end_of(entry),
         )
     return kept()
 
@@ -127,7 +132,10 @@ def reads_are_committed(run: Run) -> Verdict:
     if cycle:
         reasons = "; ".join(because(found, *edge) for edge in cycle)
         events = [found.entries[edge[0]].ret or 0 for edge in cycle]
-        return broken(f"G1c: each has read what the other wrote: {reasons}", *events)
+        return broken(
+            f"Circular information flow (G1c): transactions read each other's writes in a cycle: {reasons}.",
+            *events,
+        )
     return kept()
 
 
@@ -165,17 +173,19 @@ def zombies_are_fenced(run: Run) -> Verdict:
             other = begun.setdefault(what.producer, event)
             if (other.peer, other.what.id) != (event.peer, what.id):
                 return broken(
-                    f"two producers that began were both told that they are {shown(what.producer)}",
+                    f"The coordinator returned the same identity ({shown(what.producer)}) for two "
+                    "different InitProducer requests.",
                     other.id,
                     event.id,
                 )
         owner = owners.setdefault(what.producer, event)
         if owner.peer != event.peer:
             return broken(
-                f"{owner.peer} and {event.peer} were both told that they are {shown(what.producer)}",
+                f"The coordinator gave the same identity ({shown(what.producer)}) to both {owner.peer} "
+                f"and {event.peer}.",
                 owner.id,
                 event.id,
-                expected="an identity has one owner",
+                expected="one owner per identity",
             )
     for line in found.lineage.values():
         for newer, event in begun.items():
@@ -194,7 +204,8 @@ def _nothing_older(
         record = logged.record
         if logged.event > event.id and record.state == m.PREPARE_COMMIT and record.ended in older:
             return broken(
-                f"{shown(record.ended)} commits, after {shown(newer)} had begun",
+                f"The coordinator decided to commit the transaction of a zombie ({shown(record.ended)}) "
+                f"after it had initialized a newer producer ({shown(newer)}).",
                 event.id,
                 logged.event,
                 expected="PRODUCER_FENCED",
@@ -210,8 +221,9 @@ def _nothing_older(
             continue
         if came.get((placed.partition, batch.producer, batch.sequence), 0) > event.id:
             return broken(
-                f"{', '.join(batch.values)} of {shown(batch.producer)} was appended to {placed.partition} after "
-                f"{shown(newer)} had begun, and is committed",
+                f"The batch {list(batch.values)} from a zombie ({shown(batch.producer)}) is committed, "
+                f"although it reached partition {placed.partition} after a newer producer "
+                f"({shown(newer)}) was initialized.",
                 event.id,
             )
     return kept()
@@ -256,21 +268,27 @@ def decided_first(run: Run) -> Verdict:
                 word = "commit" if what.commit else "abort"
                 name = shown(ended_by(what))
                 if not state:
-                    reason = f"a marker to {word} the transaction of {name}, which is not decided"
-                    return broken(f"{reason} in the log", event.id)
+                    reason = f"The coordinator sent a marker to {word} the transaction of ({name})"
+                    return broken(
+                        f"{reason} before its log contained a decision for that transaction.",
+                        event.id,
+                    )
                 if (state == m.PREPARE_COMMIT) != what.commit:
                     return broken(
-                        f"a marker to {word} the transaction of {name}, and the log says {state}",
+                        f"The coordinator sent a marker to {word} the transaction of ({name}), but the "
+                        f"decision in its log is {state}.",
                         event.id,
                     )
                 if event.peer not in partitions:
                     return broken(
-                        f"a marker for {name} goes to {event.peer}, which is not part of it",
+                        f"The coordinator sent a marker for ({name}) to partition {event.peer}, which is "
+                        "not part of that transaction.",
                         event.id,
                     )
             case m.InitDone(error="") if what.producer not in identities:
                 return broken(
-                    f"{event.peer} is told to be {shown(what.producer)}, which is not in the log",
+                    f"The coordinator gave {event.peer} an identity ({shown(what.producer)}) before that "
+                    "identity was in its log.",
                     event.id,
                 )
             case m.PartitionsAdded(error=""):
@@ -278,9 +296,9 @@ def decided_first(run: Run) -> Verdict:
                 if question is not None:
                     known = parts.get(question.producer, set())
                     if missing := sorted(set(question.partitions) - known):
-                        reason = f"{event.peer} may write to {missing[0]}"
+                        reason = f"The coordinator acknowledged {event.peer}'s AddPartitions for {missing[0]}"
                         return broken(
-                            f"{reason}, and the log does not have that partition in its transaction",
+                            f"{reason} before its log recorded that partition as part of the transaction.",
                             event.id,
                         )
             case m.TxnEnded(error=""):
@@ -291,15 +309,16 @@ def decided_first(run: Run) -> Verdict:
                 ):
                     word = "committed" if question.commit else "aborted"
                     return broken(
-                        f"{event.peer} is told that its transaction is {word}, and the log says "
-                        f"{state or 'nothing of it'}",
+                        f"The coordinator replied to {event.peer} that its transaction was {word}, but "
+                        f"the coordinator's log contains {state or 'no decision'} for that transaction.",
                         event.id,
                     )
                 if question is not None and question.producer in unasked:
                     return broken(
-                        f"{event.peer} is told to go on as {shown(what.producer)}, and its transaction was aborted "
-                        "before it asked for that",
+                        f"The coordinator accepted {event.peer}'s EndTxn and gave it a new identity "
+                        f"({shown(what.producer)}), although it had already aborted that transaction on "
+                        "its own, which must fence the producer.",
                         event.id,
-                        expected="PRODUCER_FENCED: that identity is nobody's",
+                        expected="PRODUCER_FENCED",
                     )
     return kept()

@@ -77,13 +77,21 @@ class Coordinator(Bench):
                     if answer.id == question.id and answer.error != CONCURRENT_TRANSACTIONS:
                         return answer
                 self.advance(MOMENT)
-        why = f"{self.lead.coordinator} coordinates, and c1 is asked {question}, {TRIES} times"
-        raise Wrong(why, "an answer", "none")
+        why = (
+            f"c1 was sent {question} {TRIES} times while {self.lead.coordinator} was the leader, but it never "
+            "replied, or replied only CONCURRENT_TRANSACTIONS."
+        )
+        raise Wrong(why, "a final reply", "none")
 
     def granted(self, question: Question) -> Any:
         """The answer, which must be no error."""
         answer = self.ask(question)
-        require(answer.error == NONE, f"all is well, and {question} is refused", "no error", answer)
+        require(
+            answer.error == NONE,
+            f"The coordinator replied with an error to the valid request {question} in a fault-free run.",
+            "no error",
+            answer,
+        )
         return answer
 
     def begin_transaction(self) -> Identity:
@@ -107,7 +115,9 @@ def does_not_lead(solution: Solution) -> None:
         EndTxn(3, NAME, Identity(1, 0), True),
     )
     for question in questions:
-        why = f"c2 coordinates, and c1 is asked {question}"
+        why = (
+            f"c1 received {question} while c2 was the leader, but it did not reply NOT_COORDINATOR."
+        )
         expect(coordinator.ask(question).error, NOT_COORDINATOR, why)
 
 
@@ -115,10 +125,20 @@ def nothing_to_end(solution: Solution) -> None:
     """EndTxn of an unknown transactional id, as a deposed coordinator gets it; and of a producer with nothing open."""
     coordinator = Coordinator(solution)
     error = coordinator.ask(EndTxn(2, "points", Identity(7, 0), True)).error
-    require(error, "EndTxn of a transactional id that is not in the log", "an error", "none")
+    require(
+        error,
+        "The coordinator accepted an EndTxn for a transactional ID that is not in its log.",
+        "an error",
+        "none",
+    )
     producer = coordinator.begin_transaction()
     error = coordinator.ask(EndTxn(3, NAME, producer, True)).error
-    expect(error, INVALID_TXN_STATE, "EndTxn of the current identity, in state Empty")
+    expect(
+        error,
+        INVALID_TXN_STATE,
+        "The coordinator did not reply INVALID_TXN_STATE to an EndTxn from a producer that has no open "
+        "transaction (state Empty).",
+    )
 
 
 def same_answer_after_a_fail_over(solution: Solution) -> None:
@@ -131,5 +151,6 @@ def same_answer_after_a_fail_over(solution: Solution) -> None:
             expect(
                 Coordinator(solution, first.entries).ask(end),
                 TxnEnded(end.id, NONE, producer),
-                f"{end} was granted, and comes again after a fail-over; max_epoch is {MAX_EPOCH}",
+                f"{end} succeeded and was retried after a failover, but the new coordinator did not send "
+                f"the same reply (max_epoch is {MAX_EPOCH}).",
             )

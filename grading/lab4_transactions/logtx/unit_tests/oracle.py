@@ -107,14 +107,14 @@ def plain(log: Log, *values: str) -> m.Batch:
 
 def shown(batch: m.Batch) -> str:
     who = batch.producer
-    name = "" if who is None else f" of producer {who.id}, epoch {who.epoch}"
+    name = "" if who is None else f" (producer {who.id}, epoch {who.epoch})"
     if batch.control:
-        return f"a marker {batch.control}{name}"
-    return f"{', '.join(batch.values)}{name}" + (f", sequence {batch.sequence}" if who else "")
+        return f"{batch.control} marker{name}"
+    return f"batch {list(batch.values)}{name}" + (f" with sequence {batch.sequence}" if who else "")
 
 
 def listed(log: Log) -> str:
-    return "; ".join(f"{b.offset}: {shown(b)}" for b in log) or "an empty log"
+    return "; ".join(f"{b.offset}: {shown(b)}" for b in log) or "empty"
 
 
 def written(*steps: str) -> Log:

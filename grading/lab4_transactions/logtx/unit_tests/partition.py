@@ -54,18 +54,29 @@ def reads_rightly(solution: Solution) -> None:
                     told = oracle.aborted(log, batches[0].offset, batches[-1].next_offset)
                     fetched = Fetched(1, lso, tuple(batches), tuple(told))
                     records, behind = read_committed(fetched, position)
-                    where = f"{oracle.listed(log)}. Fetched at {position}: {len(batches)} batches, aborted {told}"
+                    where = (
+                        f"for a fetch of {len(batches)} batch(es) at position {position} with the aborted "
+                        f"list {told}. Log: {oracle.listed(log)}."
+                    )
                     expect(
-                        behind, batches[-1].next_offset, f"{where}: the position behind it is wrong"
+                        behind,
+                        batches[-1].next_offset,
+                        f"read_committed() returned the wrong next position {where}",
                     )
                     wanted = oracle.committed(log, position, behind)
-                    expect(list(records), wanted, f"{where}: not what is committed")
+                    expect(
+                        list(records),
+                        wanted,
+                        f"read_committed() did not return exactly the committed records {where}",
+                    )
                     got += records
                     position = behind
                 records, behind = read_committed(Fetched(1, lso), position)
                 if list(records) or behind != position:
                     raise Wrong(
-                        "nothing was fetched, and something was read", got=(records, behind)
+                        "read_committed() returned records or changed the position, although the fetch "
+                        "contained no batches.",
+                        got=(records, behind),
                     )
 
 
@@ -79,7 +90,10 @@ def lists_aborted(solution: Solution) -> None:
             wanted, got = oracle.aborted(log, start, stop), list(index.aborted(start, stop))
             if got != wanted:
                 raise Wrong(
-                    f"{oracle.listed(log)}. Aborted in offsets {start} to {stop}:", wanted, got
+                    f"aborted({start}, {stop}) returned the wrong list of aborted transactions. Log: "
+                    f"{oracle.listed(log)}.",
+                    wanted,
+                    got,
                 )
 
 
@@ -91,7 +105,8 @@ def lists_all_aborted(solution: Solution) -> None:
         expect(
             list(index.aborted(start, stop)),
             oracle.aborted(log, start, stop),
-            f"A log of {end} offsets begins with {oracle.listed(log[:5])}. Aborted in offsets {start} to {stop}:",
+            f"aborted({start}, {stop}) returned the wrong list of aborted transactions for a log of {end} "
+            f"offsets. Start of the log: {oracle.listed(log[:5])}.",
         )
 
 
@@ -126,9 +141,10 @@ def judges_batches(solution: Solution) -> None:
                 wanted, got = oracle.verdict(now, batch), index.verdict(batch)
                 if got != wanted:
                     raise Wrong(
-                        f"{oracle.listed(now)}. Now comes {oracle.shown(batch)}",
-                        wanted or "NONE: append it",
-                        got or "NONE: append it",
+                        f"verdict() returned the wrong result for an incoming {oracle.shown(batch)}. Log: "
+                        f"{oracle.listed(now)}.",
+                        wanted or "NONE (append it)",
+                        got or "NONE (append it)",
                     )
             if at < len(log):
                 index.apply(log[at])
@@ -163,22 +179,31 @@ def forgets_rightly(solution: Solution) -> None:
         log.append(step())
         index.apply(log[-1])
     index.expire(300)
-    told = f"{oracle.listed(log)}. Written at 100, but for the markers of producers 1 and 4, at 500; then expire(300)"
+    told = (
+        f"Log: {oracle.listed(log)}. The markers of producers 1 and 4 have timestamp 500; all other "
+        "timestamps are 100 or 110."
+    )
     cases = (
-        (oracle.data(log, 1, 0, 0), INVALID_PRODUCER_EPOCH, "its marker was written a moment ago"),
-        (oracle.data(log, 2, 0, 0), DUPLICATE, "its transaction is open"),
-        (oracle.data(log, 3, 0, 0), NONE, "nothing of it was written for long: it is forgotten"),
-        (oracle.data(log, 4, 5, 0), INVALID_PRODUCER_EPOCH, "its marker was written a moment ago"),
+        (oracle.data(log, 1, 0, 0), INVALID_PRODUCER_EPOCH, "be kept because its marker is recent"),
+        (oracle.data(log, 2, 0, 0), DUPLICATE, "be kept because its transaction is open"),
+        (oracle.data(log, 3, 0, 0), NONE, "be forgotten because it is idle"),
+        (oracle.data(log, 4, 5, 0), INVALID_PRODUCER_EPOCH, "be kept because its marker is recent"),
     )
     for batch, wanted, why in cases:
         got = index.verdict(batch)
         if got != wanted:
             raise Wrong(
-                f"{told}. Now comes {oracle.shown(batch)} ({why})",
-                wanted or "NONE: append it",
-                got or "NONE: append it",
+                "After expire(300), verdict() returned the wrong result for an incoming "
+                f"{oracle.shown(batch)}, whose producer must {why}. {told}",
+                wanted or "NONE (append it)",
+                got or "NONE (append it)",
             )
-    expect(index.last_stable_offset(oracle.end_of(log)), 1, f"{told}. The LSO")
+    expect(
+        index.last_stable_offset(oracle.end_of(log)),
+        1,
+        "After expire(300), last_stable_offset() did not return the start of producer 2's open transaction. "
+        f"{told}",
+    )
 
 
 def still_told(solution: Solution) -> None:
@@ -189,7 +214,8 @@ def still_told(solution: Solution) -> None:
     expect(
         list(index.aborted(0, 4)),
         [Aborted(1, 0)],
-        f"{oracle.listed(log)}; then both producers expire. Aborted:",
+        "After both producers expired, aborted(0, 4) did not return producer 1's aborted transaction, "
+        f"whose records are still in the log. Log: {oracle.listed(log)}.",
     )
 
 
@@ -213,7 +239,8 @@ def is_stable(solution: Solution) -> None:
                 )
                 if got != wanted:
                     raise Wrong(
-                        f"{oracle.listed(now)}. With a high watermark of {high_watermark} the LSO is",
+                        "last_stable_offset() returned the wrong offset for a high watermark of "
+                        f"{high_watermark}. Log: {oracle.listed(now)}.",
                         wanted,
                         got,
                     )
@@ -231,5 +258,6 @@ def lags(solution: Solution) -> None:
             expect(
                 lag(fetched, at),
                 wanted,
-                f"{size} batches were fetched, the LSO is 5, the position {at}: the lag",
+                f"lag() returned the wrong value for position {at} and a fetch of {size} batch(es) whose "
+                "last stable offset is 5.",
             )

@@ -30,54 +30,71 @@ def ends_in_time(run: Run) -> Verdict:
     for entry in run.history:
         deadline = max(heal_at, entry.began) + IN_TIME
         if (entry.ended or run.time) > deadline:
-            return late(f"{type(entry.operation).__name__} has no answer in time", entry, deadline)
+            return late(
+                f"A {type(entry.operation).__name__} operation did not get a reply in time, although the "
+                "system was stable.",
+                entry,
+                deadline,
+            )
         key = getattr(entry.operation, "key", "")
         if entry.is_failed and key in (expected(run, "paid") or ()):
             return broken(
-                f"a bank was silent for longer than patience lasts; what {key} needs was frozen all the same",
+                f"Transfer {key!r} failed. The money that it needs must have been released by then, "
+                "because the transfer that froze it had waited longer than config.patience for a bank.",
                 entry.ret,
-                expected="Ok: the other transfer is aborted, and its money is free",
+                expected="Ok, after the earlier transfer is aborted",
                 got=entry.outcome,
             )
         if (entry.ended or run.time) - entry.began > PROMPT:
             deadline = entry.began + PROMPT
             if key in (expected(run, "refused") or ()):
-                return late(f"a bank has refused {key}, and the manager waits on", entry, deadline)
+                return late(
+                    f"A bank refused transfer {key!r}, but the manager did not reply to the teller promptly.",
+                    entry,
+                    deadline,
+                )
             if key in (expected(run, "prompt") or ()):
-                return late(f"all banks of {key} are well, and it waits", entry, deadline)
+                return late(
+                    f"The manager did not reply promptly to transfer {key!r}, although all of that transfer's "
+                    "banks were reachable.",
+                    entry,
+                    deadline,
+                )
         is_first = key not in keys
         keys.add(key)
         if expected(run, "fine") and entry.is_failed and is_first:
             return broken(
-                "all banks are well, and a transfer that can be paid is not paid",
+                "A valid transfer failed, although the payer had enough money and all banks were "
+                "available.",
                 entry.ret,
                 expected="Ok",
                 got=entry.outcome,
             )
     last = max((entry.ended or 0 for entry in run.history), default=0)
     if run.time < max(heal_at, last) + IN_TIME:
-        return unknown("the run ended before the time was up")
+        return unknown("The run ended before the deadline for finishing all transfers.")
     quiet_from = max(heal_at, last) + IN_TIME
     for event in run.trace.sent(m.Try, m.Confirm, m.Cancel):
         if event.time > quiet_from:
             return broken(
-                f"all was well for {IN_TIME // MS} ms, and {event.node} still says "
-                f"{type(event.what).__name__} to {event.peer}",
+                f"{event.node} was still sending {type(event.what).__name__} to {event.peer} after the "
+                f"system had been stable for {IN_TIME // MS} ms.",
                 event.id,
-                expected="every branch is over",
+                expected="no more messages, because every branch has finished",
             )
     for bank, statement in statements(run).items():
         frozen = {a.name: a.frozen for a in statement.accounts if a.frozen}
         if frozen and not statement.tried:
             return never(
-                f"all was well for {IN_TIME // MS} ms; at {bank} no branch is TRIED, and money is frozen: {frozen}",
-                expected="an account and the fence row of its branch change in one local transaction",
+                f"After the system had been stable for {IN_TIME // MS} ms, {bank} still had frozen money "
+                f"({frozen}) but no branch in state TRIED, so that money will never be released.",
+                expected="the account and its fence row updated in one local transaction",
             )
         if frozen or statement.tried:
             return never(
-                f"all was well for {IN_TIME // MS} ms, and {bank} still has branches that are TRIED: "
-                f"{statement.tried}; frozen: {frozen or 'nothing'}",
-                expected="every branch is confirmed or cancelled",
+                f"After the system had been stable for {IN_TIME // MS} ms, {bank} still had "
+                f"{statement.tried} branch(es) in state TRIED (frozen money: {frozen or 'none'}).",
+                expected="every branch confirmed or canceled",
             )
     return kept()
 
@@ -92,14 +109,15 @@ def costs_little(run: Run) -> Verdict:
     )
     if messages > FEW_MESSAGES * branches:
         return broken(
-            "nothing was lost, and everything was said too often",
+            "The manager and the banks exchanged too many messages in a run in which no message was lost.",
             expected=f"at most {FEW_MESSAGES} messages for each of {branches} branches",
             got=messages,
         )
     for bank, statement in statements(run).items():
         if statement.fences > FEW_ROWS:
             return broken(
-                f"{len(committed(run))} transfers are over, and {bank} keeps rows of them",
+                f"{bank} still stores too many fence rows after {len(committed(run))} transfers have "
+                "finished.",
                 expected=f"at most {FEW_ROWS}",
                 got=statement.fences,
             )

@@ -27,7 +27,7 @@ def money_is_conserved(run: Run) -> Verdict:
                 which = "frozen" if account.frozen < 0 else "available"
                 why, events = _why(run, bank, account.name, least)
                 return broken(
-                    f"{account.name} at {bank} has less than nothing {which}{why}",
+                    f"The {which} balance of account {account.name!r} at {bank} is negative.{why}",
                     *events,
                     expected="0 or more",
                     got=f"{least}",
@@ -41,7 +41,8 @@ def money_is_conserved(run: Run) -> Verdict:
     for key, legs in committed(run).items():
         if total := sum(leg.amount for leg in legs):
             return broken(
-                f"transfer {key} was answered Ok, and its legs add up to {total}", got=legs
+                f"Transfer {key!r} returned Ok, but its legs add up to {total} instead of 0.",
+                got=legs,
             )
         for leg in legs:
             expected[leg.bank, leg.account] += leg.amount
@@ -52,10 +53,11 @@ def money_is_conserved(run: Run) -> Verdict:
                 change = owned - expected[bank, account.name]
                 why, events = _why(run, bank, account.name, change)
                 return broken(
-                    f"everything is over, and {account.name} at {bank} has not what the transfers leave it{why}",
+                    f"The final balance of account {account.name!r} at {bank} does not match the "
+                    f"transfers that returned Ok.{why}",
                     *events,
                     expected=f"{expected[bank, account.name]}",
-                    got=f"{owned}, of which {account.frozen} are frozen",
+                    got=f"{owned}, of which {account.frozen} is frozen",
                 )
     return kept()
 
@@ -80,7 +82,7 @@ def _why(run: Run, bank: str, account: str, change: int) -> tuple[str, tuple[int
         _answered_otherwise(run),
     ):
         if explained is not None:
-            return f": {explained[0]}", explained[1]
+            return f" {explained[0]}", explained[1]
     return "", tuple(e.id for e in run.trace.sent(m.Confirmed, m.Cancelled) if e.node == bank)[-1:]
 
 
@@ -99,7 +101,10 @@ def _cannot_confirm(run: Run, bank: str) -> Explained:
         elif isinstance(event.what, m.Cancel):
             tried.pop(name, None)
         elif name in tried:
-            said = f"it said Tried{name}, and then that it cannot confirm that. Was it on disk when it was said?"
+            said = (
+                f"The bank replied Tried{name} but later replied Impossible for that branch, so the "
+                "reservation may not have been on disk."
+            )
             return said, (event.id, tried[name])
     return None
 
@@ -117,7 +122,9 @@ def _more_than_once(run: Run, bank: str, account: str, change: int) -> Explained
             copies.setdefault((event.what.xid, event.what.branch), []).append(event.id)
     for name, events in copies.items():
         if len(events) > 1 and change == (len(events) - 1) * amounts.get(name, 0):
-            return f"Confirm{name} came {len(events)} times, and each took effect", tuple(events)
+            return (
+                f"The bank replied Confirmed{name} {len(events)} times and applied the amount each time."
+            ), tuple(events)
     return None
 
 
@@ -140,10 +147,13 @@ def _answered_otherwise(run: Run) -> Explained:
         done = [xid for xid in own if xid in ended and isinstance(ended[xid].what, m.Confirm)]
         if len(done) > 1:
             first, second = done[:2]
-            said = f"transfer {key} was done twice, as transactions {first} and {second}"
+            said = f"Transfer {key!r} was executed twice, as transactions {first} and {second}."
             return said, (ended[first].id, min(e.id for e in tried[second].values()))
         if own and not done and all(xid in ended for xid in own):
-            said = f"transfer {key} was answered Ok, and cancelled. Was the decision on disk when it was answered?"
+            said = (
+                f"Transfer {key!r} returned Ok but was canceled, so the decision may not have been on disk "
+                "when the manager replied."
+            )
             return said, (ended[own[0]].id, answers[entry.ticket])
     return None
 
@@ -172,14 +182,25 @@ def _banks_are_right(run: Run) -> Verdict:
         before = said.setdefault((event.node, what.xid, what.branch), {})
         name = f"branch {what.branch} of transaction {what.xid}"
         wrong = {
-            m.Tried: (m.Cancelled, "is tried after it was cancelled: nobody will ever free it"),
-            m.Confirmed: (m.Cancelled, "is cancelled, and confirmed"),
-            m.Cancelled: (m.Confirmed, "is confirmed, and cancelled"),
+            m.Tried: (
+                m.Cancelled,
+                "after it had canceled that branch, so the reservation will never be released",
+            ),
+            m.Confirmed: (m.Cancelled, "after it had canceled that branch"),
+            m.Cancelled: (m.Confirmed, "after it had confirmed that branch"),
         }[type(what)]
         if wrong[0] in before:
-            return broken(f"{event.node}: {name} {wrong[1]}", before[wrong[0]], event.id)
+            return broken(
+                f"{event.node} replied {type(what).__name__} for {name} {wrong[1]}.",
+                before[wrong[0]],
+                event.id,
+            )
         if isinstance(what, m.Confirmed) and m.Tried not in before:
-            return broken(f"{event.node}: {name} is confirmed, and was never tried", event.id)
+            return broken(
+                f"{event.node} replied Confirmed for {name}, although it had never replied Tried for that "
+                "branch.",
+                event.id,
+            )
         before.setdefault(type(what), event.id)
     return kept()
 
@@ -204,13 +225,13 @@ def _manager_is_right(run: Run) -> Verdict:
                 for xid in sorted(branches):
                     if xid < below and (left := branches[xid] - over.get(xid, set())):
                         what = (
-                            "has not said how it ended"
+                            "had not acknowledged its Confirm or Cancel"
                             if (xid, min(left)) in told
-                            else "was to be tried, and was told neither Confirm nor Cancel"
+                            else "had been sent a Try but neither Confirm nor Cancel"
                         )
                         return broken(
-                            f"Forget({below}) is said while transaction {xid} is not over: "
-                            f"branch {min(left)} {what}",
+                            f"The manager sent Forget({below}) before transaction {xid} had finished: "
+                            f"branch {min(left)} {what}.",
                             event.id,
                         )
             case Kind.SEND, m.Confirm(xid, branch) | m.Cancel(xid, branch):
@@ -218,15 +239,16 @@ def _manager_is_right(run: Run) -> Verdict:
                 first = decided.setdefault(xid, event)
                 if type(first.what) is not type(event.what):
                     return broken(
-                        f"transaction {xid} is decided twice: {type(first.what).__name__}, then "
-                        f"{type(event.what).__name__}",
+                        f"The manager changed its decision on transaction {xid}: it sent "
+                        f"{type(first.what).__name__} and later {type(event.what).__name__}.",
                         first.id,
                         event.id,
                     )
                 missing = branches.get(xid, set()) - tried.get(xid, set())
                 if isinstance(event.what, m.Confirm) and missing:
                     return broken(
-                        f"transaction {xid} is confirmed, and branch {min(missing)} did not say that it was tried",
+                        f"The manager sent Confirm for transaction {xid} before it had received Tried for "
+                        f"branch {min(missing)}.",
                         event.id,
                     )
     return kept()
@@ -245,19 +267,20 @@ def one_key_one_transfer(run: Run) -> Verdict:
         first = happened.setdefault(key, entry)
         if first.operation.legs != legs:
             return broken(
-                f"two different transfers with the key {key} were answered Ok",
+                f"Two transfers with the same business key {key!r} but different legs both returned Ok.",
                 first.ret,
                 entry.ret,
-                expected="the second one is refused",
+                expected="Fail for the second transfer",
             )
     for entry in run.history.of_type(m.Transfer):
         first = happened.get(entry.operation.key, entry)
         if entry.is_failed and first.operation == entry.operation and first is not entry:
             return broken(
-                f"the same transfer, {entry.operation.key}, was answered Ok and Fail",
+                f"Two identical requests for transfer {entry.operation.key!r} got different results: one "
+                "returned Ok and the other Fail.",
                 first.ret,
                 entry.ret,
-                expected="one outcome",
+                expected="the same result for both",
                 got=f"Ok, and Fail({entry.outcome.reason!r})",  # type: ignore[union-attr]
             )
     return kept()

@@ -21,7 +21,11 @@ def money_stays(run: Run) -> Verdict:
     for look in found.looks:
         seen, txn = look.seen, look.seen.by
         if seen.balance < 0:
-            return broken(f"{seen.account} is at {seen.balance}", look.event, expected="0 or more")
+            return broken(
+                f"The balance of account {seen.account} became negative ({seen.balance}).",
+                look.event,
+                expected="0 or more",
+            )
         before = found.before(seen.account, txn) if txn is not None else None
         if txn is not None and before is not None:
             wanted = before.seen.balance + found.of(txn).amount(seen.account)
@@ -31,7 +35,8 @@ def money_stays(run: Run) -> Verdict:
             before is not None and seen.balance != wanted
         ):
             return broken(
-                f"{seen.account} is {seen.balance}, and after {txn or 'its opening'} it was {wanted}",
+                f"Account {seen.account} shows a balance of {seen.balance}, but its balance after "
+                f"{txn or 'it was opened'} must be {wanted}.",
                 before.event if before else 0,
                 look.event,
                 expected=wanted,
@@ -48,19 +53,22 @@ def _total(run: Run) -> Verdict:
         if isinstance(entry.operation, Transact) and entry.is_ok:
             looked = tuple(s for s in entry.value or ())
             if {s.account for s in looked} == start.keys():
-                views.append((f"{words(entry)} saw", looked, (entry.call, entry.ret)))
+                views.append((f"{words(entry)} read", looked, (entry.call, entry.ret)))
     holdings = [h for h in run.probes.values() if isinstance(h, Holdings)]
     shown = tuple(seen for h in holdings for seen in h.accounts)
     is_over = must_be_clean(run) and not any(h.in_doubt for h in holdings)
     if is_over and {s.account for s in shown} == start.keys():
-        views.append(("at the end there is", shown, ()))
+        views.append(("the final balances were", shown, ()))
     for who, seens, events in views:
         found, total = sum(seen.balance for seen in seens), sum(start.values())
         if found != total:
             change = f"{abs(found - total)} {'appeared' if found > total else 'disappeared'}"
-            shown_as = ", ".join(f"{s.account} {s.balance}" for s in seens)
+            shown_as = ", ".join(f"{s.account} = {s.balance}" for s in seens)
             return broken(
-                f"{change}: {who} {shown_as}", *events, expected=f"{total} in all", got=found
+                f"Money was not conserved ({change}): {who} {shown_as}.",
+                *events,
+                expected=f"a total of {total}",
+                got=found,
             )
     return kept()
 
@@ -85,10 +93,11 @@ def isolated(run: Run) -> Verdict:
             seen = {s.account: s for s in entry.value or ()}
             if accounts != list(seen):
                 return broken(
-                    f"{words(entry)} was answered with {entry.value!r}",
+                    f"{words(entry)} returned {entry.value!r}, which does not list the transaction's "
+                    "accounts in the order of its steps.",
                     entry.call,
                     entry.ret,
-                    expected="what each step saw, in the order of the steps",
+                    expected="one Seen for each step, in the order of the steps",
                 )
         entries.append(_as_transaction(entry, seen, tickets))
     result = isolation(History(entries))

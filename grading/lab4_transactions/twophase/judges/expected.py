@@ -49,11 +49,11 @@ def are_committed(run: Run, wanted: Sequence[str], why: str) -> Verdict:
     for entry, want in zip(run.history, wanted, strict=False):
         if want == "ok" and not entry.is_ok:
             return broken(
-                f"{words(entry)} was not committed, and {why}",
+                f"{words(entry)} did not commit, although {why}.",
                 entry.call,
                 entry.ret,
                 expected="committed",
-                got=entry.outcome or "no answer",
+                got=entry.outcome or "no reply",
             )
     return kept()
 
@@ -70,8 +70,7 @@ def words(entry: Entry) -> str:
     if not isinstance(operation, Transact):
         return repr(operation)
     steps = ", ".join(
-        f"look at {s.account}" if s.is_look else f"{s.account} {s.amount:+d}"
-        for s in operation.steps
+        f"read {s.account}" if s.is_look else f"{s.account} {s.amount:+d}" for s in operation.steps
     )
     return f"{entry.client}'s transaction ({steps})"
 

@@ -36,16 +36,20 @@ def ends_in_time(run: Run) -> Verdict:
             verdict = bounded_liveness(
                 None if entry.ended is None or _gave_up(entry) else entry.ended,
                 deadline,
-                f"an answer to {words(entry)}",
+                f"The reply to {words(entry)}",
             )
             return shown_by(verdict, entry.call)
     despite = expected(run, "despite") or ()
-    if not (verdict := are_committed(run, despite, "nothing stood in its way any more")).is_kept:
+    if not (
+        verdict := are_committed(
+            run, despite, "the faults in this run could have been overcome by retrying"
+        )
+    ).is_kept:
         return verdict
     if (most := expected(run, "patience")) is not None:
         for entry in run.history:
             if entry.ended is None or entry.ended > entry.began + most:
-                goal = f"an answer to {words(entry)}"
+                goal = f"The reply to {words(entry)}"
                 return shown_by(bounded_liveness(entry.ended, entry.began + most, goal), entry.call)
     return _nothing_is_left(run) if must_be_clean(run) else kept()
 
@@ -61,18 +65,25 @@ def _nothing_is_left(run: Run) -> Verdict:
         )
         if not isinstance(probe, shows):
             return broken(
-                f"{address} does not show what it has",
+                f"{address}'s probe() did not return a {shows.__name__}, so the grader cannot check its "
+                "final state.",
                 expected=f"{shows.__name__} from probe()",
                 got=repr(probe),
             )
         match probe:
             case Holdings(_, in_doubt, locked) if in_doubt or locked:
                 what = (
-                    f"in doubt about {in_doubt[0]}" if in_doubt else f"holding {locked[0]} locked"
+                    f"in doubt about transaction {in_doubt[0]}"
+                    if in_doubt
+                    else f"holding the lock on account {locked[0]}"
                 )
                 return _still(run, address, what)
             case Desk(active, open_) if active or open_:
-                what = f"at work on {active[0]}" if active else f"missing an Ack for {open_[0]}"
+                what = (
+                    f"running transaction {active[0]}"
+                    if active
+                    else f"waiting for an Ack for transaction {open_[0]}"
+                )
                 return _still(run, address, what)
     return kept()
 
@@ -80,9 +91,10 @@ def _nothing_is_left(run: Run) -> Verdict:
 def _still(run: Run, address: str, what: str) -> Verdict:
     last = [event.id for event in run.trace.of(Kind.SEND) if event.node == address][-1:]
     return broken(
-        f"{address} is still {what}, {CLEAN_IN // MS} ms after all was well and answered",
+        f"{address} was still {what}, although the system had been stable, with no client waiting, for "
+        f"{CLEAN_IN // MS} ms.",
         *last,
-        expected="nothing in doubt, locked or untold",
+        expected="no in-doubt transactions, locks or unacknowledged decisions",
         got=what,
     )
 
@@ -91,13 +103,13 @@ def waits_for_locks(run: Run) -> Verdict:
     """TX2-L3: a transaction that waits for a lock gets it, and one in a deadlock is refused in time."""
     verdict = _in_turn(run) if expected(run, "in_turn") else kept()
     if expected(run, "wait"):
-        verdict = are_committed(run, expected(run, "ends") or (), "it could have waited")
+        verdict = are_committed(run, expected(run, "ends") or (), "it only had to wait for a lock")
     most = expected(run, "within")
     if most is None or not verdict.is_kept:
         return verdict
     for entry in run.history:
         if entry.ended is None or entry.ended > entry.began + most:
-            late = bounded_liveness(entry.ended, entry.began + most, f"an answer to {words(entry)}")
+            late = bounded_liveness(entry.ended, entry.began + most, f"The reply to {words(entry)}")
             return shown_by(late, entry.call)
     return kept()
 
@@ -113,12 +125,13 @@ def _in_turn(run: Run) -> Verdict:
             is_later = other.began > entry.began + MOMENT
             if is_later and other.is_ok and (other.ended or 0) < ended - MOMENT:
                 return broken(
-                    f"{words(entry)} waited for {(ended - entry.began) // MS} ms, and a later one passed it",
+                    f"{words(entry)} waited for {(ended - entry.began) // MS} ms while a transaction that "
+                    "started later overtook it and committed.",
                     entry.call,
                     other.call,
                     other.ret,
-                    expected="a lock goes to the transaction that has waited longest",
-                    got=entry.outcome or "no answer",
+                    expected="locks granted in FIFO order",
+                    got=entry.outcome or "no reply",
                 )
     return kept()
 
@@ -137,17 +150,19 @@ def few_syncs(run: Run) -> Verdict:
         syncs = [e for e in run.trace.of(Kind.SYNC) if e.node == address and e.time >= since]
         if len(syncs) > limit:
             return broken(
-                f"{address} syncs {len(syncs)} times for {most['what']}",
+                f"{address} synced its disk {len(syncs)} time(s) for {most['what']}, but the limit is "
+                f"{limit}.",
                 syncs[-1].id,
-                expected=f"{limit} times",
+                expected=f"at most {limit}",
                 got=len(syncs),
             )
     sent = [event for event in _between_tm_and_rm(run) if event.time >= since]
     if len(sent) > most["messages"]:
         return broken(
-            f"coordinator and participants send {len(sent)} messages for {most['what']}",
+            f"The coordinator and the participants exchanged {len(sent)} messages for {most['what']}, "
+            "which exceeds the limit.",
             sent[-1].id,
-            expected=f"{most['messages']} at most",
+            expected=f"at most {most['messages']}",
             got=len(sent),
         )
     return kept()
@@ -171,28 +186,30 @@ def nonsense_is_refused(run: Run) -> Verdict:
         said, is_committed = entry.value if want in ("unsaid", "first") else ("", False)
         if want == "first" and not is_committed:
             return broken(
-                "other steps were asked for under a name that was taken, and the first ones came to nothing",
+                "A client sent two different transactions with the same ID. The first one was valid and "
+                "must commit, but the coordinator never reported it as committed.",
                 entry.call,
                 entry.ret,
-                expected="the first ones count: committed",
+                expected="a commit of the first transaction",
                 got="not committed",
             )
         allowed = ("rejected",) if is_committed else ("rejected", "aborted")
         if want in ("unsaid", "first") and said not in allowed:
             return broken(
-                "other steps were asked for under a name that was taken, or never given",
+                "The coordinator did not reject an Execute whose transaction ID was already used for "
+                "different steps, or was never issued.",
                 entry.call,
                 entry.ret,
-                expected="Rejected; or aborted, if that is how the first ended",
+                expected="Rejected (or aborted, if no transaction with that ID committed)",
                 got=said,
             )
         is_said = isinstance(entry.outcome, Fail) and entry.outcome.reason.strip()
         if want == "refused" and not is_said:
             return broken(
-                f"{words(entry)} makes no sense",
+                f"{words(entry)} is invalid, but it was not aborted with a reason.",
                 entry.call,
                 entry.ret,
                 expected="Fail, with a reason",
-                got=entry.outcome or "no answer",
+                got=entry.outcome or "no reply",
             )
     return kept()

@@ -26,10 +26,11 @@ def one_outcome(run: Run) -> Verdict:
         said = found.of(txn).first(commit=True)
         if said is None or (look.event and said.event > look.event):
             return broken(
-                f"{look.node} has done {txn} on {account}, and nobody had said that it is committed",
+                f"{look.node} applied transaction {txn} to account {account}, although no coordinator had "
+                "announced that it committed.",
                 look.event,
-                expected=f"{txn} has no effect",
-                got=f"{account} is {look.seen.balance}, written by {txn}",
+                expected=f"no effect of {txn}",
+                got=f"{account} = {look.seen.balance}, written by {txn}",
             )
     return _everywhere(run, found)
 
@@ -42,11 +43,11 @@ def _one_outcome(known: TxnFacts) -> Verdict:
     first, second = sorted((yes, no), key=lambda said: said.event)
     names = {True: "committed", False: "aborted"}
     return broken(
-        f"{known.txn} is {names[first.commit]}, {first.to} was told, "
-        f"and then it is {names[second.commit]}, {second.to} was told",
+        f"Transaction {known.txn} has two outcomes: the coordinator reported it as {names[first.commit]} "
+        f"to {first.to}, and later as {names[second.commit]} to {second.to}.",
         first.event,
         second.event,
-        expected=f"{names[first.commit]}, for ever",
+        expected=f"{names[first.commit]} in every message",
         got=names[second.commit],
     )
 
@@ -57,9 +58,10 @@ def _all_agreed(known: TxnFacts) -> Verdict:
     for holder in known.holders:
         if known.votes.get(holder, said.event) >= said.event:
             return broken(
-                f"{known.txn} is committed, and {holder} had not voted for it",
+                f"The coordinator committed transaction {known.txn} before it had received a yes or read "
+                f"vote from {holder}.",
                 said.event,
-                expected=f"a yes from {', '.join(known.holders)}",
+                expected=f"votes from {', '.join(known.holders)}",
                 got=f"votes from {', '.join(known.votes) or 'nobody'}",
             )
     return kept()
@@ -79,17 +81,18 @@ def _everywhere(run: Run, found: Facts) -> Verdict:
                 said = known.first(commit=True)
                 assert said is not None
                 return broken(
-                    f"{txn} is committed, and on {step.account} it is not done",
+                    f"Transaction {txn} committed, but its update of account {step.account} was never "
+                    "applied.",
                     said.event,
                     expected=f"{step.account} changed by {step.amount:+d}",
-                    got="no trace of it",
+                    got="no write by this transaction",
                 )
     return kept()
 
 
 def ends_as_expected(run: Run) -> Verdict:
     """TX2-S1, AC4: where nothing fails, valid transactions are committed. ``shape["ends"]`` has each call's outcome."""
-    return are_committed(run, expected(run, "ends") or (), "nothing stood in its way")
+    return are_committed(run, expected(run, "ends") or (), "it was valid and no fault prevented it")
 
 
 # -- on disk before it is said (TX2-S2) -------------------------------------------------------------------------------
@@ -113,11 +116,11 @@ def forced_before_said(run: Run) -> Verdict:
             for said_at, since, what, wanted in hollow.pop(event.node, []):
                 if not disks.has_noted(event.node, since):
                     return broken(
-                        f"{what}, and crashes with nothing about it on disk",
+                        f"{what} and then crashed before it had synced a record of that to disk.",
                         since,
                         said_at,
-                        expected=f"{wanted} was synced before, and so was the file's name",
-                        got="nothing written since then was",
+                        expected=f"a sync of {wanted}, and of the file's directory, before the send",
+                        got="no such record on disk",
                     )
         else:
             disks.see(event)
@@ -129,16 +132,24 @@ def _promised(found: Facts, event: Event) -> tuple[int, str, str] | None:
     match event.what:
         case Vote(txn, "yes"):
             since = found.of(txn).worked_on.get(event.node, 0)
-            return since, f"{event.node} says yes to {txn}", "what it would do"
+            return since, f"{event.node} voted yes on transaction {txn}", "the prepare record"
         case Decision(txn, True) | Outcome(txn, True):
             known = found.of(txn)
             if not known.yes:
                 return None
             since = max((vote for vote in known.votes.values() if vote < event.id), default=0)
-            return since, f"{event.node} says that {txn} is committed", "the decision"
+            return (
+                since,
+                f"{event.node} announced the commit of transaction {txn}",
+                "the commit record",
+            )
         case Ack(txn):
             since = found.of(txn).told.get(event.node, 0)
-            return since, f"{event.node} acknowledges {txn}", "that it is committed here"
+            return (
+                since,
+                f"{event.node} acknowledged the commit of transaction {txn}",
+                "the participant's commit record",
+            )
     return None
 
 
@@ -152,11 +163,12 @@ def waits_in_doubt(run: Run) -> Verdict:
         txn = look.seen.by
         if txn is not None and not _was_told(found.of(txn), look.node, look.event):
             return broken(
-                f"{look.node} has committed {txn} without having been told to",
+                f"{look.node} committed transaction {txn} before it had received the coordinator's "
+                "decision.",
                 found.of(txn).yes.get(look.node),
                 look.event,
-                expected="it waits for the decision",
-                got=f"{look.seen.account} is {look.seen.balance}, written by {txn}",
+                expected="no change until the decision arrives",
+                got=f"{look.seen.account} = {look.seen.balance}, written by {txn}",
             )
         if look.on_behalf_of is None or not look.is_first:
             continue
@@ -170,29 +182,31 @@ def waits_in_doubt(run: Run) -> Verdict:
                 and not _was_told(known, look.node, look.event)
             ):
                 return broken(
-                    f"{look.node} is in doubt about {known.txn}, and lets {look.on_behalf_of} see "
-                    f"{look.seen.account}",
+                    f"{look.node} let transaction {look.on_behalf_of} read account {look.seen.account}, "
+                    f"although the in-doubt transaction {known.txn} must still hold the lock on it.",
                     said,
                     look.event,
-                    expected="the account stays locked until it is told",
+                    expected="the account locked until the decision arrives",
                     got=look.seen,
                 )
     for known in found.txns.values():
         for node, no in known.no.items():
             if known.yes.get(node, no) < no and not _was_told(known, node, no):
                 return broken(
-                    f"{node} has said yes to {known.txn}, and now says no",
+                    f"{node} voted yes on transaction {known.txn} and later voted no, before it had "
+                    "received the decision. A yes vote must never be withdrawn.",
                     known.yes[node],
                     no,
-                    expected="a yes is for life",
+                    expected="yes",
                     got="no",
                 )
     for event, node, txn in found.acks:
         if not _was_told(found.of(txn), node, event):
             return broken(
-                f"{node} acknowledges {txn}, and was not told how it ended",
+                f"{node} sent an Ack for transaction {txn} before it had received the coordinator's "
+                "decision.",
                 event,
-                expected="it waits for the decision",
+                expected="no Ack until the decision arrives",
                 got="an Ack",
             )
     return kept()

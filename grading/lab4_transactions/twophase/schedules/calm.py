@@ -79,21 +79,21 @@ CALM = (
     ),
     cheap(
         "cost of a commit with a look",
-        "a transfer, and a look elsewhere",
+        "a transfer with a third, read-only participant",
         transact(10 * MS, ("rm1/a", -5), ("rm2/a", 5), "rm3/a"),
         {"tm1": 1, "rm1": 2, "rm2": 2, "rm3": 0},
         16 + MORE,
     ),
     cheap(
         "cost of looking",
-        "a transaction that only looks",
+        "a read-only transaction",
         audit(10 * MS, THREE),
         {"tm1": 0, "rm1": 0, "rm2": 0, "rm3": 0},
         12 + MORE,
     ),
     cheap(
         "cost of an abort",
-        "a transfer of more than there is",
+        "a transfer that is aborted for insufficient funds",
         transfer(10 * MS, "rm1/a", "rm2/b", 1000),
         {"tm1": 0, "rm1": 0, "rm2": 0, "rm3": 0},
         7 + MORE,
@@ -105,7 +105,7 @@ CALM = (
         tuple(transfer((10 + 50 * n) * MS, "rm1/a", "rm2/b", 1) for n in range(12)),
         (At(800 * MS), Crash("tm1", 5 * MS, GONE)),
         cost={
-            "what": "what twelve transfers have left to another life of the coordinator",
+            "what": "a coordinator restart after twelve finished transfers",
             "since": 800 * MS,
             "syncs": {},
             "messages": 4 + MORE,
@@ -118,7 +118,7 @@ CALM = (
         (nth("tm1", "rm2", "Prepare"), Delay(450 * MS)),
         *((nth("tm1", "rm2", "Prepare", n), Drop()) for n in range(2, 20)),
         cost={
-            "what": "a transfer that is aborted after one yes",
+            "what": "a transfer that is aborted after one yes vote",
             "syncs": {"tm1": 0, "rm1": 1, "rm2": 1},
             "messages": 40,
         },
