@@ -16,7 +16,9 @@ mutant = Mutants("E2")
 
 @mutant("TX2-S11")
 class NoForTheRunning(Seller):
-    """Looks for the row, and says no where it is not: also while the transaction is running."""
+    """The seller replies to Check with a rollback whenever the row is missing, even while the transaction is
+    running.
+    """
 
     def on_check(self, check: m.Check, sender: Address) -> None:
         self.send(sender, m.Decide(check.id, self.is_sold(check.id)))
@@ -24,7 +26,9 @@ class NoForTheRunning(Seller):
 
 @mutant("TX2-S11")
 class NoBeforeItBegins(Seller):
-    """Says no to what has not begun yet; then HalfStored comes, and it begins."""
+    """The seller replies to Check with a rollback for a sale that is waiting for HalfStored, and then runs the sale
+    anyway.
+    """
 
     def on_check(self, check: m.Check, sender: Address) -> None:
         if check.id in self.waiting:
@@ -35,7 +39,9 @@ class NoBeforeItBegins(Seller):
 
 @mutant("TX2-S11")
 class YesForTheUnknown(Seller):
-    """Presumes commit: what died while it was running is delivered."""
+    """The seller reports an unknown sale as committed, so the message of a sale that a crash interrupted is
+    delivered.
+    """
 
     def on_check(self, check: m.Check, sender: Address) -> None:
         if check.id in self.running or check.id in self.waiting:
@@ -46,7 +52,7 @@ class YesForTheUnknown(Seller):
 
 @mutant("TX2-S11")
 class AnswersFromMemory(Seller):
-    """Remembers in memory what it has sold: after a restart all is no."""
+    """The seller remembers committed sales only in memory, so after a restart it reports them as rolled back."""
 
     known: set[int]
 
@@ -65,7 +71,7 @@ class AnswersFromMemory(Seller):
 
 @mutant("TX2-L6")
 class NeverAnswers(Seller):
-    """Leaves questions unanswered: it has sent its decision, once."""
+    """The seller ignores Check, so a message stays undecided if its Decide is lost."""
 
     def on_check(self, check: m.Check, sender: Address) -> None:
         pass
@@ -73,7 +79,7 @@ class NeverAnswers(Seller):
 
 @mutant("TX2-L6")
 class AlwaysStillRunning(Seller):
-    """Says "not yet" about whatever it does not find: also what will never be."""
+    """The seller replies StillRunning for every sale without a row, even one that can no longer commit."""
 
     def on_check(self, check: m.Check, sender: Address) -> None:
         if self.is_sold(check.id):
@@ -84,7 +90,9 @@ class AlwaysStillRunning(Seller):
 
 @mutant("TX2-S11")
 class BeginsAtOnce(Seller):
-    """Starts the local transaction beside the half message: it commits, and the half message never arrives."""
+    """The seller starts the local transaction without waiting for HalfStored, so a sale can commit without a
+    message.
+    """
 
     def on_sell(self, op: m.Sell, ticket: Ticket) -> None:
         self.send(Address(self.config.broker), m.Half(op.id, op.value))
@@ -93,7 +101,7 @@ class BeginsAtOnce(Seller):
 
 @mutant("TX2-S11")
 class BeginsAnyway(Seller):
-    """Loses its patience with the broker, and sells without it."""
+    """The seller runs the sale without a half message when the broker does not reply in time."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         self.start_transaction(*self.waiting.pop(timer.id))
@@ -101,7 +109,7 @@ class BeginsAnyway(Seller):
 
 @mutant("TX2-S11")
 class BeginsWhatHasFailed(Seller):
-    """A sale that was given up begins when HalfStored comes after all."""
+    """The seller starts a sale that has already failed when a late HalfStored arrives."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         op, ticket = self.waiting[timer.id]
@@ -120,7 +128,7 @@ class BeginsWhatHasFailed(Seller):
 
 @mutant("TX2-S11")
 class DecidesBeforeItCommits(Seller):
-    """Says Decide when the transaction has thought, and commits it then: a crash between them."""
+    """The seller sends Decide before it commits, so a crash in between leaves a message without a sale."""
 
     def on_think(self, timer: m.Think) -> None:
         op, _ = self.running[timer.id]
@@ -131,7 +139,7 @@ class DecidesBeforeItCommits(Seller):
 
 @mutant("TX2-L6")
 class HalfOnce(Seller):
-    """Sends the half message once, and waits."""
+    """The seller sends Half once and waits for the reply indefinitely."""
 
     def on_ask_again(self, timer: AskAgain) -> None:
         super().on_ask_again(timer)
@@ -143,7 +151,7 @@ class HalfOnce(Seller):
 
 @mutant("TX2-L6")
 class HalfAtMostOnce(Seller):
-    """Sends the half message once: if that one is lost, so is the sale."""
+    """The seller never resends Half, so one lost message fails the sale."""
 
     def on_ask_again(self, timer: AskAgain) -> None:
         super().on_ask_again(timer)
@@ -152,7 +160,7 @@ class HalfAtMostOnce(Seller):
 
 @mutant("TX2-L6")
 class WaitsForTheBroker(Seller):
-    """Asks the broker until it answers: a customer stands there for as long as it is away."""
+    """The seller resends Half without a timeout, so the customer waits for as long as the broker is down."""
 
     def on_sell(self, op: m.Sell, ticket: Ticket) -> None:
         super().on_sell(op, ticket)
@@ -164,7 +172,7 @@ class WaitsForTheBroker(Seller):
 
 @mutant("TX2-S11")
 class HalvesInMemory(Broker):
-    """Keeps half messages in memory until they are decided."""
+    """The broker keeps half messages only in memory, so a crash loses them."""
 
     def on_half(self, half: m.Half, sender: Address) -> None:
         if self.db.get(Kept, half.id) is None:
@@ -175,7 +183,7 @@ class HalvesInMemory(Broker):
 
 @mutant("TX2-S11")
 class StoredBeforeItIs(Broker):
-    """Says HalfStored, and stores."""
+    """The broker replies HalfStored before it stores the half message."""
 
     def on_half(self, half: m.Half, sender: Address) -> None:
         self.send(sender, m.HalfStored(half.id))
@@ -184,7 +192,7 @@ class StoredBeforeItIs(Broker):
 
 @mutant("TX2-S11")
 class DeliversHalves(Broker):
-    """Delivers a message when it has been half for long: its seller will have committed by now."""
+    """The broker delivers an undecided message after a timeout, although the sale may have rolled back."""
 
     def on_check_up(self, timer: CheckUp) -> None:
         super().on_check_up(timer)
@@ -198,7 +206,7 @@ class DeliversHalves(Broker):
     source="RocketMQ: a message is given up after transactionCheckMax questions, 15 by default",
 )
 class GivesUpAsking(Broker):
-    """Asks three times, and rolls back: a seller that is away for a while has sold, and nobody hears of it."""
+    """The broker discards a half message after three unanswered checks, although the sale may have committed."""
 
     asked: dict[int, int]
 
@@ -216,7 +224,7 @@ class GivesUpAsking(Broker):
 
 @mutant("TX2-L6")
 class BrokerStopsAsking(Broker):
-    """Asks three times, and then leaves the message where it is."""
+    """The broker stops checking a half message after three attempts, so it stays undecided."""
 
     asked: dict[int, int]
 
@@ -232,7 +240,7 @@ class BrokerStopsAsking(Broker):
 
 @mutant("TX2-L6")
 class BrokerNeverAsks(Broker):
-    """Waits for decisions, and never asks for one."""
+    """The broker never sends Check, so a message stays undecided if its Decide is lost."""
 
     def on_check_up(self, timer: CheckUp) -> None:
         pass
@@ -240,7 +248,7 @@ class BrokerNeverAsks(Broker):
 
 @mutant("TX2-L6")
 class AsksOnlyTheNew(Broker):
-    """Asks about what it has heard of in this life: half messages of an earlier one stay half."""
+    """The broker does not check the half messages that it recovers after a restart."""
 
     def on_start(self) -> None:
         self.db = open_database(self.disk, Kept)
@@ -251,7 +259,9 @@ class AsksOnlyTheNew(Broker):
 
 @mutant("TX2-L6", kind="cost")
 class AsksAboutWhatIsGone(Broker):
-    """Deletes what is Taken, also where its half message has come again: its timer is left, and asks for ever."""
+    """The broker deletes a message on Taken but leaves the timer that a duplicate Half had set, so it sends Check
+    forever.
+    """
 
     def on_taken(self, taken: m.Taken) -> None:
         kept = self.db.get(Kept, taken.id)
@@ -262,7 +272,7 @@ class AsksAboutWhatIsGone(Broker):
 
 @mutant("TX2-S11")
 class NotYetIsNo(Broker):
-    """Takes "still running" for a no."""
+    """The broker treats StillRunning as a rollback."""
 
     def on_still_running(self, running: m.StillRunning) -> None:
         self.on_decide(m.Decide(running.id, False))
@@ -270,7 +280,7 @@ class NotYetIsNo(Broker):
 
 @mutant("TX2-S11")
 class DeliversOnce(Broker):
-    """Delivers a message once, and takes it for delivered."""
+    """The broker sends Deliver once and assumes that it arrived."""
 
     def on_deliver_again(self, timer: DeliverAgain) -> None:
         kept = self.db.get(Kept, timer.id)
@@ -282,7 +292,7 @@ class DeliversOnce(Broker):
 
 @mutant("TX2-S11")
 class ReadyInMemory(Broker):
-    """Deletes the half message when it is decided, and delivers from memory."""
+    """The broker deletes a committed message from disk before it is delivered, so a crash loses it."""
 
     def on_decide(self, decide: m.Decide) -> None:
         kept = self.db.get(Kept, decide.id)
@@ -297,7 +307,7 @@ class ReadyInMemory(Broker):
 
 @mutant("TX2-S11")
 class GivesUpDelivering(Broker):
-    """Delivers five times: a consumer that is away for a while never gets the message."""
+    """The broker stops after five delivery attempts, so a consumer that is down for longer never gets the message."""
 
     tries: dict[int, int]
 
@@ -316,7 +326,7 @@ class GivesUpDelivering(Broker):
 
 @mutant("TX2-S11")
 class StoredWhenFull(Broker):
-    """Catches that the disk is full, and says HalfStored: the sale goes on, and its message is nowhere."""
+    """The broker catches DiskFull and replies HalfStored without having stored the message."""
 
     def on_half(self, half: m.Half, sender: Address) -> None:
         try:
@@ -330,7 +340,7 @@ SELLER, BROKER = "txmsg_seller:Seller", "txmsg_broker:Broker"
 
 @mutant("TX2-L6")
 class OneCheckUpForAll(Broker):
-    """One timer for all half messages, which each new one moves: while sales keep coming, it asks about none."""
+    """The broker resets one shared check timer on every half message, so under steady load it never sends Check."""
 
     def on_half(self, half: m.Half, sender: Address) -> None:
         is_new = self.db.get(Kept, half.id) is None
@@ -349,7 +359,7 @@ class OneCheckUpForAll(Broker):
 
 @mutant("TX2-S11")
 class DropsDeadLetters(Broker):
-    """Delivers a message fifty times, and then drops it: a consumer may be away for longer."""
+    """The broker drops a message after fifty delivery attempts, although the consumer can be down for longer."""
 
     said: dict[int, int]
 

@@ -23,7 +23,9 @@ mutant = Mutants("E3")
 
 @mutant("TX2-S12")
 class PaysInMemoryWhenFull(Initiator):
-    """Where the disk is full it takes the money in memory: the next life has it back, and the goods are gone."""
+    """When its disk is full, the initiator debits the buyer only in memory, so a crash undoes the debit of a
+    successful payment.
+    """
 
     def on_start(self) -> None:
         super().on_start()
@@ -32,7 +34,9 @@ class PaysInMemoryWhenFull(Initiator):
 
 @mutant("TX2-S12")
 class DecisionBeside(Initiator):
-    """Takes the money in one local transaction, and notes the decision in a second one."""
+    """The initiator debits the buyer and then stores the decision in a second transaction, so a crash can separate
+    them.
+    """
 
     def commit_locally(self, payment: int) -> None:
         activity = self.activity(payment)
@@ -50,7 +54,9 @@ class DecisionBeside(Initiator):
 
 @mutant("TX2-S12")
 class DecisionFirst(Initiator):
-    """Notes the decision in one local transaction, and takes the money in a second one."""
+    """The initiator stores the decision and then debits the buyer in a second transaction, so a crash can separate
+    them.
+    """
 
     def commit_locally(self, payment: int) -> None:
         activity = self.activity(payment)
@@ -68,7 +74,7 @@ class DecisionFirst(Initiator):
 
 @mutant("TX2-S12")
 class LooksOnce(Initiator):
-    """Looks at the balance when it is asked, and not when it takes the money."""
+    """The initiator checks the balance when a payment arrives, but not again when it debits the buyer."""
 
     def commit_locally(self, payment: int) -> None:
         activity = self.activity(payment)
@@ -82,7 +88,7 @@ class LooksOnce(Initiator):
 
 @mutant("TX2-L2")
 class KeepsTheLastCoinUnpaid(Initiator):
-    """Wants more than nothing to be left: nobody can pay with all that he has."""
+    """The initiator refuses a payment of the buyer's whole balance."""
 
     def objection(self, op: Pay) -> str:
         buyer = self.db.get(Account, op.buyer)
@@ -93,7 +99,9 @@ class KeepsTheLastCoinUnpaid(Initiator):
 
 @mutant("TX2-S12")
 class AnyPaymentOfThatId(Initiator):
-    """Recognises a payment by its id: another one under the same id is answered Ok, and never happens."""
+    """The initiator compares only a payment's ID, so a different payment with a known ID returns Ok but is never
+    executed.
+    """
 
     def on_pay(self, op: Pay, ticket: Ticket) -> None:
         activity = self.db.get(Activity, op.id)
@@ -104,7 +112,9 @@ class AnyPaymentOfThatId(Initiator):
 
 @mutant("TX2-L2")
 class BegunInMemory(Initiator):
-    """Stores an activity with its decision: one that dies in phase 1 leaves branches that nobody cancels."""
+    """The initiator stores a payment only when it decides, so after a crash in phase 1 the tried branches are never
+    canceled.
+    """
 
     def on_pay(self, op: Pay, ticket: Ticket) -> None:
         if self.db.get(Activity, op.id) is not None or self.objection(op):
@@ -120,7 +130,7 @@ class BegunInMemory(Initiator):
 
 @mutant("TX2-S12")
 class CommitsTheUndecided(Initiator):
-    """After a restart takes what it finds begun for committed."""
+    """After a restart, the initiator treats undecided payments as committed."""
 
     def cancel(self, activity: Activity, reason: str) -> None:
         if "started again" in reason:
@@ -133,7 +143,7 @@ class CommitsTheUndecided(Initiator):
 
 @mutant("TX2-L2")
 class ForgetsTheBacklog(Initiator):
-    """Keeps the work of phase 2 in memory: a restart takes it."""
+    """The initiator keeps its phase 2 backlog only in memory, so a restart loses it."""
 
     def on_start(self) -> None:
         super().on_start()
@@ -144,7 +154,7 @@ class ForgetsTheBacklog(Initiator):
 
 @mutant("TX2-L2")
 class CommitsTheFirst(Initiator):
-    """Commits when the first bank has said Tried."""
+    """The initiator commits as soon as the first bank replies Tried."""
 
     def on_tried(self, tried: Tried) -> None:
         if tried.xid in self.trying:
@@ -153,7 +163,7 @@ class CommitsTheFirst(Initiator):
 
 @mutant("TX2-S12")
 class AnswersTheBuyerFirst(Initiator):
-    """Answers the buyer when all are tried, and then looks whether there is enough money."""
+    """The initiator replies Ok once all branches are tried, before it checks the buyer's balance."""
 
     def commit_locally(self, payment: int) -> None:
         for ticket in self.asking.pop(payment, ()):
@@ -163,7 +173,7 @@ class AnswersTheBuyerFirst(Initiator):
 
 @mutant("TX2-L2", kind="cost")
 class Synchronous(Initiator):
-    """Answers when phase 2 is over: at a peak that is after the peak."""
+    """The initiator replies only after phase 2, so payments during a peak wait until the peak ends."""
 
     def answer(self, activity: Activity) -> None:
         if activity.is_over or activity.state == "cancelled":
@@ -176,7 +186,7 @@ class Synchronous(Initiator):
 
 @mutant("TX2-L2", kind="cost")
 class NeverDefers(Initiator):
-    """Does phase 2 at a peak like at any other time."""
+    """The initiator does not pause phase 2 during a peak."""
 
     @property
     def is_peak(self) -> bool:
@@ -185,7 +195,7 @@ class NeverDefers(Initiator):
 
 @mutant("TX2-L2", kind="cost")
 class PeakInMemory(Initiator):
-    """Forgets at a restart that it is a peak."""
+    """The initiator keeps the peak flag only in memory, so it resumes phase 2 after a restart."""
 
     peak: bool
 
@@ -204,7 +214,7 @@ class PeakInMemory(Initiator):
 
 @mutant("TX2-L2")
 class PeakForEver(Initiator):
-    """Puts its job off at a peak, and does not set it again."""
+    """The initiator stops its phase 2 job during a peak and never restarts it."""
 
     def on_phase_two(self, timer: PhaseTwo) -> None:
         if not self.is_peak:
@@ -213,7 +223,7 @@ class PeakForEver(Initiator):
 
 @mutant("TX2-L2")
 class PutsItOff(Initiator):
-    """Sets the job's timer with every payment, and so moves it: while payments keep coming, it never fires."""
+    """The initiator resets its phase 2 timer on every payment, so under steady load the timer never fires."""
 
     def begin_phase_two(self, activity: Activity) -> None:
         super().begin_phase_two(activity)
@@ -222,7 +232,7 @@ class PutsItOff(Initiator):
 
 @mutant("TX2-L2", kind="cost")
 class FloodsTheBanks(Initiator):
-    """Says the whole backlog at once when the peak is over."""
+    """The initiator sends its whole phase 2 backlog in one burst when a peak ends."""
 
     def on_phase_two(self, timer: PhaseTwo) -> None:
         if not self.is_peak:
@@ -237,7 +247,7 @@ class FloodsTheBanks(Initiator):
 
 @mutant("TX2-L2")
 class OldestFirst(Initiator):
-    """Says the oldest again and again until they are confirmed: those of a bank that is away hold up all others."""
+    """The initiator always retries the oldest branches first, so one unavailable bank blocks all others."""
 
     def on_phase_two(self, timer: PhaseTwo) -> None:
         if not self.is_peak:
@@ -249,7 +259,7 @@ class OldestFirst(Initiator):
 
 @mutant("TX2-L2")
 class ConfirmsOnce(Initiator):
-    """Says Confirm once, and takes it for done."""
+    """The initiator sends Confirm once and assumes that it arrived."""
 
     def say(self, activity: Activity, branch: int) -> None:
         super().say(activity, branch)
@@ -259,7 +269,7 @@ class ConfirmsOnce(Initiator):
 
 @mutant("TX2-S12")
 class CancelsWhatIsPaid(Initiator):
-    """Cancels a committed payment whose bank does not confirm."""
+    """The initiator cancels a committed payment when a bank does not acknowledge Confirm."""
 
     tries: dict[tuple[int, int], int]
 
@@ -277,7 +287,7 @@ class CancelsWhatIsPaid(Initiator):
 
 @mutant("TX2-L2")
 class OneAnswerForAll(Initiator):
-    """Takes a payment for over when its first branch is confirmed."""
+    """The initiator marks a payment as finished when its first branch is confirmed."""
 
     def on_confirmed(self, confirmed: Confirmed) -> None:
         activity = self.activity(confirmed.xid)
@@ -287,7 +297,7 @@ class OneAnswerForAll(Initiator):
 
 @mutant("TX2-L2", kind="cost")
 class WaitsForTheBacklog(Initiator):
-    """Takes a new payment when the backlog is empty, to be fair to the old ones."""
+    """The initiator accepts a new payment only when its phase 2 backlog is empty."""
 
     queue: list[tuple[Pay, Ticket]]
 
@@ -311,7 +321,7 @@ class WaitsForTheBacklog(Initiator):
 
 @mutant("TX2-L2")
 class NoPatience(Initiator):
-    """Waits for every Try, however long."""
+    """The initiator waits for replies to Try without a timeout."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         pass
@@ -323,7 +333,7 @@ class NoPatience(Initiator):
 
 @mutant("TX2-L2")
 class WaitsForTheBank(Initiator):
-    """Asks a bank until it answers: the buyer stands there for as long as that one is away."""
+    """The initiator resends Try without a timeout, so the buyer waits for as long as a bank is down."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         pass
@@ -331,7 +341,7 @@ class WaitsForTheBank(Initiator):
 
 @mutant("TX2-L2")
 class DeafToRefusals(Initiator):
-    """Counts who says Tried, and waits for the others until its patience ends: also for those that have refused."""
+    """The initiator ignores Refused, so a refused payment fails only after the timeout."""
 
     def on_refused(self, refused: Refused) -> None:
         pass
@@ -339,7 +349,9 @@ class DeafToRefusals(Initiator):
 
 @mutant("TX2-L2", kind="cost")
 class PeakBeforeItIsStored(Initiator):
-    """Says that the peak has begun, and stores it: a crash between them, and the banks are flooded."""
+    """The initiator acknowledges the start of a peak before it stores the flag, so after a crash it can run phase 2
+    during the peak.
+    """
 
     def on_set_peak(self, op: SetPeak, ticket: Ticket) -> None:
         self.finish(ticket, Ok())
@@ -348,7 +360,7 @@ class PeakBeforeItIsStored(Initiator):
 
 @mutant("TX2-L2")
 class SilentAboutTheFailed(Initiator):
-    """A payment that has failed is asked for again, and gets no answer: only a paid one is looked up."""
+    """The initiator does not reply to a repeated request for a failed payment."""
 
     def answer(self, activity: Activity) -> None:
         stored = self.activity(activity.id)
@@ -358,7 +370,7 @@ class SilentAboutTheFailed(Initiator):
 
 @mutant("TX2-S12")
 class SharesBelowNothing(Initiator):
-    """Checks only that there is money enough: a share below nothing is money from the seller."""
+    """The initiator does not validate shares, so a negative share takes money from a seller."""
 
     def objection(self, op: Pay) -> str:
         reason = super().objection(op)
@@ -367,7 +379,7 @@ class SharesBelowNothing(Initiator):
 
 @mutant("TX2-L2")
 class CancelsInMemory(Initiator):
-    """Answers Fail and leaves the branches to themselves, until a restart finds them begun."""
+    """The initiator does not cancel the branches of a failed payment until its next restart."""
 
     def cancel(self, activity: Activity, reason: str) -> None:
         self.trying.pop(activity.id, None)
@@ -377,7 +389,9 @@ class CancelsInMemory(Initiator):
 
 @mutant("TX2-L2")
 class OnePaymentOfABuyer(Initiator):
-    """Refuses a buyer who pays while another payment of his is under way, though he has money for both."""
+    """The initiator refuses a payment while the same buyer has another one in flight, even if the balance covers
+    both.
+    """
 
     def objection(self, op: Pay) -> str:
         is_busy = any(self.activity(other).buyer == op.buyer for other in self.trying)
@@ -386,7 +400,7 @@ class OnePaymentOfABuyer(Initiator):
 
 @mutant("TX2-S12")
 class ComparesTotals(Initiator):
-    """Takes a payment for a repetition where buyer and total are the same, whoever is to get the money."""
+    """The initiator treats a payment with a known ID, buyer and total as a retry, even if its shares differ."""
 
     def on_pay(self, op: Pay, ticket: Ticket) -> None:
         known = self.db.get(Activity, op.id)

@@ -22,7 +22,7 @@ mutant = Mutants("B")
 
 @mutant("DB-S1")
 class DoesItAtOnce(SqliteStore):
-    """Changes the balances when it prepares, since it will have to anyway."""
+    """The store updates the balances in ``prepare`` instead of ``commit``."""
 
     def prepare(self, txn: Txn, changes: tuple[Change, ...]) -> None:
         super().prepare(txn, changes)
@@ -35,7 +35,9 @@ class DoesItAtOnce(SqliteStore):
 
 @mutant("DB-S1")
 class InTwoSteps(SqliteStore):
-    """Commits in two local transactions: balances, and then the rows. Killed in between, it is done and in doubt."""
+    """The store updates the balances and deletes the prepared rows in separate SQLite transactions, so a kill can
+    leave a transaction both applied and in doubt.
+    """
 
     def commit(self, txn: Txn) -> None:
         if txn in self.forced() or txn not in [doubt.txn for doubt in self.recover()]:
@@ -52,7 +54,7 @@ class InTwoSteps(SqliteStore):
 
 @mutant("DB-S1")
 class RowByRow(SqliteStore):
-    """Prepares row by row, each its own transaction: half of a promise is still a promise, after a kill."""
+    """The store prepares each row in its own SQLite transaction, so a kill can leave a transaction partly prepared."""
 
     def prepare(self, txn: Txn, changes: tuple[Change, ...]) -> None:
         for change in changes:
@@ -61,7 +63,9 @@ class RowByRow(SqliteStore):
 
 @mutant("DB-S1")
 class ForcesInTwoSteps(SqliteStore):
-    """Ends what is forced, and then notes that it was forced: killed in between, nobody knows any more."""
+    """The store applies a forced outcome and records it in separate SQLite transactions, so a kill can lose the
+    record.
+    """
 
     def force(self, txn: Txn, commit: bool) -> None:
         with self.local() as db:
@@ -72,7 +76,7 @@ class ForcesInTwoSteps(SqliteStore):
 
 @mutant("DB-S1")
 class ForgetsTheWay(SqliteStore):
-    """Says that it was forced, and not how. What was forced to abort is taken for committed, and never reported."""
+    """The store records that a transaction was forced but not the outcome, so a forced abort looks like a commit."""
 
     def end(self, db: sqlite3.Connection, txn: Txn, commit: bool) -> None:
         try:
@@ -83,7 +87,7 @@ class ForgetsTheWay(SqliteStore):
 
 @mutant("DB-S1")
 class ForcedOnceMore(SqliteStore):
-    """Lets a person end what a person has ended: the second time it is done the other way."""
+    """The store allows ``force`` on a transaction that was already forced, which can reverse its outcome."""
 
     def force(self, txn: Txn, commit: bool) -> None:
         with self.local() as db:
@@ -97,7 +101,7 @@ class ForcedOnceMore(SqliteStore):
 
 @mutant("DB-S1")
 class EndsThemAll(SqliteStore):
-    """Empties its table when something has ended: it has only ever seen one in doubt at a time."""
+    """The store deletes the rows of all prepared transactions when one of them ends."""
 
     def end(self, db: sqlite3.Connection, txn: Txn, commit: bool) -> None:
         super().end(db, txn, commit)
@@ -106,7 +110,7 @@ class EndsThemAll(SqliteStore):
 
 @mutant("DB-S1")
 class ForgetsThemAll(SqliteStore):
-    """Told to forget one that was forced, it forgets them all: nobody hears of the others."""
+    """The store's ``forget`` removes all forced transactions instead of one."""
 
     def forget(self, txn: Txn) -> None:
         with self.local() as db:
@@ -115,7 +119,9 @@ class ForgetsThemAll(SqliteStore):
 
 @mutant("DB-S1")
 class OpensByHalves(SqliteStore):
-    """Makes its tables, and then, if there were none, the accounts: killed in between, it never has any."""
+    """The store creates its tables and its accounts in separate steps, so a kill in between leaves it without
+    accounts forever.
+    """
 
     def open(self, accounts: tuple[tuple[str, int], ...]) -> None:
         with self.local() as db:
@@ -129,7 +135,9 @@ class OpensByHalves(SqliteStore):
 
 @mutant("DB-S1")
 class KnowsFullOnly(SqliteStore):
-    """Says of a database that is full that it has failed. Of one that is gone it passes on what SQLite says."""
+    """The store raises ``DatabaseFailed`` for a full database, but lets SQLite's own exception escape for a missing
+    file.
+    """
 
     @contextmanager
     def local(self) -> Iterator[sqlite3.Connection]:
@@ -145,7 +153,7 @@ class KnowsFullOnly(SqliteStore):
 
 @mutant("DB-S1")
 class ReadsThemAll(SqliteStore):
-    """Hands out every account, whichever was asked for: who counts them takes one that there is not for another."""
+    """The store's ``read`` returns all accounts instead of the requested ones."""
 
     def read(self, accounts: tuple[str, ...]) -> dict[str, Seen]:
         with self.local() as db:
@@ -155,7 +163,7 @@ class ReadsThemAll(SqliteStore):
 
 @mutant("DB-S1")
 class CommitsAnything(SqliteStore):
-    """Commits what it has never heard of, without a word."""
+    """The store's ``commit`` returns normally for an unknown transaction instead of raising ``UnknownTransaction``."""
 
     def end(self, db: sqlite3.Connection, txn: Txn, commit: bool) -> None:
         with suppress(UnknownTransaction):
@@ -164,7 +172,7 @@ class CommitsAnything(SqliteStore):
 
 @mutant("DB-S1")
 class SaysYesWhenFull(SqliteStore):
-    """Takes a database that is full for one that is slow, and says nothing: yes is said, and there is no promise."""
+    """The store ignores a full database, so the gateway votes yes on a transaction that was not prepared."""
 
     def prepare(self, txn: Txn, changes: tuple[Change, ...]) -> None:
         with suppress(DatabaseFailed):
@@ -173,7 +181,7 @@ class SaysYesWhenFull(SqliteStore):
 
 @mutant("DB-S1")
 class HalfWhenFull(SqliteStore):
-    """Commits in ``finally``, so that it is never forgotten: also what a full database has cut short."""
+    """The store commits in a ``finally`` block, so it also commits the partial changes of a call that failed."""
 
     @contextmanager
     def local(self) -> Iterator[sqlite3.Connection]:
@@ -190,8 +198,7 @@ class HalfWhenFull(SqliteStore):
 
 @mutant("DB-S1")
 class JournalInMemory(SqliteStore):
-    """Four times as fast, says a page about tuning: no journal on disk, no syncs. Killed while it commits, it is
-    damaged."""
+    """The store turns off SQLite's on-disk journal and syncs, so a crash during a commit can corrupt the database."""
 
     @contextmanager
     def local(self) -> Iterator[sqlite3.Connection]:
@@ -205,7 +212,7 @@ class JournalInMemory(SqliteStore):
 
 @mutant("DB-S1")
 class StartsOver(SqliteStore):
-    """Opening sets the accounts to their opening balances."""
+    """The store's ``open`` resets existing accounts to their opening balances."""
 
     def open(self, accounts: tuple[tuple[str, int], ...]) -> None:
         super().open(accounts)
@@ -215,7 +222,7 @@ class StartsOver(SqliteStore):
 
 @mutant("DB-S1")
 class OneDigit(SqliteStore):
-    """Lists what is in doubt by the beginnings of names: 1.1 and 1.10 are the same to it."""
+    """The store matches transaction IDs by prefix, so it confuses 1.1 with 1.10."""
 
     def recover(self) -> list[InDoubt]:
         return [InDoubt(Txn(d.txn.coordinator, 1, 1), d.changes) for d in super().recover()]
@@ -223,7 +230,7 @@ class OneDigit(SqliteStore):
 
 @mutant("DB-S1")
 class ConnectsOutsideItsTry(SqliteStore):
-    """Expects trouble of its statements only. Where the file is gone, it is ``connect`` that raises."""
+    """The store handles errors from statements but not from ``connect``, which fails when the file is missing."""
 
     @contextmanager
     def local(self) -> Iterator[sqlite3.Connection]:
@@ -234,7 +241,7 @@ class ConnectsOutsideItsTry(SqliteStore):
 
 @mutant("DB-S1")
 class ForgetsTheOlderToo(SqliteStore):
-    """Takes ``forget`` for a horizon: an older transaction goes with it, and its report may not be noted yet."""
+    """The store's ``forget`` also removes older forced transactions, whose reports may still be unacknowledged."""
 
     def forget(self, txn: Txn) -> None:
         with self.local() as db:
@@ -243,7 +250,9 @@ class ForgetsTheOlderToo(SqliteStore):
 
 @mutant("DB-S1")
 class SwallowsOtherErrors(SqliteStore):
-    """Says that it is full or gone, and swallows other errors: in a file without tables it promises, with no row."""
+    """The store ignores SQLite errors other than a full or missing database, so ``prepare`` appears to succeed on a
+    file without tables.
+    """
 
     @contextmanager
     def local(self) -> Iterator[sqlite3.Connection]:
@@ -253,7 +262,9 @@ class SwallowsOtherErrors(SqliteStore):
 
 @mutant("DB-S1")
 class RecoversNothingWhenGone(SqliteStore):
-    """Where it cannot read its table, nothing is in doubt: the gateway starts without its locks, and asks nobody."""
+    """The store's ``recover`` returns nothing when it cannot read its table, so the gateway starts without its
+    in-doubt transactions.
+    """
 
     def recover(self) -> list[InDoubt]:
         try:

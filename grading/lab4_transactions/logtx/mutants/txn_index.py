@@ -23,7 +23,7 @@ Read = tuple[list[Record], int]
 
 @mutant("TX-S6", source="KIP-890")
 class TakesTheOld(TransactionIndex):
-    """Does not compare epochs: a batch that was under way for long opens its transaction again, for ever."""
+    """The index does not compare epochs, so a delayed batch reopens a finished transaction, which then never ends."""
 
     def verdict(self, batch: Batch) -> str:
         found = super().verdict(batch)
@@ -33,7 +33,7 @@ class TakesTheOld(TransactionIndex):
 
 @mutant("TX-S6", source="KIP-890")
 class MarkerIsNoNews(TransactionIndex):
-    """A marker ends the transaction, and the next epoch is not noted: a late batch of this one gets in."""
+    """The index does not record a marker's epoch, so it accepts a late batch of the finished transaction."""
 
     def apply(self, batch: Batch) -> None:
         known = self.known.get(batch.producer.id) if batch.producer else None
@@ -45,8 +45,7 @@ class MarkerIsNoNews(TransactionIndex):
 
 @mutant("TX-S6", kind="liveness", code="m5", source="KAFKA-19999")
 class RefusesTheMarkerAgain(TransactionIndex):
-    """Takes a marker only if its epoch is greater than all: said again, it is refused, and the coordinator says it
-    for ever."""
+    """The index rejects a duplicate marker as stale, so the coordinator resends it forever."""
 
     def verdict(self, batch: Batch) -> str:
         found = super().verdict(batch)
@@ -55,7 +54,7 @@ class RefusesTheMarkerAgain(TransactionIndex):
 
 @mutant("TX-S6", kind="cost")
 class WritesTheMarkerAgain(TransactionIndex):
-    """Appends a marker as often as it is said."""
+    """The index accepts every duplicate marker, so the partition appends it again."""
 
     def verdict(self, batch: Batch) -> str:
         found = super().verdict(batch)
@@ -64,7 +63,9 @@ class WritesTheMarkerAgain(TransactionIndex):
 
 @mutant("TX-S6", kind="liveness")
 class MarkerNeedsData(TransactionIndex):
-    """Ignores a marker of a transaction of which nothing has arrived. What arrives later hangs."""
+    """The index ignores a marker for a transaction without batches, so a late batch opens a transaction that never
+    ends.
+    """
 
     def verdict(self, batch: Batch) -> str:
         if batch.control and batch.producer is not None:
@@ -76,7 +77,7 @@ class MarkerNeedsData(TransactionIndex):
 
 @mutant("TX-S6")
 class AnyMarkerEndsIt(TransactionIndex):
-    """Any marker of a producer id ends what is open: one of the past, come late, ends the next transaction."""
+    """The index accepts a marker with any epoch, so a late marker ends the producer's next transaction."""
 
     def verdict(self, batch: Batch) -> str:
         if batch.control and batch.producer is not None:
@@ -88,7 +89,9 @@ class AnyMarkerEndsIt(TransactionIndex):
 
 @mutant("TX-S6", kind="liveness")
 class CountsOn(TransactionIndex):
-    """Sequences go on from epoch to epoch: the next transaction's first batch is a duplicate, or out of order."""
+    """The index does not reset the sequence number in a new epoch, so it rejects the next transaction's first
+    batch.
+    """
 
     def apply(self, batch: Batch) -> None:
         known = self.known.get(batch.producer.id) if batch.producer else None
@@ -102,7 +105,7 @@ class CountsOn(TransactionIndex):
 
 @mutant("TX-S6", source="KIP-98")
 class TakesAnySequence(TransactionIndex):
-    """Takes whatever sequence comes: a retry stands there twice, and a gap is not noticed."""
+    """The index does not check sequence numbers, so it accepts duplicates and gaps."""
 
     def verdict(self, batch: Batch) -> str:
         if batch.producer is None or batch.control:
@@ -113,7 +116,7 @@ class TakesAnySequence(TransactionIndex):
 
 @mutant("TX-S6", code="m4", source="KAFKA-9144")
 class OutOfSight(TransactionIndex):
-    """Forgets a producer by the age of its last data; its marker, written a moment ago, does not count."""
+    """The index expires a producer by the age of its last data batch, even if it has a recent marker."""
 
     def apply(self, batch: Batch) -> None:
         known = self.known.get(batch.producer.id) if batch.producer else None
@@ -125,7 +128,7 @@ class OutOfSight(TransactionIndex):
 
 @mutant("TX-S6")
 class ForgetsTheOpen(TransactionIndex):
-    """Forgets a producer by age, though its transaction is open: the LSO jumps over it."""
+    """The index expires a producer with an open transaction, so the last stable offset moves past that transaction."""
 
     def expire(self, before: int) -> None:
         for name, known in list(self.known.items()):
@@ -135,7 +138,7 @@ class ForgetsTheOpen(TransactionIndex):
 
 @mutant("TX-S6", kind="cost")
 class NeverForgetsProducers(TransactionIndex):
-    """Keeps every producer id that ever was."""
+    """The index never expires idle producers."""
 
     def expire(self, before: int) -> None:
         pass
@@ -143,7 +146,7 @@ class NeverForgetsProducers(TransactionIndex):
 
 @mutant("TX-S2")
 class ForgetsWhatWasAborted(TransactionIndex):
-    """Forgets an expired producer's aborted transactions too: whoever reads from the beginning gets them."""
+    """The index drops an expired producer's aborted transactions, so consumers read their records."""
 
     def expire(self, before: int) -> None:
         super().expire(before)
@@ -155,7 +158,9 @@ class ForgetsWhatWasAborted(TransactionIndex):
 
 @mutant("TX-S2")
 class AbortedFromHereOn(TransactionIndex):
-    """Lists aborted transactions that begin in the piece: one that began before it is handed out."""
+    """The index lists only aborted transactions that start in the fetched range, so consumers read those that
+    started earlier.
+    """
 
     def aborted(self, start: int, end: int) -> tuple[Aborted, ...]:
         return tuple(a for a in super().aborted(start, end) if a.first_offset >= start)
@@ -163,7 +168,7 @@ class AbortedFromHereOn(TransactionIndex):
 
 @mutant("TX-S2")
 class AbortedByTheirMarkers(TransactionIndex):
-    """Lists aborted transactions in the order in which they were aborted."""
+    """The index sorts aborted transactions by their markers instead of by their first offsets."""
 
     def aborted(self, start: int, end: int) -> tuple[Aborted, ...]:
         return tuple(
@@ -175,7 +180,9 @@ class AbortedByTheirMarkers(TransactionIndex):
 
 @mutant("TX-S2")
 class AbortedUpToHere(TransactionIndex):
-    """Lists aborted transactions whose marker is in the piece: one that goes on behind it is handed out."""
+    """The index lists only aborted transactions whose marker is in the fetched range, so consumers read those that
+    end later.
+    """
 
     def aborted(self, start: int, end: int) -> tuple[Aborted, ...]:
         found = {(e.producer_id, e.first) for e in self.ended if e.marker < end}
@@ -188,7 +195,7 @@ class AbortedUpToHere(TransactionIndex):
 
 @mutant("TX-L4", kind="safety", source="KIP-98")
 class StableIsCommitted(TransactionIndex):
-    """The LSO is the high watermark: readers see what is not decided."""
+    """The index returns the high watermark as the last stable offset, so consumers read undecided records."""
 
     def last_stable_offset(self, high_watermark: int) -> int:
         return high_watermark
@@ -196,7 +203,7 @@ class StableIsCommitted(TransactionIndex):
 
 @mutant("TX-L4", kind="safety")
 class StableAtTheNewest(TransactionIndex):
-    """The LSO is where the newest open transaction begins, not the oldest."""
+    """The index computes the last stable offset from the newest open transaction instead of the oldest."""
 
     def last_stable_offset(self, high_watermark: int) -> int:
         opened = [k.first for k in self.known.values() if k.first is not None]
@@ -205,7 +212,9 @@ class StableAtTheNewest(TransactionIndex):
 
 @mutant("TX-L4", kind="safety")
 class BelievesAnyMarker(TransactionIndex):
-    """A marker counts before it is replicated: a leader change takes it back, and readers have seen the rest."""
+    """The index counts a marker that is not yet below the high watermark, although a leader change could still
+    remove it.
+    """
 
     def last_stable_offset(self, high_watermark: int) -> int:
         opened = [k.first for k in self.known.values() if k.first is not None]
@@ -214,7 +223,9 @@ class BelievesAnyMarker(TransactionIndex):
 
 @mutant("TX-L4")
 class WaitsForItsOwnEpoch(TransactionIndex):
-    """A marker ends a transaction of its own epoch only, and markers bear the next one: nothing ever ends."""
+    """The index ends a transaction only on a marker with the same epoch. Markers carry the next epoch, so no
+    transaction ever ends.
+    """
 
     def apply(self, batch: Batch) -> None:
         known = self.known.get(batch.producer.id) if batch.producer else None
@@ -228,7 +239,7 @@ class WaitsForItsOwnEpoch(TransactionIndex):
 
 @mutant("TX-L4")
 class StableAtTheMarker(TransactionIndex):
-    """The LSO stops at the last marker: what belongs to no transaction, behind it, is not seen."""
+    """The index stops the last stable offset at the last marker, which hides later nontransactional records."""
 
     marker_behind = 0
 
@@ -243,7 +254,7 @@ class StableAtTheMarker(TransactionIndex):
 
 @mutant("TX-S2")
 class KeepsTheLatestEnded(TransactionIndex):
-    """Keeps the last 64 transactions that have ended: a reader that is further behind is handed what was aborted."""
+    """The index keeps only the last 64 finished transactions, so a lagging consumer reads aborted records."""
 
     def apply(self, batch: Batch) -> None:
         super().apply(batch)

@@ -13,7 +13,7 @@ mutant = Mutants("E1")
 
 @mutant("TX2-S7", code="m21")
 class NoDedup(Consumer):
-    """Applies whatever comes: the relay has published, and dies before it has noted that it has."""
+    """The consumer does not deduplicate, so it applies a resent event again."""
 
     def on_publish(self, event: m.Publish, sender: Address) -> None:
         points = self.db.get(m.Points, event.customer) or m.Points(event.customer)
@@ -24,7 +24,7 @@ class NoDedup(Consumer):
 
 @mutant("TX2-S7")
 class DedupInMemory(Consumer):
-    """Knows how far it is until it is started again."""
+    """The consumer keeps its last applied commit number only in memory, so it applies duplicates after a restart."""
 
     reached: int
 
@@ -46,7 +46,9 @@ class DedupInMemory(Consumer):
 
 @mutant("TX2-S7")
 class EffectThenPosition(Consumer):
-    """Two local transactions, the effect first: a crash between them, and it has its effect again."""
+    """The consumer stores an event's effect and then its commit number in a second transaction, so a crash in
+    between applies the event twice.
+    """
 
     def on_publish(self, event: m.Publish, sender: Address) -> None:
         if event.commit == self.position + 1:
@@ -58,7 +60,9 @@ class EffectThenPosition(Consumer):
 
 @mutant("TX2-S7")
 class PositionThenEffect(Consumer):
-    """Two local transactions, the position first: a crash between them, and it never has its effect."""
+    """The consumer stores an event's commit number and then its effect in a second transaction, so a crash in
+    between loses the event.
+    """
 
     def on_publish(self, event: m.Publish, sender: Address) -> None:
         if event.commit == self.position + 1:
@@ -70,7 +74,9 @@ class PositionThenEffect(Consumer):
 
 @mutant("TX2-S7")
 class ReceivedBeforeItIsStored(Consumer):
-    """Answers first and stores then: the shop has removed what the consumer loses."""
+    """The consumer sends Received before it stores the effect, so a crash loses an event that the outbox has
+    removed.
+    """
 
     def on_publish(self, event: m.Publish, sender: Address) -> None:
         if event.commit == self.position + 1:
@@ -80,7 +86,9 @@ class ReceivedBeforeItIsStored(Consumer):
 
 @mutant("TX2-S7")
 class SkipsTheOvertaken(Consumer):
-    """Takes whatever is newer than what it has: an event that was overtaken is taken for an old one."""
+    """The consumer applies any newer event instead of only the next one, so it discards an overtaken event as a
+    duplicate.
+    """
 
     def on_publish(self, event: m.Publish, sender: Address) -> None:
         if event.commit > self.position:
@@ -91,7 +99,7 @@ class SkipsTheOvertaken(Consumer):
 
 @mutant("TX2-S7")
 class DedupByValue(Consumer):
-    """Recognises a repeat by its being like the last one: not when another came between."""
+    """The consumer compares an event only with the previous one, so it applies older duplicates again."""
 
     last: int
 
@@ -110,7 +118,9 @@ class DedupByValue(Consumer):
 
 @mutant("TX2-L5")
 class SilentAboutTheOld(Consumer):
-    """Does not answer what it has had: whoever lost the answer says it for ever."""
+    """The consumer does not reply to duplicates, so the relay resends an event forever if its acknowledgement was
+    lost.
+    """
 
     def on_publish(self, event: m.Publish, sender: Address) -> None:
         if event.commit == self.position + 1:
@@ -127,7 +137,7 @@ class Seen(Row, frozen=True):
 
 @mutant("TX2-C5")
 class KeepsAllNumbers(Consumer):
-    """A row for each event, for ever."""
+    """The consumer stores a deduplication row for every event and never deletes any."""
 
     def on_start(self) -> None:
         self.db = open_database(self.disk, m.Points | Position | Seen)
@@ -150,7 +160,7 @@ class Had(Row, frozen=True):
 
 @mutant("TX2-C5")
 class KeepsAllInOneRow(Consumer):
-    """One row, as asked for, with all numbers in it: each event writes down all that came before."""
+    """The consumer stores all commit numbers in one row, so each event writes more bytes than the previous one."""
 
     def on_start(self) -> None:
         self.db = open_database(self.disk, m.Points | Position | Had)
@@ -164,7 +174,9 @@ class KeepsAllInOneRow(Consumer):
 
 @mutant("TX2-S7")
 class CreditsInMemoryWhenFull(Consumer):
-    """The disk is full, so it gives the points in memory, and says Received: the outbox lets go what a crash takes."""
+    """When its disk is full, the consumer applies an event only in memory and acknowledges it, so a crash loses the
+    event.
+    """
 
     def on_publish(self, event: m.Publish, sender: Address) -> None:
         try:
@@ -180,7 +192,7 @@ SHOP, CONSUMER = "outbox_relay:Shop", "outbox_consumer:Consumer"
 
 @mutant("TX2-C5")
 class OpensItForEachEvent(Consumer):
-    """Opens its database anew for each event, and so reads all that the events before it have written."""
+    """The consumer reopens its database for every event, so it rereads all earlier writes each time."""
 
     def on_publish(self, event: m.Publish, sender: Address) -> None:
         self.db = open_database(self.disk, m.Points | Position)

@@ -19,7 +19,7 @@ def say(shop: Shop, event: m.Event) -> None:
 
 @mutant("TX2-L5", source="every polling publisher, once")
 class ReadsById(Shop):
-    """Reads by primary key from the greatest id on that it has seen: a transaction that commits late is passed over."""
+    """The relay reads only rows above the largest ID that it has seen, so it skips a transaction that commits late."""
 
     seen: int
 
@@ -36,7 +36,7 @@ class ReadsById(Shop):
 
 @mutant("TX2-S7")
 class RemovesById(Shop):
-    """Reads by id, and removes by id what was received: a late committer goes with the others, unsaid."""
+    """The relay reads and removes rows by ID, so it removes a row that committed late without publishing it."""
 
     def publish(self) -> None:
         for event in self.outbox.by_id(0):
@@ -51,7 +51,9 @@ class RemovesById(Shop):
 
 @mutant("TX2-L5")
 class SortsAPageOfIds(Shop):
-    """Reads a page by id, and sorts it by commit: behind a long backlog the next commit is not on that page."""
+    """The relay reads a page of rows by ID and then sorts it by commit, so with a long backlog the page can miss
+    the next commit.
+    """
 
     def publish(self) -> None:
         page = sorted(self.outbox.by_id(0), key=lambda event: event.commit)
@@ -61,7 +63,7 @@ class SortsAPageOfIds(Shop):
 
 @mutant("TX2-L5")
 class WaitsForGaps(Shop):
-    """Reads by id without leaving one out: it waits for a transaction that was rolled back."""
+    """The relay waits for every gap in the IDs to be filled, so a rolled-back transaction blocks it forever."""
 
     def publish(self) -> None:
         expected = None
@@ -75,7 +77,9 @@ class WaitsForGaps(Shop):
 
 @mutant("TX2-L5")
 class WaitsForTheOldest(Shop):
-    """Publishes nothing beyond the oldest transaction that is still running."""
+    """The relay publishes nothing newer than the oldest running transaction, so one long transaction delays all
+    events.
+    """
 
     def publish(self) -> None:
         oldest = min((row for _, row in self.running.values()), default=10**9)
@@ -87,7 +91,7 @@ class WaitsForTheOldest(Shop):
 
 @mutant("TX2-S7")
 class PublishesWhatIsWritten(Shop):
-    """Publishes when the row is written: who is rolled back afterwards, or dies, has bought nothing."""
+    """The relay publishes an event when its row is written, although the transaction may still roll back."""
 
     def on_order(self, op: m.Order, ticket: Ticket) -> None:
         super().on_order(op, ticket)
@@ -98,7 +102,7 @@ class PublishesWhatIsWritten(Shop):
 
 @mutant("TX2-S7")
 class PublishesThenCommits(Shop):
-    """Publishes first and commits then: a crash between them leaves an event that nothing has caused."""
+    """The relay publishes an event just before the commit, so a crash in between leaves an event without a sale."""
 
     def on_think(self, timer: m.Think) -> None:
         order, row = self.running[timer.ticket]
@@ -110,7 +114,7 @@ class PublishesThenCommits(Shop):
 
 @mutant("TX2-S7")
 class CommitForId(Shop):
-    """Publishes the number of the commit as the row's id, too: whoever looks for that row finds another one."""
+    """The relay publishes the commit number in place of the row's ID."""
 
     def send(self, to: Address, message: Message) -> None:
         if isinstance(message, m.Publish):
@@ -120,7 +124,7 @@ class CommitForId(Shop):
 
 @mutant("TX2-S7")
 class RemovesWhenSaid(Shop):
-    """Removes an event from the outbox when it has sent it."""
+    """The relay removes an event from the outbox when it sends it, without waiting for Received."""
 
     def publish(self) -> None:
         for event in self.outbox.by_commit(0):
@@ -130,7 +134,7 @@ class RemovesWhenSaid(Shop):
 
 @mutant("TX2-S7")
 class RemovesAll(Shop):
-    """Removes everything from the outbox when anything was received."""
+    """The relay empties the whole outbox on any Received message."""
 
     def on_received(self, received: m.Received) -> None:
         if received.commit:
@@ -139,7 +143,7 @@ class RemovesAll(Shop):
 
 @mutant("TX2-L5")
 class SaysEventsOnce(Shop):
-    """Says each event when it is committed, and again only after a restart."""
+    """The relay resends unacknowledged events only after a restart."""
 
     def publish(self) -> None:
         super().publish()
@@ -148,7 +152,9 @@ class SaysEventsOnce(Shop):
 
 @mutant("TX2-L5")
 class OnlyWhenCommitted(Shop):
-    """Looks at the outbox when a transaction commits, and never by itself: what is there at a start waits."""
+    """The relay reads the outbox only when a transaction commits, so rows found at a restart wait for the next
+    commit.
+    """
 
     def on_start(self) -> None:
         super(Shop, self).on_start()
@@ -161,7 +167,7 @@ class OnlyWhenCommitted(Shop):
 
 @mutant("TX2-C5")
 class NeverRemoves(Shop):
-    """Keeps its place in memory, and every row for ever."""
+    """The relay tracks its position in memory and never removes rows from the outbox."""
 
     def on_received(self, received: m.Received) -> None:
         self.said = max(self.said, received.commit)
@@ -178,7 +184,7 @@ class NeverRemoves(Shop):
 
 @mutant("TX2-L5")
 class NewestFirst(Shop):
-    """Publishes the newest event first, and the rest when it was received: the oldest starve."""
+    """The relay publishes the newest event first and waits for its acknowledgement, so older events starve."""
 
     def publish(self) -> None:
         for event in self.outbox.by_commit(0)[-1:]:
@@ -188,7 +194,7 @@ class NewestFirst(Shop):
 
 @mutant("TX2-C5")
 class Floods(Shop):
-    """Says everything that is in the outbox at each commit."""
+    """The relay resends the whole outbox on every commit."""
 
     def after_commit(self) -> None:
         self.said = 0
@@ -197,7 +203,7 @@ class Floods(Shop):
 
 @mutant("TX2-L5")
 class PutsItOffEachTime(Shop):
-    """Sets its timer with every order, and so moves it: while orders keep coming, nothing is said again."""
+    """The relay resets its retry timer on every order, so under steady load it never resends a lost event."""
 
     def publish(self) -> None:
         self.is_due = False
@@ -206,7 +212,7 @@ class PutsItOffEachTime(Shop):
 
 @mutant("TX2-L5")
 class BacksOffWithoutALimit(Shop):
-    """Waits twice as long after each repetition without an answer: when the consumer is back, it sleeps on."""
+    """The relay doubles its retry interval without a limit, so it stays idle long after the consumer has recovered."""
 
     wait: int
 

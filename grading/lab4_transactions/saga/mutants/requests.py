@@ -14,7 +14,9 @@ mutant = Mutants("D")
 
 @mutant("TX2-S9")
 class BeginsUnstored(Orchestrator):
-    """Stores a saga when its first step is done: one that dies before that leaves a step that nobody knows of."""
+    """The orchestrator stores a saga only after its first step is done, so a crash before that loses track of an
+    executed step.
+    """
 
     def move(self, saga: Saga) -> None:
         if saga.at == 0 and saga.is_forward:
@@ -26,7 +28,7 @@ class BeginsUnstored(Orchestrator):
 
 @mutant("TX2-S9")
 class NoLock(Orchestrator):
-    """Runs all sagas side by side."""
+    """The orchestrator runs sagas concurrently even if they have the same subject."""
 
     def is_locked(self, subject: str) -> bool:
         return False
@@ -34,7 +36,7 @@ class NoLock(Orchestrator):
 
 @mutant("TX2-S9")
 class LockInMemory(Orchestrator):
-    """Locks subjects in memory: after a restart all are free, and their sagas go on."""
+    """The orchestrator keeps subject locks only in memory, so after a restart running sagas no longer hold them."""
 
     locked: dict[str, str]
 
@@ -55,7 +57,7 @@ class LockInMemory(Orchestrator):
 
 @mutant("TX2-S9")
 class UnlocksGoingBack(Orchestrator):
-    """Gives up its lock when it turns round."""
+    """The orchestrator releases a saga's subject lock when it starts compensating, instead of when it finishes."""
 
     def is_locked(self, subject: str) -> bool:
         return any(
@@ -66,7 +68,7 @@ class UnlocksGoingBack(Orchestrator):
 
 @mutant("TX2-L8")
 class NeverUnlocks(Orchestrator):
-    """A subject stays locked when its saga has failed."""
+    """The orchestrator never unlocks the subject of a failed saga."""
 
     def is_locked(self, subject: str) -> bool:
         return any(
@@ -77,7 +79,7 @@ class NeverUnlocks(Orchestrator):
 
 @mutant("TX2-L8")
 class OneLockForAll(Orchestrator):
-    """One saga at a time, and one that has failed keeps the others out."""
+    """The orchestrator runs one saga at a time, and a failed saga blocks all later ones."""
 
     def is_locked(self, subject: str) -> bool:
         return any(not (saga.is_over and saga.is_forward) for saga in self.db.all(Saga))
@@ -85,7 +87,7 @@ class OneLockForAll(Orchestrator):
 
 @mutant("TX2-L8")
 class OneSagaAtATime(Orchestrator):
-    """Locks the whole shop, and not the order: a parcel that is late holds up everybody."""
+    """The orchestrator uses one lock for all subjects, so one slow saga delays all others."""
 
     def is_locked(self, subject: str) -> bool:
         return any(not saga.is_over for saga in self.db.all(Saga))
@@ -93,7 +95,7 @@ class OneSagaAtATime(Orchestrator):
 
 @mutant("TX2-S8")
 class RunsItAgain(Orchestrator):
-    """A saga that has ended and is asked for again is begun again, when it had failed."""
+    """The orchestrator runs a failed saga again when the client repeats its request."""
 
     def on_begin(self, begin: Begin, sender: Address) -> None:
         saga = self.db.get(Saga, begin.saga)
@@ -104,7 +106,9 @@ class RunsItAgain(Orchestrator):
 
 @mutant("TX2-S8")
 class AnySagaOfThatName(Orchestrator):
-    """Recognises a saga by its name: another one of that name is answered as if it had been run."""
+    """The orchestrator compares only a saga's name, so a different saga with a known name gets the original's
+    result.
+    """
 
     def on_begin(self, begin: Begin, sender: Address) -> None:
         saga = self.db.get(Saga, begin.saga)
@@ -117,7 +121,7 @@ class AnySagaOfThatName(Orchestrator):
 
 @mutant("TX2-S8")
 class SameSteps(Orchestrator):
-    """Recognises a saga by its name and steps: one about another subject is answered as if it had been run."""
+    """The orchestrator treats a saga with a known name and the same steps as a retry, even if its subject differs."""
 
     def on_begin(self, begin: Begin, sender: Address) -> None:
         saga = self.db.get(Saga, begin.saga)
@@ -128,7 +132,7 @@ class SameSteps(Orchestrator):
 
 @mutant("TX2-S8")
 class AnyPivot(Orchestrator):
-    """Recognises a saga by its name, subject and steps, and takes one with another pivot for the same."""
+    """The orchestrator treats a saga with a known name, subject and steps as a retry, even if its pivot differs."""
 
     def on_begin(self, begin: Begin, sender: Address) -> None:
         saga = self.db.get(Saga, begin.saga)
@@ -137,14 +141,16 @@ class AnyPivot(Orchestrator):
 
 @mutant("TX2-S8", replaces="saga_orchestrator:objection")
 def no_amount_is_too_great(begin: Begin, services: tuple[str, ...]) -> str:
-    """Leaves it to the services to refuse what is beyond the greatest amount: one of them has as much."""
+    """The orchestrator does not reject amounts above ``MAX_AMOUNT``, so a service with enough stock executes the
+    step.
+    """
     least = tuple(structs.replace(step, amount=min(step.amount, 1)) for step in begin.steps)
     return objection(structs.replace(begin, steps=least), services)
 
 
 @mutant("TX2-L8", replaces="saga_orchestrator:objection")
 def the_greatest_is_too_great(begin: Begin, services: tuple[str, ...]) -> str:
-    """Takes the greatest amount that there may be for one that is too great."""
+    """The orchestrator rejects an amount of exactly ``MAX_AMOUNT``."""
     more = tuple(
         structs.replace(step, amount=step.amount + (step.amount > 1)) for step in begin.steps
     )
@@ -153,20 +159,20 @@ def the_greatest_is_too_great(begin: Begin, services: tuple[str, ...]) -> str:
 
 @mutant("TX2-S8", replaces="saga_orchestrator:objection")
 def any_amount(begin: Begin, services: tuple[str, ...]) -> str:
-    """Lets any amount pass: less than nothing is taken, and more is left than there was."""
+    """The orchestrator does not validate amounts, so a negative amount increases a service's stock."""
     reason = objection(begin, services)
     return "" if reason.startswith("an amount") else reason
 
 
 @mutant("TX2-S8", replaces="saga_orchestrator:objection")
 def nothing_is_through(begin: Begin, services: tuple[str, ...]) -> str:
-    """A saga without steps has done them all: it is through, and its name is used up."""
+    """The orchestrator replies Ok to a saga without steps instead of rejecting it."""
     return objection(begin, services) if begin.steps else ""
 
 
 @mutant("TX2-L8")
 class AnswersTheEndOnce(Orchestrator):
-    """Tells the client once how its saga ended; if that is lost, it asks for ever."""
+    """The orchestrator sends a saga's result only once and ignores the client's retries."""
 
     def on_begin(self, begin: Begin, sender: Address) -> None:
         saga = self.db.get(Saga, begin.saga)
@@ -178,7 +184,9 @@ class AnswersTheEndOnce(Orchestrator):
 
 @mutant("TX2-S8")
 class LooksWhenItGetsThere(Orchestrator):
-    """Finds out that there is no such service when it comes to that step, and undoes the steps before."""
+    """The orchestrator notices an unknown service only when it reaches that step, after it has executed the earlier
+    steps.
+    """
 
     def on_begin(self, begin: Begin, sender: Address) -> None:
         known = self.config

@@ -16,7 +16,9 @@ mutant = Mutants("D")
 
 @mutant("TX2-S8")
 class TurnsInMemoryWhenFull(Orchestrator):
-    """Where the disk is full it turns round in memory: the next life goes forward, over what is undone."""
+    """When its disk is full, the orchestrator starts compensating without storing that, so after a restart it goes
+    forward over compensated steps.
+    """
 
     def on_start(self) -> None:
         super().on_start()
@@ -25,7 +27,7 @@ class TurnsInMemoryWhenFull(Orchestrator):
 
 @mutant("TX2-S8", code="m19")
 class UndoesTheDeclined(Orchestrator):
-    """Begins to compensate with the step that failed, which has nothing to give back."""
+    """The orchestrator also compensates the declined step, which was never executed."""
 
     def on_declined(self, declined: Declined) -> None:
         saga = self.standing(declined.saga, declined.step, is_forward=True)
@@ -35,7 +37,7 @@ class UndoesTheDeclined(Orchestrator):
 
 @mutant("TX2-S8", source="workflow-core #191")
 class ForwardOrder(Orchestrator):
-    """Compensates in the order in which the steps were done."""
+    """The orchestrator compensates steps in execution order instead of reverse order."""
 
     def speak(self, saga: Saga) -> None:
         if saga.is_forward or saga.is_over:
@@ -63,7 +65,7 @@ class ForwardOrder(Orchestrator):
 
 @mutant("TX2-S8")
 class UndoesAllAtOnce(Orchestrator):
-    """Compensates all steps in parallel, and does not look at the answers."""
+    """The orchestrator sends all Undo messages concurrently and ignores the replies."""
 
     def go_on(self, saga: Saga) -> None:
         while not saga.is_forward and not saga.is_over:
@@ -76,7 +78,7 @@ class UndoesAllAtOnce(Orchestrator):
 
 @mutant("TX2-S8")
 class NotNowIsUndone(Orchestrator):
-    """A compensation that fails is logged, and skipped."""
+    """The orchestrator skips a compensation that fails instead of retrying it."""
 
     def on_not_now(self, not_now: NotNow) -> None:
         saga = self.standing(not_now.saga, not_now.step, is_forward=False)
@@ -86,7 +88,7 @@ class NotNowIsUndone(Orchestrator):
 
 @mutant("TX2-S8")
 class SparesTheUnknown(Orchestrator):
-    """A step that does not answer counts as not done: its compensation is left out, and it was done."""
+    """The orchestrator does not compensate a step that timed out, although the step may have been executed."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         saga = self.standing(timer.saga, timer.step, is_forward=True)
@@ -97,7 +99,7 @@ class SparesTheUnknown(Orchestrator):
 
 @mutant("TX2-S8")
 class SparesTheLast(Orchestrator):
-    """One too few: the step before the one that failed is not undone."""
+    """The orchestrator starts compensating one step too early, so it skips the step just before the failed one."""
 
     def on_declined(self, declined: Declined) -> None:
         saga = self.standing(declined.saga, declined.step, is_forward=True)
@@ -108,7 +110,7 @@ class SparesTheLast(Orchestrator):
 
 @mutant("TX2-S8")
 class SparesTheFirst(Orchestrator):
-    """Stops at step 1: whoever counts from one forgets step 0."""
+    """The orchestrator stops compensating at step 1, so it never compensates step 0."""
 
     def on_undone(self, undone: Undone) -> None:
         saga = self.standing(undone.saga, undone.step, is_forward=False)
@@ -118,7 +120,7 @@ class SparesTheFirst(Orchestrator):
 
 @mutant("TX2-S8")
 class TurnsInMemory(Orchestrator):
-    """That it goes back is not stored: a restart in the midst of it goes forward again."""
+    """The orchestrator does not store that a saga is compensating, so after a restart it goes forward again."""
 
     def move(self, saga: Saga) -> None:
         if saga.is_forward or saga.is_over:
@@ -130,7 +132,7 @@ class TurnsInMemory(Orchestrator):
 
 @mutant("TX2-S8")
 class StandsInMemory(Orchestrator):
-    """Stores the saga when it begins and when it ends, and nothing between: a restart begins it anew."""
+    """The orchestrator stores a saga only when it starts and ends, so a restart runs it again from the first step."""
 
     def move(self, saga: Saga) -> None:
         if saga.is_over or self.db.get(Saga, saga.name) is None:
@@ -142,7 +144,9 @@ class StandsInMemory(Orchestrator):
 
 @mutant("TX2-S10")
 class ForwardInMemory(Orchestrator):
-    """Stores that a saga begins, turns and ends, and not its steps forward: behind the pivot it begins anew."""
+    """The orchestrator does not store forward progress, so a restart returns to the first step even after the
+    pivot.
+    """
 
     def move(self, saga: Saga) -> None:
         is_known = self.db.get(Saga, saga.name) is not None
@@ -155,7 +159,7 @@ class ForwardInMemory(Orchestrator):
 
 @mutant("TX2-S8")
 class StepAheadOfTheLog(Orchestrator):
-    """Asks for the next step, and then stores that the one before is done."""
+    """The orchestrator sends the next Do before it stores that the previous step is done."""
 
     def move(self, saga: Saga) -> None:
         self.go_on(saga)
@@ -171,7 +175,7 @@ class StepAheadOfTheLog(Orchestrator):
 
 @mutant("TX2-S8")
 class ResumesAtTheNext(Orchestrator):
-    """After a restart goes on behind the step at which it stood: whether that one was done, nobody asks."""
+    """After a restart, the orchestrator skips the current step without knowing whether it was executed."""
 
     def on_start(self) -> None:
         super().on_start()
@@ -182,7 +186,7 @@ class ResumesAtTheNext(Orchestrator):
 
 @mutant("TX2-L8")
 class AbandonsWhatItFinds(Orchestrator):
-    """After a restart answers for what has ended, and leaves the rest where it stands."""
+    """The orchestrator does not resume unfinished sagas after a restart."""
 
     def on_start(self) -> None:
         self.db, self.asking = open_database(self.disk, Saga), {}
@@ -190,7 +194,9 @@ class AbandonsWhatItFinds(Orchestrator):
 
 @mutant("TX2-S10")
 class UndoesThePivot(Orchestrator):
-    """Loses its patience with the pivot like with any other step: it may have been done."""
+    """The orchestrator applies its timeout to the pivot and starts compensating, although the pivot may have been
+    executed.
+    """
 
     def on_give_up(self, timer: GiveUp) -> None:
         saga = self.standing(timer.saga, timer.step, is_forward=True)
@@ -200,7 +206,7 @@ class UndoesThePivot(Orchestrator):
 
 @mutant("TX2-S10")
 class TurnsBehindThePivot(Orchestrator):
-    """Turns round wherever patience ends: behind the pivot, too, where what was done cannot be undone."""
+    """The orchestrator starts compensating on any timeout, even after the pivot."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         saga = self.standing(timer.saga, timer.step, is_forward=True)
@@ -210,7 +216,9 @@ class TurnsBehindThePivot(Orchestrator):
 
 @mutant("TX2-L8")
 class OnePatienceForAll(Orchestrator):
-    """Sets its patience when a saga begins, and not for each step: a long one is given up though all is well."""
+    """The orchestrator uses one timeout for the whole saga instead of one per step, so long sagas fail without any
+    fault.
+    """
 
     def go_on(self, saga: Saga) -> None:
         super().go_on(saga)
@@ -225,7 +233,7 @@ class OnePatienceForAll(Orchestrator):
 
 @mutant("TX2-L8")
 class AsksForEver(Orchestrator):
-    """Asks for a step that could be undone until it is done: a service that is never in the mood holds the rest."""
+    """The orchestrator has no timeout for steps before the pivot, so an unavailable service blocks the saga."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         saga = self.standing(timer.saga, timer.step, is_forward=True)
@@ -235,7 +243,7 @@ class AsksForEver(Orchestrator):
 
 @mutant("TX2-L8")
 class PatienceGoingBack(Orchestrator):
-    """Gives a compensation three tries."""
+    """The orchestrator stops retrying a compensation after three attempts."""
 
     tries: dict[tuple[str, int], int]
 
@@ -255,7 +263,7 @@ class PatienceGoingBack(Orchestrator):
 
 @mutant("TX2-L8")
 class AsksOnce(Orchestrator):
-    """Sends each Do and each Undo once."""
+    """The orchestrator never resends a Do or an Undo."""
 
     def on_say_again(self, timer: SayAgain) -> None:
         pass
@@ -263,7 +271,7 @@ class AsksOnce(Orchestrator):
 
 @mutant("TX2-S8")
 class AnyDoneWillDo(Orchestrator):
-    """Takes every Done for the step at which it stands: a repeated one is the next step's."""
+    """The orchestrator applies every Done to the current step, so a duplicate completes the next step."""
 
     def on_done(self, done: Done) -> None:
         saga = self.db.get(Saga, done.saga)
@@ -273,7 +281,7 @@ class AnyDoneWillDo(Orchestrator):
 
 @mutant("TX2-S8")
 class AnyUndoneWillDo(Orchestrator):
-    """Takes every Undone for the step that it undoes."""
+    """The orchestrator applies every Undone to the current step, so a duplicate skips a compensation."""
 
     def on_undone(self, undone: Undone) -> None:
         saga = self.db.get(Saga, undone.saga)
@@ -283,7 +291,7 @@ class AnyUndoneWillDo(Orchestrator):
 
 @mutant("TX2-S8")
 class LateDoneTurnsAgain(Orchestrator):
-    """A Done that comes after it turned round makes it go forward again."""
+    """The orchestrator goes forward again when a late Done arrives during compensation."""
 
     def on_done(self, done: Done) -> None:
         saga = self.db.get(Saga, done.saga)
@@ -295,7 +303,7 @@ class LateDoneTurnsAgain(Orchestrator):
 
 @mutant("TX2-S8")
 class EndsAtThePivot(Orchestrator):
-    """Answers Ok when the pivot is done: what is behind it cannot fail, and is not stored either."""
+    """The orchestrator replies Ok once the pivot is done, and does not store the remaining steps."""
 
     def on_done(self, done: Done) -> None:
         saga = self.standing(done.saga, done.step, is_forward=True)
@@ -308,7 +316,7 @@ class EndsAtThePivot(Orchestrator):
 
 @mutant("TX2-S8")
 class TellsAtThePivot(Orchestrator):
-    """Answers Ok when the pivot is done, for the rest cannot fail; and does the rest."""
+    """The orchestrator replies Ok once the pivot is done, before it executes the remaining steps."""
 
     def go_on(self, saga: Saga) -> None:
         if saga.is_forward and saga.at > saga.pivot and saga.name in self.asking:
@@ -319,7 +327,7 @@ class TellsAtThePivot(Orchestrator):
 
 @mutant("TX2-S8")
 class SkipsAhead(Orchestrator):
-    """Asks for the next step together with this one, to save a round trip."""
+    """The orchestrator sends Do for the next step without waiting for the current step's reply."""
 
     def speak(self, saga: Saga) -> None:
         super().speak(saga)
@@ -330,7 +338,9 @@ class SkipsAhead(Orchestrator):
 
 @mutant("TX2-S8")
 class LongPatienceGoingBack(Orchestrator):
-    """Waits ten times as long for a compensation as for a step, and then goes on without it."""
+    """The orchestrator abandons a compensation after ten times the step timeout and continues with the previous
+    step.
+    """
 
     def go_on(self, saga: Saga) -> None:
         super().go_on(saga)

@@ -15,7 +15,7 @@ mutant = Mutants("A")
 
 @mutant("TX2-I1")
 class LooksUnlocked(LockTable):
-    """Whoever only looks takes no lock: it changes nothing, after all. It sees halves of transfers."""
+    """Readers take no locks, so they can see half of a transfer."""
 
     def claim(self, txn: Txn, steps: tuple[Step, ...]) -> None:
         super().claim(txn, tuple(step for step in steps if not step.is_look))
@@ -23,7 +23,7 @@ class LooksUnlocked(LockTable):
 
 @mutant("TX2-I1")
 class AllShared(LockTable):
-    """One kind of lock for all: two transactions change one account, and the second has not seen the first."""
+    """All locks are shared, so two transactions can update one account concurrently and one update is lost."""
 
     def claim(self, txn: Txn, steps: tuple[Step, ...]) -> None:
         super().claim(txn, tuple(Step(step.account) for step in steps))
@@ -31,7 +31,7 @@ class AllShared(LockTable):
 
 @mutant("TX2-L3", kind="cost")
 class AllExclusive(LockTable):
-    """One kind of lock for all: those who look wait for each other."""
+    """All locks are exclusive, so readers wait for each other."""
 
     def claim(self, txn: Txn, steps: tuple[Step, ...]) -> None:
         super().claim(txn, tuple(Step(step.account, amount=1) for step in steps))
@@ -39,7 +39,7 @@ class AllExclusive(LockTable):
 
 @mutant("TX2-L3")
 class LooksFirst(LockTable):
-    """Whoever only looks passes a writer that waits: as long as others come to look, its turn never does."""
+    """Readers overtake a waiting writer, so a steady stream of readers starves it."""
 
     def claim(self, txn: Txn, steps: tuple[Step, ...]) -> None:
         super().claim(txn, steps)
@@ -55,7 +55,7 @@ class LooksFirst(LockTable):
 
 @mutant("TX2-L3")
 class LastFirst(LockTable):
-    """The last one to come is the next one to go; who waits longest goes last."""
+    """Locks are granted to the newest waiter instead of the oldest."""
 
     def claim(self, txn: Txn, steps: tuple[Step, ...]) -> None:
         super().claim(txn, steps)
@@ -68,7 +68,7 @@ class LastFirst(LockTable):
 
 @mutant("TX2-I1")
 class GoesWithOne(LockTable):
-    """Goes ahead with its first lock, and takes the others for granted."""
+    """The participant starts a transaction's work when it holds the first lock, without waiting for the others."""
 
     def has_all(self, txn: Txn) -> bool:
         return any(txn in self.holders(account) for account in self.queues)
@@ -77,7 +77,9 @@ class GoesWithOne(LockTable):
 @mutant("TX2-L3")
 @dataclass
 class OneAfterTheOther(LockTable):
-    """Takes its locks one by one, each when it has the one before. Two that begin at different ends stop each other."""
+    """The participant acquires a transaction's locks one at a time, so two transactions that name the accounts in
+    opposite orders deadlock.
+    """
 
     wanted: dict[Txn, list[Step]] = field(default_factory=dict)
 
@@ -94,7 +96,9 @@ class OneAfterTheOther(LockTable):
 
 @mutant("TX2-I1")
 class LetsLooksGo(Participant):
-    """Lets the locks of what it only looks at go when it has looked, long before the others have locked theirs."""
+    """The participant releases read locks right after reading, before the other participants have acquired their
+    locks.
+    """
 
     def proceed(self, txn: Txn) -> None:
         super().proceed(txn)
@@ -106,7 +110,7 @@ class LetsLooksGo(Participant):
 
 @mutant("TX2-L3")
 class WaitsForEver(Participant):
-    """No time-out for locks: two that wait for each other do so until their coordinators lose patience."""
+    """The participant has no lock timeout, so a deadlock lasts until a coordinator times out."""
 
     def on_lock_wait(self, timer: LockWait) -> None:
         pass
@@ -114,7 +118,7 @@ class WaitsForEver(Participant):
 
 @mutant("TX2-L3")
 class NeverWaits(Participant):
-    """Refuses at once whoever finds a lock taken: no deadlock, and of ten that want one account one gets it."""
+    """The participant refuses a transaction immediately if a lock is taken, instead of queuing it."""
 
     def on_work(self, work: Work, coordinator: Address) -> None:
         super().on_work(work, coordinator)
@@ -125,7 +129,9 @@ class NeverWaits(Participant):
 
 @mutant("TX2-L3")
 class SaysNothing(Participant):
-    """Who has waited too long is dropped, and nobody is told: its coordinator goes on waiting."""
+    """The participant drops a transaction whose lock wait times out without sending Refused, so the coordinator
+    keeps waiting.
+    """
 
     def on_lock_wait(self, timer: LockWait) -> None:
         branch = self.branches.get(timer.txn)
@@ -136,7 +142,9 @@ class SaysNothing(Participant):
 
 @mutant("TX2-L3", kind="liveness")
 class WakesOne(LockTable):
-    """Wakes the first who waits: others could share the lock with it, and sleep on."""
+    """The participant resumes only the first waiter when a lock is released, although other readers could share the
+    lock.
+    """
 
     def release(self, txn: Txn) -> list[Txn]:
         return super().release(txn)[:1]
@@ -144,7 +152,7 @@ class WakesOne(LockTable):
 
 @mutant("TX2-L3", kind="liveness")
 class WakesNobodyWhenItGivesUp(Participant):
-    """Whoever gives up waiting leaves its queues silently: those behind it wait on for nobody."""
+    """When a lock wait times out, the participant does not resume the transactions queued behind it."""
 
     is_giving_up: bool
 
