@@ -121,7 +121,7 @@ def test_a_right_sqlite_store_passes_sealed(whose: str) -> None:
     [
         ("in-two-steps", "a kill before each SQL statement"),
         ("half-when-full", "a database error at each SQL statement"),
-        ("forgets-the-way", "what was forced"),
+        ("forgets-the-way", "forced (heuristic) outcomes"),
         ("journal-in-memory", "SQLite's durability settings"),
     ],
 )

@@ -99,7 +99,7 @@ class SparesTheUnknown(Orchestrator):
 
 @mutant("TX2-S8")
 class SparesTheLast(Orchestrator):
-    """The orchestrator starts compensating one step too early, so it skips the step just before the failed one."""
+    """The orchestrator does not compensate the step just before a declined step."""
 
     def on_declined(self, declined: Declined) -> None:
         saga = self.standing(declined.saga, declined.step, is_forward=True)
@@ -303,7 +303,7 @@ class LateDoneTurnsAgain(Orchestrator):
 
 @mutant("TX2-S8")
 class EndsAtThePivot(Orchestrator):
-    """The orchestrator replies Ok once the pivot is done, and does not store the remaining steps."""
+    """The orchestrator replies Ok once the pivot is done, and never executes the remaining steps."""
 
     def on_done(self, done: Done) -> None:
         saga = self.standing(done.saga, done.step, is_forward=True)
