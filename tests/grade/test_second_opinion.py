@@ -26,7 +26,7 @@ def cut_down(bug: str, schedule: str) -> Counterexample:
 
 
 def test_the_reference_keeps_what_the_smallest_run_shows() -> None:
-    found = in_copy(cut_down, "never-over", "twenty transfers, and then the manager dies twice")
+    found = in_copy(cut_down, "never-over", "the manager crashes twice after twenty transfers")
     assert len(found.scenario.calls) < 20
     lab = load_lab("4")
     part = lab.part(found.part)

@@ -226,26 +226,26 @@ def verdict(lab: Lab, code: str, promise: str, solution: str, schedule: str) -> 
 
 
 def test_half_a_committed_transaction_may_be_seen(lab: Lab) -> None:
-    name = "a transaction begins in the midst of another one, and lasts longer"
+    name = "a transaction starts in the middle of another one and outlasts it"
     assert verdict(lab, "F2", "TX-G1", "reference", name).is_kept
 
 
 def test_the_half_that_is_committed_is_named(lab: Lab) -> None:
-    name = "an EndTxn comes again, in the middle of the next transaction"
+    name = "a duplicate EndTxn arrives during the next transaction"
     found = verdict(lab, "F2", "TX-S1", "mutant:any-epoch-ends", name)
     assert found.is_broken
     assert "returned Fail, but its record 'p' in out-0 is committed" in found.reason
 
 
 def test_a_record_that_is_processed_twice_is_named(lab: Lab) -> None:
-    name = "the marker for the group comes late, and another processor takes over"
+    name = "the marker for the group is delayed, and another processor takes over"
     found = verdict(lab, "F3", "TX-S5", "mutant:takes-unstable-offsets", name)
     assert found.is_broken
     assert "was processed 2 times" in found.reason
 
 
 def test_what_hangs_is_named_with_its_partition(lab: Lab) -> None:
-    name = "the client dies in its transaction"
+    name = "the client crashes during its transaction"
     found = verdict(lab, "F2", "TX-L1", "mutant:endless-transactions", name)
     assert found.is_broken
     assert found.is_absence

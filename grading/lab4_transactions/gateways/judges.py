@@ -205,7 +205,7 @@ def few_victims(run: Run) -> Verdict:
     for entry in calls:
         if entry.ended is None or entry.ended > entry.began + within:
             late = bounded_liveness(
-                entry.ended, entry.began + within, f"The reply to {words(entry)}"
+                entry.ended, entry.began + within, f"the reply to {words(entry)}"
             )
             return shown_by(late, entry.call)
     return kept()

@@ -20,26 +20,26 @@ DECIDED = Doing("tm1", "send", "Decision")
 
 CALM = (
     schedule(
-        "all is well at gateways",
-        "a transfer, and then a look at everything",
+        "one transfer through gateways without faults",
+        "a transfer is followed by a read of all accounts",
         (*ONE, audit(300 * MS, TWO)),
         ends=["ok", "ok"],
     ),
     schedule(
-        "all that there is, at gateways",
-        "an account may be emptied",
+        "a transfer through gateways empties an account",
+        "a balance of zero is valid",
         (transfer(10 * MS, "rm1/a", "rm2/b", 100), audit(300 * MS, TWO)),
         ends=["ok", "ok"],
     ),
     schedule(
-        "an account that there is not, at gateways",
-        "it is refused, and others go on",
+        "a transfer through gateways names an unknown account",
+        "the transfer must be refused, and later ones must commit",
         (transfer(10 * MS, "rm1/z", "rm2/b", 30), transfer(100 * MS, "rm1/a", "rm2/b", 30)),
         despite=["", "ok"],
     ),
     schedule(
-        "a look at gateways, and then a change",
-        "who has only looked lets its locks go with its vote",
+        "a write follows a read-only transaction at the gateways",
+        "a read-only participant must release its locks when it votes",
         (audit(10 * MS, TWO), transfer(30 * MS, "rm1/a", "rm2/b", 30)),
         despite=["ok", "ok"],
     ),
@@ -48,8 +48,9 @@ CALM = (
 HEURISTICS = (
     *(
         schedule(
-            f"forced {'to commit' if commit else 'to abort'} at {rm}; decided {'to commit' if decided else 'to abort'}",
-            "who has ended it must find out how it should have ended",
+            f"the DBA forces {rm} {'to commit' if commit else 'to abort'}; the coordinator decides "
+            f"{'to commit' if decided else 'to abort'}",
+            "the gateway must still learn the decision and compare it with the forced outcome",
             (*ONE, interfere(60 * MS, rm, commit=commit), *LATER),
             *(
                 ((DECIDED, Cut("tm1", rm, 250 * MS)),)
@@ -64,8 +65,8 @@ HEURISTICS = (
     ),
     *(
         schedule(
-            f"the report is lost, and then {what}",
-            "until it is noted it is not over, also in the next life",
+            f"the Report is lost, and then {what}",
+            "the gateway must resend the Report until it is acknowledged, even after a restart",
             (*ONE, interfere(60 * MS, "rm1", commit=False), *LATER),
             (DECIDED, Cut("tm1", "rm1", 150 * MS)),
             (At(100 * MS), Cut("rm1", "dba", 300 * MS)),
@@ -73,51 +74,51 @@ HEURISTICS = (
             heal_at=700 * MS,
         )
         for what, extra in (
-            ("nothing happens", ()),
+            ("nothing else fails", ()),
             ("the gateway crashes", ((At(300 * MS), Crash("rm1", 20 * MS, GONE)),)),
-            ("the note is lost", ((nth("dba", "rm1", "Noted"), Drop()),)),
+            ("Noted is lost", ((nth("dba", "rm1", "Noted"), Drop()),)),
         )
     ),
     schedule(
-        "two were forced to abort and decided to commit, and one report is lost",
-        "a note is about one report",
+        "two committed transactions were forced to abort, and one Report is lost",
+        "each Noted acknowledges only one Report",
         (*ONE, transfer(10 * MS, "rm1/b", "rm2/a", 5), interfere(60 * MS, "rm1", commit=False)),
         (DECIDED, Cut("tm1", "rm1", 150 * MS)),
         *((nth("rm1", "dba", "Report", n), Drop()) for n in (2, 3)),
         heal_at=300 * MS,
     ),
     schedule(
-        "forced to abort, decided to commit, and nobody comes any more",
-        "a report does not wait for more work",
+        "a committed transaction was forced to abort, and no more work arrives",
+        "an idle gateway must still send its Report",
         (*ONE, interfere(60 * MS, "rm1", commit=False)),
         (DECIDED, Cut("tm1", "rm1", 150 * MS)),
         heal_at=300 * MS,
     ),
     schedule(
-        "the abort was told, and lost",
-        "what was forced to commit must ask until it knows",
+        "the abort of a transaction that was forced to commit is lost",
+        "the gateway must send Inquiry until it learns the decision",
         (*ONE, interfere(60 * MS, "rm1", commit=True), *LATER),
         *((nth("rm2", "tm1", "Vote", n), Drop()) for n in range(1, 12)),
         *((nth("tm1", "rm1", "Decision", n), Drop()) for n in range(1, 4)),
     ),
     schedule(
-        "forced, and the gateway crashes",
-        "the database remembers what its gateway has forgotten",
+        "the gateway crashes after an outcome is forced",
+        "the gateway must recover forced outcomes from its database",
         (*ONE, interfere(60 * MS, "rm1", commit=False), *LATER),
         (DECIDED, Cut("tm1", "rm1", 350 * MS)),
         (At(100 * MS), Crash("rm1", 20 * MS, GONE)),
         heal_at=700 * MS,
     ),
     schedule(
-        "forced before the vote is asked for again",
-        "it has said yes, and goes on saying so",
+        "an outcome is forced before Prepare is resent",
+        "the gateway must repeat its yes vote",
         (*ONE, interfere(40 * MS, "rm1", commit=True), *LATER),
         (nth("rm1", "tm1", "Vote"), Drop()),
         despite=["ok"],
     ),
     schedule(
-        "forced, and somebody wants the account",
-        "that was the reason: the locks are free",
+        "a transfer needs the account of a forced transaction",
+        "forcing an outcome must release the locks",
         (
             *ONE,
             interfere(60 * MS, "rm1", commit=False),
@@ -131,16 +132,16 @@ HEURISTICS = (
         despite=["ok", "ok", "ok", "ok"],
     ),
     schedule(
-        "forced, and both crash",
-        "what was decided to abort is told to nobody who does not ask",
+        "the gateway and the coordinator crash after an outcome is forced",
+        "the gateway learns of a presumed abort only by sending Inquiry",
         (*ONE, interfere(60 * MS, "rm1", commit=True), *LATER),
         (Doing("rm2", "send", "Vote"), Crash("tm1", 300 * MS, GONE)),
         (At(100 * MS), Crash("rm1", 20 * MS, GONE)),
         heal_at=600 * MS,
     ),
     schedule(
-        "two are forced, another is in doubt, and both crash",
-        "the next life asks about all of them",
+        "the gateway and the coordinator crash with two forced transactions and one in doubt",
+        "the restarted gateway must send Inquiry for all three",
         (
             *ONE,
             transfer(10 * MS, "rm1/b", "rm2/a", 5),
@@ -157,8 +158,8 @@ HEURISTICS = (
 
 LISTS = tuple(
     schedule(
-        f"a look at who is blocked ({name})",
-        "who is in doubt, who waits, and for whom",
+        f"the gateways are probed while transactions are blocked ({name})",
+        "the probe must list in-doubt transactions and all waits",
         (
             *ONE,
             transfer(40 * MS, "rm1/a", "rm1/b", 5, "ap2"),
@@ -179,7 +180,7 @@ LISTS = tuple(
         look_at=100,
     )
     for name, extra in (
-        ("at once", ()),
+        ("no crash", ()),
         ("after a crash of rm1", ((At(25 * MS), Crash("rm1", 5 * MS, GONE)),)),
     )
 )
@@ -187,8 +188,8 @@ LISTS = tuple(
 DEADLOCKS = (
     *(
         schedule(
-            f"a deadlock of two ({ms} ms apart)",
-            "one gives way, and the other one commits",
+            f"two transfers deadlock at gateways ({ms} ms apart)",
+            "one must be aborted, and the other must commit",
             (
                 transfer(10 * MS, "rm1/a", "rm2/a", 5),
                 transfer((10 + ms) * MS, "rm2/a", "rm1/a", 7, "ap2"),
@@ -204,8 +205,8 @@ DEADLOCKS = (
         for ms in (0, 3)
     ),
     schedule(
-        "a deadlock, and others keep coming",
-        "a timer that each of them moves never fires",
+        "a deadlock occurs while new transactions keep arriving",
+        "new work must not postpone the timer for wait reports",
         (
             transfer(10 * MS, "rm1/a", "rm2/a", 5),
             transfer(10 * MS, "rm2/a", "rm1/a", 7, "ap2"),
@@ -220,8 +221,8 @@ DEADLOCKS = (
         within=250 * MS,
     ),
     schedule(
-        "a deadlock of three",
-        "one gives way, and the others commit",
+        "three transfers deadlock at gateways",
+        "one must be aborted, and the others must commit",
         (
             transfer(10 * MS, "rm1/a", "rm2/a", 5),
             transfer(10 * MS, "rm2/a", "rm3/a", 5, "ap2"),
@@ -237,8 +238,8 @@ DEADLOCKS = (
         within=250 * MS,
     ),
     schedule(
-        "a deadlock, and the news is lost",
-        "who waits is told again, and so is who gives way",
+        "a deadlock occurs, and Waits and Victim messages are lost",
+        "both kinds of message must be resent",
         (transfer(10 * MS, "rm1/a", "rm2/a", 5), transfer(10 * MS, "rm2/a", "rm1/a", 7, "ap2")),
         (nth("tm1", "rm2", "Work"), Delay(10 * MS)),
         (nth("tm2", "rm1", "Work"), Delay(10 * MS)),
@@ -253,8 +254,8 @@ DEADLOCKS = (
         within=300 * MS,
     ),
     schedule(
-        "many wait, and nobody for himself",
-        "a long queue is no deadlock",
+        "twelve transfers queue without a deadlock",
+        "no transaction may be aborted",
         tuple(transfer((10 + n) * MS, "rm1/a", "rm2/a", 1, f"ap{n % 2 + 1}") for n in range(12)),
         noise=SLOW,
         aps=2,
@@ -267,8 +268,8 @@ DEADLOCKS = (
 DANGERS = (
     *(
         schedule(
-            f"{rm} dies before its {verb} {what} {n} ({down} ms down)",
-            "the database knows what its gateway has forgotten",
+            f"gateway {rm} crashes before {verb} {what} #{n} ({down} ms down)",
+            "the gateway must recover its state from the database",
             (*ONE, *LATER),
             (Doing(rm, verb, what, n), Crash(rm, down * MS, GONE)),
             heal_at=800 * MS,
@@ -283,29 +284,29 @@ DANGERS = (
         for down in (5, 400)
     ),
     schedule(
-        "the coordinator is told late, and everything comes twice",
-        "what is done is not done again",
+        "Work, Prepare and Decision reach a gateway twice",
+        "duplicates must have no effect",
         (*ONE, *LATER),
         *((nth("tm1", "rm1", m), Duplicate(60 * MS)) for m in ("Work", "Prepare", "Decision")),
     ),
     schedule(
-        "both crash in phase 1",
-        "what is in doubt in the database is asked about in every life of its gateway",
+        "the gateway and the coordinator crash in phase 1",
+        "the restarted gateway must send Inquiry for its in-doubt transactions",
         (*ONE, *LATER),
         (Doing("rm2", "send", "Vote"), Crash("tm1", 300 * MS, GONE)),
         (At(100 * MS), Crash("rm1", 20 * MS, GONE)),
         heal_at=600 * MS,
     ),
     schedule(
-        "power fails where nothing was forced",
-        "a promise in the database is on its disk",
+        "a gateway loses power while in doubt",
+        "a prepared transaction must be on the database's disk",
         (*ONE, *LATER),
         (nth("tm1", "rm1", "Decision"), Drop()),
         (At(40 * MS), Crash("rm1", 5 * MS, Survival.NOTHING)),
     ),
     schedule(
-        "more than there is, at gateways, and the abort is lost",
-        "who cannot do the work, and who has done it, let their locks go without being told",
+        "a transfer through gateways is overdrawn, and the abort is lost",
+        "both gateways must release their locks without receiving the Decision",
         (transfer(10 * MS, "rm1/a", "rm2/b", 101), *LATER),
         *((nth("tm1", rm, "Decision"), Drop()) for rm in ("rm1", "rm2")),
     ),
@@ -322,8 +323,8 @@ def every_step() -> Iterator[Schedule]:
     for node, verb, numbers in points:
         for n in numbers:
             yield schedule(
-                f"a gateway's world: {node} dies before its {verb} {n}",
-                "a crash at every step",
+                f"with gateways, {node} crashes before its {verb} #{n}",
+                "a node crashes before each of its sends and syncs",
                 TOUR,
                 (Doing(node, verb, n=n), Crash(node, 60 * MS, GONE)),
                 heal_at=1_200 * MS,

@@ -35,91 +35,100 @@ def lost(source: str, to: str, message: str, *numbers: int) -> list[Fault]:
 
 
 SCHEDULES = (
-    schedule("one sale, all is well", "half, local transaction, decision, delivery", ONE),
-    schedule("three sales, one is rolled back", "its message goes, and nobody hears of it", THREE),
     schedule(
-        "a sale thinks for a second",
-        "the broker asks again and again, and the answer is: not yet",
+        "one sale without faults",
+        "the half message is followed by the local transaction, the decision and the delivery",
+        ONE,
+    ),
+    schedule("one of three sales rolls back", "its message must be discarded", THREE),
+    schedule(
+        "a sale's transaction runs for a second",
+        "the seller must reply StillRunning to each Check",
         [sell(5 * MS, 1, think=1000 * MS), sell(6 * MS, 2, think=700 * MS, fails=True)],
     ),
-    schedule("the decision is lost", "the broker asks", THREE, *lost(SELLER, BROKER, "Decide")),
     schedule(
-        "a decision and a delivery are lost, and sales keep coming",
-        "a timer that each sale moves never fires",
+        "the seller's Decide is lost",
+        "the broker must send Check",
+        THREE,
+        *lost(SELLER, BROKER, "Decide"),
+    ),
+    schedule(
+        "a Decide and a Deliver are lost while sales keep arriving",
+        "new sales must not postpone the broker's timers",
         [sell((5 + 35 * n) * MS, n + 1) for n in range(64)],
         *lost(SELLER, BROKER, "Decide", 1),
         *lost(BROKER, CONSUMER, "Deliver", 1),
         heal_at=100 * MS,
     ),
     schedule(
-        "the decision and many answers are lost",
-        "it asks until it is answered",
+        "the Decide and many replies to Check are lost",
+        "the broker must resend Check until it gets a decision",
         ONE,
         Fault(At(8 * MS), Cut(SELLER, BROKER, 780 * MS)),
     ),
     schedule(
-        "the broker asks before the seller knows that the half is stored",
-        "a no is for ever",
+        "Check reaches the seller before HalfStored",
+        "a sale that was reported as rolled back must never commit",
         ONE,
         *(Fault(Nth(BROKER, SELLER, n, "HalfStored"), Delay(150 * MS)) for n in range(1, 6)),
         *lost(SELLER, BROKER, "Half", 2, 3, 4, 5, 6, 7, 8),
     ),
     schedule(
-        "HalfStored comes late, after the seller has given up",
-        "what has failed does not begin",
+        "HalfStored arrives after the seller has timed out",
+        "a failed sale must not start its transaction",
         ONE,
         Fault(At(0), Clog(BROKER, SELLER, 500 * MS)),
     ),
     schedule(
         "the half message is lost",
-        "it is said until it is stored",
+        "the seller must resend Half",
         ONE,
         *lost(SELLER, BROKER, "Half"),
         fine=True,
     ),
     schedule(
-        "the broker is away",
-        "a sale whose message nobody keeps does not happen",
+        "the broker is down",
+        "a sale must fail if its half message cannot be stored",
         [*ONE, sell(700 * MS, 2)],
         Fault(At(0), Crash(BROKER, 690 * MS)),
         in_vain=True,
     ),
     schedule(
-        "HalfStored comes twice",
-        "one transaction",
+        "HalfStored is duplicated",
+        "the transaction must run once",
         THREE,
         Fault(Nth(BROKER, SELLER, 1), Duplicate(2 * MS)),
         Fault(Nth(BROKER, SELLER, 2), Duplicate(5 * MS)),
     ),
     schedule(
-        "the half message comes again when all is over",
-        "asked about again, delivered again, taken once",
+        "a duplicate Half arrives after the delivery",
+        "the message may be checked and delivered again, and the consumer deduplicates it",
         THREE,
         Fault(Nth(SELLER, BROKER, 1), Duplicate(400 * MS)),
     ),
     schedule(
-        "the half message comes again when all is over, and Taken after it",
-        "who was told asks no more",
+        "a duplicate Half and then a duplicate Taken arrive after the delivery",
+        "the broker must stop sending Check once it has the decision",
         ONE,
         Fault(Nth(SELLER, BROKER, 1), Duplicate(45 * MS)),
         Fault(Nth(CONSUMER, BROKER, 1), Duplicate(60 * MS)),
     ),
     schedule(
-        "a decision comes twice, and late",
-        "what is decided is decided",
+        "Decide is duplicated much later",
+        "the duplicate must not change the outcome",
         THREE,
         *(Fault(Nth(SELLER, BROKER, n, "Decide"), Duplicate(200 * MS)) for n in (1, 2, 3)),
     ),
     schedule(
-        "the consumer is away",
-        "a message stays until it is taken",
+        "the broker's consumer is down",
+        "the broker must keep a message until it receives Taken",
         THREE,
         Fault(At(0), Crash(CONSUMER, 600 * MS)),
     ),
     exact(
         schedule(
-            "the consumer is away for ten seconds, and a sale thinks as long",
-            "no message is too old to be delivered, or to be asked about",
+            "the consumer is down for ten seconds, and a sale runs just as long",
+            "the broker must not limit its Deliver or Check attempts",
             [*ONE, sell(6 * MS, 2, think=10_000 * MS)],
             Fault(At(0), Crash(CONSUMER, 10_000 * MS)),
             *lost(SELLER, BROKER, "Decide", 2),
@@ -127,12 +136,15 @@ SCHEDULES = (
         )
     ),
     schedule(
-        "Taken is lost", "delivered again, taken once", THREE, *lost(CONSUMER, BROKER, "Taken")
+        "Taken is lost",
+        "the broker resends the message, and the consumer deduplicates it",
+        THREE,
+        *lost(CONSUMER, BROKER, "Taken"),
     ),
     *(
         schedule(
-            f"{node} loses power before {verb} {what} {n}",
-            "what was promised is on disk",
+            f"{node} loses power before {verb} {what or 'call'} #{n}",
+            "anything acknowledged must be on disk",
             [*THREE, sell(400 * MS, 4)],
             power_cut(node, verb, what, n, back=40 * MS),
         )
@@ -150,7 +162,7 @@ SCHEDULES = (
     *(
         schedule(
             f"the {node} loses power at {time} ms",
-            "between any two steps",
+            "the power fails between two steps",
             THREE,
             Fault(At(time * MS), Crash(node, 40 * MS, Survival.NOTHING)),
         )
@@ -158,14 +170,14 @@ SCHEDULES = (
         for time in (6, 7, 8, 9, 10, 11, 12, 13, 14, 30, 46, 60, 64)
     ),
     schedule(
-        "the seller dies while a sale is running",
-        "the answer is no now, and nobody begins it again",
+        "the seller crashes while a sale is running",
+        "the restarted seller must report the sale as rolled back",
         [sell(5 * MS, 1, think=100 * MS)],
         Fault(At(50 * MS), Crash(SELLER, 20 * MS)),
     ),
     schedule(
-        "both die in turn",
-        "half messages outlive everybody",
+        "the seller and the broker crash in turn",
+        "half messages must survive every crash",
         [
             sell((5 + 40 * n) * MS, n, think=(n * 17 % 60) * MS, fails=n % 4 == 0)
             for n in range(1, 15)
@@ -179,16 +191,16 @@ SCHEDULES = (
     *(
         schedule(
             f"the disk of the {node} is full before {when}",
-            "what cannot be written has not happened, and nobody is told that it has",
+            "a node that cannot write must stop without acknowledging anything",
             [*THREE, sell(1_000 * MS, 4)],
             Fault(trigger, FillDisk(node, 60 * MS)),
             Fault(At(300 * MS), Crash(node, 50 * MS, Survival.NOTHING)),
         )
         for node, when, trigger in (
-            (SELLER, "it sells", Doing(SELLER, "send", "Half")),
-            (BROKER, "it keeps a half message", Doing(SELLER, "send", "Half")),
+            (SELLER, "a sale commits", Doing(SELLER, "send", "Half")),
+            (BROKER, "it stores a half message", Doing(SELLER, "send", "Half")),
             (BROKER, "it stores a decision", Doing(SELLER, "send", "Decide")),
-            (BROKER, "it lets a message go", Doing(BROKER, "send", "Deliver")),
+            (BROKER, "it deletes a message", Doing(BROKER, "send", "Deliver")),
         )
     ),
 )

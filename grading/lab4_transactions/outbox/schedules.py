@@ -34,30 +34,30 @@ OVERLAP = [
 
 
 SCHEDULES = (
-    schedule("orders, all is well", "one after the other", FIVE),
+    schedule("five orders without faults", "the orders run one after another", FIVE),
     schedule(
-        "ids and commits in different orders",
-        "who reads by id passes over a transaction that commits late",
+        "transactions commit out of ID order",
+        "a relay that reads by ID skips a transaction that commits late",
         OVERLAP,
     ),
     schedule(
-        "one order of one customer overtakes another",
-        "in the order of the commits, not of the ids, also where both are seen at once",
+        "one customer's orders commit in reverse order",
+        "events must be applied in commit order, even if the relay reads them together",
         [order(5 * MS, 1, think=20 * MS), order(6 * MS, 2, think=10 * MS), order(7 * MS, 3)],
         Fault(At(0), Cut(SHOP, POINTS, 200 * MS)),
     ),
     exact(
         schedule(
-            "the consumer is away for ten seconds",
-            "a relay neither gives up, nor waits longer and longer without a limit",
+            "the consumer is down for ten seconds",
+            "the relay must keep retrying at a bounded interval",
             FIVE[:2],
             Fault(At(0), Crash(POINTS, 10_500 * MS)),
             heal_at=10_600 * MS,
         )
     ),
     schedule(
-        "rolled back",
-        "a gap in the ids is never filled",
+        "some orders roll back",
+        "the gaps in the IDs are never filled",
         [
             order(5 * MS, 1, fails=True),
             order(10 * MS, 2),
@@ -66,25 +66,25 @@ SCHEDULES = (
         ],
     ),
     schedule(
-        "one thinks for three seconds",
-        "nobody waits for it",
+        "one order's transaction runs for three seconds",
+        "other events must not wait for it",
         [order(5 * MS, 1, think=3 * SECOND), *FIVE[1:]],
     ),
     schedule(
-        "forty orders",
-        "rows go, and nothing is said more often than it must be",
+        "forty sequential orders",
+        "acknowledged rows must be removed, and events must not be resent needlessly",
         [order((5 + 10 * n) * MS, n, ["ann", "bob"][n % 2]) for n in range(1, 41)],
         cost=True,
     ),
     schedule(
-        "forty orders at a time",
-        "what is under way is not said again",
+        "forty concurrent orders",
+        "events in flight must not be resent on every commit",
         [order((5 + n // 20) * MS, n, ["ann", "bob"][n % 2]) for n in range(1, 41)],
         cost=True,
     ),
     schedule(
-        "the consumer is away for a while, and forty orders come",
-        "all of them arrive, in order",
+        "forty orders commit while the consumer is down",
+        "all events must arrive, in commit order",
         [
             order((5 + 5 * n) * MS, n, ["ann", "bob"][n % 2], think=(n * 7 % 11) * MS)
             for n in range(1, 41)
@@ -93,8 +93,8 @@ SCHEDULES = (
     ),
     exact(
         schedule(
-            "the consumer is away, and the first commit has the greatest of 105 ids",
-            "a page of rows by id need not hold the next commit, however it is sorted afterwards",
+            "the consumer is down, and the first commit has the largest of 105 IDs",
+            "a page of rows read by ID may not contain the next commit",
             [
                 *(order(5 * MS, n, ["ann", "bob"][n % 2], think=50 * MS) for n in range(1, 105)),
                 order(10 * MS, 105),
@@ -102,56 +102,59 @@ SCHEDULES = (
             Fault(At(0), Crash(POINTS, 100 * MS)),
         )
     ),
-    schedule("an event is lost", "it is said again", FIVE, Fault(Nth(SHOP, POINTS, 2), Drop())),
+    schedule(
+        "an event is lost", "the relay must resend it", FIVE, Fault(Nth(SHOP, POINTS, 2), Drop())
+    ),
     schedule(
         "the last event is lost",
-        "it is said again, though nothing new is committed",
+        "the relay must resend it although nothing new commits",
         FIVE,
         *(Fault(Nth(SHOP, POINTS, n), Drop()) for n in (5, 6, 7)),
     ),
     schedule(
-        "an event is lost, and orders keep coming",
-        "a timer that each order moves never fires",
+        "an event is lost while orders keep arriving",
+        "new orders must not postpone the retry timer",
         [order((5 + 30 * n) * MS, n) for n in range(1, 45)],
         Fault(Nth(SHOP, POINTS, 1), Drop()),
         heal_at=50 * MS,
     ),
     schedule(
-        "every event comes twice",
-        "each has its effect once",
+        "every event is duplicated",
+        "each event must be applied once",
         FIVE,
         *(Fault(Nth(SHOP, POINTS, n), Duplicate(30 * MS)) for n in range(1, 6)),
     ),
     schedule(
-        "an event is overtaken",
-        "the order of arrival is not the order of commits",
+        "events are reordered",
+        "events must be applied in commit order, not arrival order",
         FIVE,
         Fault(Nth(SHOP, POINTS, 1), Delay(25 * MS)),
         Fault(Nth(SHOP, POINTS, 3), Delay(25 * MS)),
     ),
     schedule(
-        "an event comes again when others came after it",
-        "how long must one remember?",
+        "a duplicate event arrives after later events",
+        "the consumer must recognize old duplicates",
         FIVE,
         Fault(Nth(SHOP, POINTS, 1), Duplicate(600 * MS)),
     ),
     schedule(
-        "what was received is lost on the way back",
-        "it is said again, and recognised",
+        "the consumer's acknowledgements are lost",
+        "the relay resends the events, and the consumer must deduplicate them",
         FIVE,
         *(Fault(Nth(POINTS, SHOP, n), Drop()) for n in range(1, 6)),
     ),
     schedule(
-        "an old answer comes late",
-        "how far it was, not how far it is",
+        "an old Received arrives late",
+        "it acknowledges only the events up to its own commit number",
         FIVE,
         Fault(Nth(POINTS, SHOP, 1), Duplicate(500 * MS)),
         Fault(At(20 * MS), Clog(POINTS, SHOP, 80 * MS)),
     ),
     *(
         schedule(
-            f"{node} loses power before {verb} {what} {n}",
-            "between the effect and what recognises it; between the commit and the event",
+            f"{node} loses power before {verb} {what or 'call'} #{n}",
+            "the power fails between an effect and its deduplication record, or between a commit and its "
+            "event",
             [*OVERLAP, order(300 * MS, 6)],
             power_cut(node, verb, what, n),
         )
@@ -166,8 +169,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"{node} loses power at {time} ms ({number} orders at once)",
-            "between any two writes",
+            f"{node} loses power at {time} ms ({number} concurrent orders)",
+            "the power fails between two writes",
             [order((5 + n // 3) * MS, n, "ann") for n in range(1, number + 1)],
             Fault(At(time * MS), Crash(node, 50 * MS, Survival.NOTHING)),
         )
@@ -176,8 +179,8 @@ SCHEDULES = (
         for number in (2, 7)
     ),
     schedule(
-        "both die again and again",
-        "nobody remembers anything that is not on disk",
+        "the shop and the consumer crash repeatedly",
+        "only state on disk survives",
         [
             order((5 + 20 * n) * MS, n, ["ann", "bob"][n % 2], think=(n * 7 % 30) * MS)
             for n in range(1, 30)
@@ -191,16 +194,20 @@ SCHEDULES = (
     *(
         schedule(
             f"the disk of {node} is full {when}",
-            "what cannot be written has not happened, and nobody is told that it has",
+            "a node that cannot write must stop without acknowledging anything",
             [*FIVE, order(1_000 * MS, 6)],
             Fault(trigger, FillDisk(node, 60 * MS)),
             Fault(At(300 * MS), Crash(node, 50 * MS, Survival.NOTHING)),
         )
         for node, when, trigger in (
-            (SHOP, "before it sells", Doing(SHOP, "finish", "Ok", 2)),
-            (SHOP, "when it has published, and before it removes", Doing(SHOP, "send", "Publish")),
-            (POINTS, "before it gives points", Doing(SHOP, "send", "Publish")),
-            (POINTS, "when it has given some", Doing(POINTS, "send", "Received", 2)),
+            (SHOP, "before a sale commits", Doing(SHOP, "finish", "Ok", 2)),
+            (
+                SHOP,
+                "after it publishes an event, before it removes the row",
+                Doing(SHOP, "send", "Publish"),
+            ),
+            (POINTS, "before it applies an event", Doing(SHOP, "send", "Publish")),
+            (POINTS, "after it has applied some events", Doing(POINTS, "send", "Received", 2)),
         )
     ),
 )

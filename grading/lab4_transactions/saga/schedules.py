@@ -49,44 +49,51 @@ def silent(service: str, *, since: int = 0, until: int = 700) -> Fault:
 
 SCHEDULES = (
     schedule(
-        "one step, all is well", "the smallest saga", [book(5 * MS, "trip", step(0))], fine=True
+        "a one-step saga without faults",
+        "the smallest possible saga",
+        [book(5 * MS, "trip", step(0))],
+        fine=True,
     ),
-    schedule("a trip, all is well", "four steps, one after the other", [GOOD], fine=True),
+    schedule("a four-step saga without faults", "the steps must run in order", [GOOD], fine=True),
     schedule(
-        "a long trip, and every service says NotNow first",
-        "each step has a patience of its own",
+        "every service in a long saga replies NotNow first",
+        "each step must have its own timeout",
         [book(5 * MS, "trip", *(step(n % 4) for n in range(7)))],
         moody=1,
         fine=True,
     ),
     schedule(
-        "the disk is full before a step is asked for",
-        "where a saga stands is stored before anybody hears of it; else stop",
+        "the disk is full before the orchestrator sends a Do",
+        "the orchestrator must store the current step before it sends, or stop",
         [GOOD],
         Fault(Doing(ORCHESTRATOR, "send", "Do", 2), FillDisk(ORCHESTRATOR, 60 * MS)),
     ),
     schedule(
-        "the disk is full before a trip turns round, and then the power fails",
-        "which way it goes is stored before anybody hears of it; else stop",
+        "the disk is full before a saga starts compensating, and then the power fails",
+        "the orchestrator must store the direction before it sends, or stop",
         [FAILS_AT_3],
         Fault(Doing(ORCHESTRATOR, "send", "Do", 4), FillDisk(ORCHESTRATOR, 60 * MS)),
         power_cut(ORCHESTRATOR, "send", "Undo", 2),
     ),
-    schedule("a trip fails at its last step", "three to undo, last first", [FAILS_AT_3]),
-    schedule("a trip fails at its pivot", "two to undo", [FAILS_AT_PIVOT]),
     schedule(
-        "a trip fails at once",
-        "nothing to undo",
+        "a saga fails at its last step",
+        "three steps must be compensated in reverse order",
+        [FAILS_AT_3],
+    ),
+    schedule("a saga fails at its pivot", "two steps must be compensated", [FAILS_AT_PIVOT]),
+    schedule(
+        "a saga fails at its first step",
+        "no step needs compensation",
         [book(5 * MS, "trip", step(0, "unheard of"), step(1))],
     ),
     schedule(
-        "what is left is for two",
-        "the third one gives back what it had taken elsewhere",
+        "four sagas compete for a scarce item",
+        "the sagas that are declined must compensate their earlier steps",
         [book((5 + 60 * n) * MS, f"trip-{n}", step(0), step(1, "rare"), step(2)) for n in range(4)],
     ),
     schedule(
-        "a saga asked for twice, and its name for another one",
-        "a name means one saga, for ever",
+        "a saga is retried, and then its name is reused for different steps",
+        "a name identifies exactly one saga",
         [
             GOOD,
             book(6 * MS, "trip", step(0), step(1), step(2), step(3), pivot=2),
@@ -95,8 +102,8 @@ SCHEDULES = (
         ],
     ),
     schedule(
-        "a name for the same steps, of another subject or with another pivot",
-        "a saga is all of what was asked for",
+        "a saga's name is reused with a different subject or pivot",
+        "a request is a retry only if all of its fields match",
         [
             GOOD,
             book(300 * MS, "trip", step(0), step(1), step(2), step(3), pivot=2, subject="another"),
@@ -104,14 +111,14 @@ SCHEDULES = (
         ],
     ),
     schedule(
-        "the greatest amount",
-        "at most is not less than",
+        "a saga uses the largest valid amount",
+        "MAX_AMOUNT itself is valid",
         [book(5 * MS, "harvest", step(0, "grain", MAX_AMOUNT))],
         fine=True,
     ),
     schedule(
-        "no saga",
-        "no steps, amounts of zero, below and too great, a service that there is not",
+        "invalid sagas",
+        "the sagas have no steps, a zero, negative or excessive amount, or an unknown service",
         [
             book(5 * MS, "empty"),
             book(6 * MS, "zero", step(0, amount=0)),
@@ -122,8 +129,8 @@ SCHEDULES = (
         ],
     ),
     schedule(
-        "two about one order",
-        "the second one waits until the first is over",
+        "two sagas have the same subject",
+        "the second must wait until the first has finished",
         [
             book(5 * MS, "first", step(0), step(1), step(2), subject="order"),
             book(8 * MS, "second", step(0), step(1), subject="order"),
@@ -132,8 +139,8 @@ SCHEDULES = (
         Fault(At(0), Clog(HOTEL, ORCHESTRATOR, 100 * MS)),
     ),
     schedule(
-        "two about two orders, and the post does not answer the first",
-        "a lock is for one subject",
+        "one saga is stuck while another has a different subject",
+        "a lock must cover only one subject",
         [
             book(5 * MS, "first", step(0), step(3), subject="order", pivot=0),
             book(50 * MS, "second", step(0), step(1), subject="another"),
@@ -142,8 +149,8 @@ SCHEDULES = (
         free=["another"],
     ),
     schedule(
-        "two about one order, and the first goes back",
-        "a lock is held until all is undone",
+        "two sagas have the same subject, and the first compensates",
+        "the lock must be held until all steps are compensated",
         [
             book(5 * MS, "first", step(0), step(1), step(2, "unheard of"), subject="order"),
             book(20 * MS, "second", step(0), subject="order"),
@@ -151,8 +158,8 @@ SCHEDULES = (
         moody=4,
     ),
     schedule(
-        "two about one order, and the orchestrator dies",
-        "a lock survives a restart",
+        "two sagas have the same subject, and the orchestrator crashes",
+        "the lock must survive a restart",
         [
             book(5 * MS, "first", step(0), step(1), step(2), subject="order", pivot=1),
             book(90 * MS, "second", step(0), subject="order"),
@@ -161,64 +168,65 @@ SCHEDULES = (
         Fault(At(60 * MS), Crash(ORCHESTRATOR, 20 * MS, Survival.NOTHING)),
     ),
     schedule(
-        "two about one order, and the orchestrator dies at the first step",
-        "what it has begun it knows",
+        "two sagas have the same subject, and the orchestrator crashes at the first step",
+        "a saga must be stored before its first step is sent",
         [
             book(5 * MS, "first", step(0), step(1), subject="order"),
             book(42 * MS, "second", step(2), subject="order"),
         ],
         Fault(At(11 * MS), Crash(ORCHESTRATOR, 25 * MS, Survival.NOTHING)),
     ),
-    schedule("services with moods, forward", "ask again", [GOOD], moody=3),
+    schedule("services reply NotNow to Do", "the orchestrator must retry", [GOOD], moody=3),
     schedule(
-        "services with moods, backward",
-        "a compensation that fails is asked for again, and the one before it waits",
+        "services reply NotNow to Do and Undo",
+        "a compensation must be retried before the previous step is compensated",
         [FAILS_AT_3],
         moody=3,
     ),
     schedule(
-        "services with many moods",
-        "patience ends going forward, and never going back",
+        "services reply NotNow many times",
+        "steps before the pivot may time out, but compensations must not",
         [GOOD, book(400 * MS, "more", step(0), step(1), step(2))],
         moody=12,
     ),
     *(
         schedule(
-            f"{service} does not answer",
-            "the outcome is unknown: undo that step, too; or, at the pivot and behind it, ask on",
+            f"the replies of service '{service}' are lost",
+            "the outcome is unknown, so the step must be compensated, or retried if it is the pivot or a "
+            "later step",
             [GOOD],
             silent(service),
         )
         for service in SERVICES
     ),
     schedule(
-        "the hotel does not answer, and did nothing",
-        "undoing what was never done",
+        "the hotel never receives its Do",
+        "the orchestrator compensates a step that was never executed",
         [GOOD],
         Fault(At(0), Cut(ORCHESTRATOR, HOTEL, 700 * MS)),
     ),
     schedule(
-        "the Do of a step comes after its Undo",
-        "the hotel recognises it",
+        "a step's Do arrives after its Undo",
+        "the hotel ignores the late Do",
         [GOOD],
         *(Fault(Nth(ORCHESTRATOR, HOTEL, n, "Do"), Delay(600 * MS)) for n in range(1, 8)),
     ),
     schedule(
-        "Done comes when it is too late",
-        "a saga turns once",
+        "Done arrives after the step has timed out",
+        "a compensating saga must not go forward again",
         [GOOD],
         Fault(At(0), Clog(HOTEL, ORCHESTRATOR, 330 * MS)),
     ),
     schedule(
-        "a decline of old",
-        "an answer that comes again is about the step it names",
+        "the last step's reply is duplicated",
+        "a reply applies only to the step that it names",
         [GOOD, FAILS_AT_3],
         Fault(Nth(POST, ORCHESTRATOR, 1), Duplicate(20 * MS)),
     ),
     *(
         schedule(
-            f"{message} comes twice from the {service}, {after} ms later",
-            "one step further, not two",
+            f"the {service}'s {message} is duplicated {after} ms later",
+            "the saga must advance by only one step",
             [call],
             Fault(Nth(service, ORCHESTRATOR, 1, message), Duplicate(after * MS)),
         )
@@ -232,28 +240,32 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"the orchestrator loses power before {verb} {what} {n} ({title})",
-            "it takes up what it has stored",
+            f"the orchestrator loses power before {verb} {what or 'call'} #{n} ({title})",
+            "the orchestrator must resume from its stored state",
             [call],
             power_cut(ORCHESTRATOR, verb, what, n),
         )
-        for title, call in (("done", GOOD), ("fails", FAILS_AT_3), ("pivot", FAILS_AT_PIVOT))
+        for title, call in (
+            ("the saga succeeds", GOOD),
+            ("the last step fails", FAILS_AT_3),
+            ("the pivot fails", FAILS_AT_PIVOT),
+        )
         for verb, what, count in (("sync", "", 9), ("send", "Do", 4), ("send", "Undo", 3))
         for n in range(1, count + 1)
     ),
     *(
         schedule(
             f"the orchestrator loses power before it sends Ended ({title})",
-            "its client asks again",
+            "the client retries",
             [call],
             power_cut(ORCHESTRATOR, "send", "Ended"),
         )
-        for title, call in (("done", GOOD), ("fails", FAILS_AT_3))
+        for title, call in (("the saga succeeds", GOOD), ("the last step fails", FAILS_AT_3))
     ),
     *(
         schedule(
-            f"the orchestrator dies every {every} ms ({title})",
-            "it goes on, however often",
+            f"the orchestrator crashes every {every} ms ({title})",
+            "the saga must resume after every restart",
             [call],
             *(
                 Fault(At(t * MS), Crash(ORCHESTRATOR, 5 * MS, Survival.NOTHING))
@@ -261,41 +273,42 @@ SCHEDULES = (
             ),
             moody=1,
         )
-        for title, call in (("done", GOOD), ("fails", FAILS_AT_3))
+        for title, call in (("the saga succeeds", GOOD), ("the last step fails", FAILS_AT_3))
         for every in (23, 61)
     ),
     schedule(
-        "the orchestrator dies while the pivot is in doubt",
-        "whoever has lost the answer asks again",
+        "the orchestrator crashes while the pivot's outcome is unknown",
+        "the restarted orchestrator must resend the pivot's Do",
         [GOOD],
         silent(BANK, until=300),
         Fault(At(100 * MS), Crash(ORCHESTRATOR, 30 * MS, Survival.NOTHING)),
     ),
     schedule(
-        "the orchestrator dies behind the pivot",
-        "only forward",
+        "the orchestrator crashes after the pivot",
+        "the saga must continue forward",
         [GOOD],
         silent(POST, until=500),
         Fault(At(100 * MS), Crash(ORCHESTRATOR, 30 * MS, Survival.NOTHING)),
     ),
     schedule(
-        "the orchestrator dies behind the pivot, and the first service does not answer",
-        "what is done is not begun again: its patience would end",
+        "the orchestrator crashes after the pivot, and the first service stops replying",
+        "restarting from the first step would time out and compensate after the pivot",
         [GOOD],
         silent(POST),
         silent(AIRLINE, since=60),
         Fault(At(100 * MS), Crash(ORCHESTRATOR, 30 * MS, Survival.NOTHING)),
     ),
     schedule(
-        "answers to compensations are lost",
-        "until it is heard",
+        "replies to Undo are lost",
+        "Undo must be resent until it is acknowledged",
         [FAILS_AT_3],
         *(Fault(Nth(HOTEL, ORCHESTRATOR, n, "Undone"), Drop()) for n in range(1, 12)),
     ),
     exact(
         schedule(
-            "the hotel is away for ten seconds: a step to undo, a pivot, and a step behind a pivot",
-            "for none of them is there an end of patience",
+            "the hotel is unreachable for ten seconds during a compensation, a pivot and a step after a "
+            "pivot",
+            "none of these may time out",
             [
                 book(5 * MS, "back", step(0), step(1), step(2, "unheard of")),
                 book(50 * MS, "pivot", step(0), step(1), pivot=1),

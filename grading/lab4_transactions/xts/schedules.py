@@ -23,33 +23,35 @@ def deaf(bank: str, since: int, until: int) -> Fault:
 
 
 SCHEDULES = (
-    schedule("one payment, all is well", "two sellers at two banks", ONE),
-    schedule("thirty payments, all is well", "phase 2 keeps pace", MANY, prompt=True, fine=True),
+    schedule("one payment without faults", "a buyer pays two sellers at two banks", ONE),
     schedule(
-        "all that a buyer has",
-        "an account may be emptied",
+        "thirty payments without faults", "phase 2 must keep up", MANY, prompt=True, fine=True
+    ),
+    schedule(
+        "a buyer pays with the whole balance",
+        "a balance of zero is valid",
         [pay(5 * MS, 1, share(1, 60), share(2, 40), buyer="bob")],
         prompt=True,
         fine=True,
     ),
     schedule(
-        "a buyer pays three at once",
-        "who has money enough for all of them pays all of them",
+        "a buyer makes three concurrent payments",
+        "all must succeed, because the balance covers them",
         [pay(5 * MS, n, share(n)) for n in (1, 2, 3)],
         prompt=True,
         fine=True,
     ),
     schedule(
-        "the first Try is lost",
-        "it is said again before patience ends: one lost message costs no payment",
+        "a payment's first Try is lost",
+        "the initiator must resend the Try before it times out",
         ONE,
         Fault(Nth(INITIATOR, "bank-1", 1, "Try"), Drop()),
         patient=True,
         fine=True,
     ),
     schedule(
-        "an id for one payment, and for others",
-        "an id means one payment, for ever",
+        "a payment ID is reused for different payments",
+        "an ID identifies exactly one payment",
         [
             pay(5 * MS, 1, share(1), share(2)),
             pay(6 * MS, 1, share(3, 7)),
@@ -61,26 +63,26 @@ SCHEDULES = (
         ],
     ),
     schedule(
-        "a payment that has failed is asked for again",
-        "the same answer",
+        "a failed payment is retried",
+        "the retry must get the same result",
         [pay(at * MS, 1, share(1), share(2, 5, "nobody")) for at in (5, 300)],
     ),
     schedule(
-        "the disk is full before a branch is tried, and before the decision",
-        "what cannot be written is not said: stop",
+        "the disk is full between the first Try and the decision",
+        "an initiator that cannot write must stop without replying",
         [*ONE, pay(1_200 * MS, 2, share(3))],
         Fault(Doing(INITIATOR, "send", "Try"), FillDisk(INITIATOR, 60 * MS)),
         Fault(At(300 * MS), Crash(INITIATOR, 50 * MS, Survival.NOTHING)),
     ),
     schedule(
         "a peak of thirty payments",
-        "answered at once, confirmed afterwards, a batch at a time",
+        "payments must get prompt replies and be confirmed in batches after the peak",
         [peak(10 * MS, True), *MANY, peak(600 * MS, False)],
         prompt=True,
     ),
     schedule(
-        "payments while a backlog drains",
-        "phase 1 does not wait for phase 2",
+        "payments arrive while a backlog drains",
+        "phase 1 must not wait for phase 2",
         [
             peak(10 * MS, True),
             *MANY,
@@ -90,8 +92,8 @@ SCHEDULES = (
         prompt=True,
     ),
     schedule(
-        "a bank does not hear what phase 2 says",
-        "those who pay others are answered and confirmed as ever",
+        "a bank is unreachable during phase 2",
+        "payments to other banks must still get replies and be confirmed",
         [
             peak(10 * MS, True),
             *MANY,
@@ -104,15 +106,16 @@ SCHEDULES = (
         dead="bank-1",
     ),
     schedule(
-        "payments keep coming for two seconds",
-        "phase 2 does not wait until they stop",
+        "payments keep arriving for two seconds",
+        "new payments must not postpone phase 2",
         [pay((5 + 16 * n) * MS, n, share(n % 3 + 1)) for n in range(1, 120)],
         prompt=True,
         dead="nobody",
     ),
     schedule(
-        "payments that are none",
-        "amounts of zero, below and too great, no shares, no such bank, account, or buyer",
+        "invalid payments",
+        "the payments have a zero, negative or excessive amount, no shares, or an unknown bank, account "
+        "or buyer",
         [
             pay(5 * MS, 1, share(1, 0)),
             pay(6 * MS, 2, share(1, -5), share(2, 6)),
@@ -125,8 +128,8 @@ SCHEDULES = (
         ],
     ),
     schedule(
-        "two payments want the same money",
-        "the local transaction looks again",
+        "three payments compete for the same money",
+        "the local transaction must check the balance again",
         [
             pay(5 * MS, 1, share(1, 60), buyer="bob"),
             pay(5 * MS, 2, share(2, 60), buyer="bob"),
@@ -135,21 +138,21 @@ SCHEDULES = (
         prompt=True,
     ),
     schedule(
-        "a bank refuses",
-        "what the others have reserved is freed, and the buyer knows at once",
+        "a bank refuses a payment's Try",
+        "the other branches must be canceled, and the payment must fail promptly",
         [pay(5 * MS, 1, share(1), share(2, 5, "nobody"), share(3)), *MANY[:4]],
         prompt=True,
     ),
     schedule(
-        "a bank is deaf, and hears everything later",
-        "it is cancelled before it was tried",
+        "a payment's Try reaches a bank after the timeout",
+        "the Cancel arrives before the Try",
         ONE,
         *(Fault(Nth(INITIATOR, "bank-2", n, "Try"), Delay(500 * MS)) for n in (1, 2, 3)),
     ),
     *(
         schedule(
-            f"the initiator loses power before {verb} {what} {n}",
-            "the local transaction decides, and its row is all there is",
+            f"the initiator loses power before {verb} {what or 'call'} #{n}",
+            "only the local transaction on disk determines the outcome",
             [*ONE, pay(200 * MS, 2, share(3))],
             power_cut(INITIATOR, verb, what, n),
         )
@@ -164,7 +167,7 @@ SCHEDULES = (
     *(
         schedule(
             f"the initiator loses power at {time} ms",
-            "between any two writes",
+            "the power fails between two writes",
             ONE,
             Fault(At(time * MS), Crash(INITIATOR, 30 * MS, Survival.NOTHING)),
         )
@@ -172,25 +175,25 @@ SCHEDULES = (
     ),
     schedule(
         "the initiator loses power when a peak begins",
-        "who was told that it has begun can rely on it",
+        "an acknowledged SetPeak must survive a crash",
         [peak(10 * MS, True), *MANY, peak(700 * MS, False)],
         Fault(At(11 * MS), Crash(INITIATOR, 5 * MS, Survival.NOTHING)),
     ),
     schedule(
-        "the initiator dies in the peak",
-        "it is still a peak",
+        "the initiator crashes during a peak",
+        "phase 2 must stay paused after the restart",
         [peak(10 * MS, True), *MANY, peak(700 * MS, False)],
         *(Fault(At(t * MS), Crash(INITIATOR, 20 * MS, Survival.NOTHING)) for t in (150, 420)),
     ),
     schedule(
-        "the initiator dies while a backlog drains",
-        "what is left is in its database",
+        "the initiator crashes while a backlog drains",
+        "the remaining backlog must be recovered from the database",
         [peak(10 * MS, True), *MANY, peak(400 * MS, False)],
         *(Fault(At(t * MS), Crash(INITIATOR, 20 * MS, Survival.NOTHING)) for t in (430, 500)),
     ),
     schedule(
-        "answers of phase 2 are lost",
-        "until it is heard",
+        "replies to a payment's Confirm are lost",
+        "Confirm must be resent until it is acknowledged",
         MANY[:5],
         *(
             Fault(Nth(bank, INITIATOR, n, "Confirmed"), Drop())
@@ -199,16 +202,16 @@ SCHEDULES = (
         ),
     ),
     schedule(
-        "a bank is away",
-        "its payments fail, and are cancelled when it is back",
+        "a bank is unreachable during phase 1",
+        "its payments must fail, and be canceled when it is reachable again",
         MANY[:8],
         deaf("bank-2", 0, 700),
         patient=True,
     ),
     exact(
         schedule(
-            "a bank is away for ten seconds in phase 2",
-            "no number of repetitions is enough",
+            "a bank is unreachable for ten seconds during phase 2",
+            "the initiator must not limit its retries",
             ONE,
             Fault(Doing(INITIATOR, "send", "Confirm"), Cut(INITIATOR, "bank-2", 10_000 * MS)),
             heal_at=10_100 * MS,

@@ -25,36 +25,41 @@ FEW_ABORTED = [
 
 
 PROCESSING = (
-    schedule("some records", "all is well", [transact(100, "a3", "in-0=x")], processors=1),
     schedule(
-        "records in two partitions, and their order",
-        "nothing goes wrong",
+        "one record without faults",
+        "one processor reads one input record",
+        [transact(100, "a3", "in-0=x")],
+        processors=1,
+    ),
+    schedule(
+        "records in two partitions without faults",
+        "results must keep the order of their input partition",
         [transact(100, "a3", "in-0=x,z,p,r", "in-1=y")],
         fine=True,
         processors=1,
     ),
     schedule(
-        "many records, two processors", "nothing goes wrong", RECORDS, fine=True, processors=2
+        "two processors share many records", "no faults occur", RECORDS, fine=True, processors=2
     ),
     exact(
         schedule(
             "a batch of 120 records",
-            "the position goes as far as what was processed, and no further",
+            "the committed offset must cover only the records that were processed",
             [transact(100, "a3", f"in-0={','.join(map(str, range(120)))}")],
             processors=1,
         )
     ),
     schedule(
-        "transactions that were aborted, one after the other",
-        "there is nothing to process, and something to pass",
+        "the input contains consecutive aborted transactions",
+        "the processor must skip them without starting a transaction",
         FEW_ABORTED,
         fine=True,
         processors=1,
     ),
     *(
         schedule(
-            f"{who} dies before it sends {what} {n}",
-            "another one, or its next life, goes on at what is committed",
+            f"{who} crashes before it sends {what} #{n}",
+            "processing must resume at the committed offsets",
             RECORDS,
             power_cut("p1", "send", what, n, back=back),
             processors=count,
@@ -70,8 +75,8 @@ PROCESSING = (
     ),
     *(
         schedule(
-            f"the processor sleeps for {during} ms before it sends {what} {n}",
-            "it wakes, and another one has its inputs",
+            f"the processor is paused for {during} ms before it sends {what} #{n}",
+            "when it resumes, another processor owns its inputs",
             RECORDS,
             Fault(Doing("p1", "send", what, n), Pause("p1", during * MS)),
             processors=2,
@@ -82,8 +87,8 @@ PROCESSING = (
     ),
     *(
         schedule(
-            f"the group does not hear p1 from {at} ms on",
-            "its inputs go to another one, and it still writes",
+            f"p1's messages to the group are lost from {at} ms on",
+            "its inputs are reassigned while it is still writing",
             RECORDS,
             Fault(At(at * MS), Cut("p1", GROUP, 300 * MS)),
             processors=2,
@@ -91,8 +96,8 @@ PROCESSING = (
         for at in (60, 75, 190, 405)
     ),
     schedule(
-        "p1 sleeps while it has nothing to do, and its input is another's for a while",
-        "it is its own again in the next generation that it hears of, and has moved on",
+        "p1 is paused while idle, and another processor temporarily owns its input",
+        "p1 gets the input back, but the committed offset has advanced",
         [
             transact(60, "a3", "in-0=a,b", "in-1=c"),
             transact(550, "a3", "in-0=d,e"),
@@ -103,16 +108,16 @@ PROCESSING = (
         processors=2,
     ),
     schedule(
-        "offsets come late, from a generation that is over",
-        "the group has another one",
+        "offsets from an old generation arrive late",
+        "the group must reject them",
         RECORDS,
         late("p1", GROUP, "CommitOffsets", 290),
         Fault(At(70 * MS), Cut("p1", GROUP, 500 * MS)),
         processors=2,
     ),
     schedule(
-        "the marker for the group comes late, and another processor takes over",
-        "the group's offsets are not stable: whoever takes over waits",
+        "the marker for the group is delayed, and another processor takes over",
+        "the new owner must wait until the group's offsets are stable",
         [transact(60, "a3", "in-0=a,b"), transact(120, "a3", "in-0=c")],
         *[late(c, GROUP, "WriteMarker", 600, n) for c in COORDINATORS for n in range(1, 13)],
         power_cut("p1", "send", "AddPartitions", 2, back=None),
@@ -120,8 +125,8 @@ PROCESSING = (
     ),
     exact(
         schedule(
-            "an InitProducer comes again, and the answer to EndTxn is lost",
-            "nobody can say how it ended, but the group",
+            "InitProducer is duplicated, and the reply to EndTxn is lost",
+            "only the group's offsets reveal the outcome",
             [transact(60, "a3", "in-0=a,b"), transact(400, "a3", "in-0=c")],
             *[twice("p1", c, "InitProducer", 60) for c in COORDINATORS],
             *lost("c1", "p1", "TxnEnded"),
@@ -130,30 +135,30 @@ PROCESSING = (
         )
     ),
     schedule(
-        "the answer to EndTxn is lost, and the coordinator is away",
-        "nobody knows how it ended: ask the group",
+        "the reply to EndTxn is lost, and the coordinator is down",
+        "the outcome is unknown, so the processor must fetch the group's offsets",
         RECORDS,
         Fault(Doing("c1", "send", "TxnEnded", 2), Crash("c1", 200 * MS)),
         Fault(Doing("c1", "send", "TxnEnded", 3), Crash("c1", 200 * MS)),
         processors=1,
     ),
     schedule(
-        "an output is away for longer than a transaction lasts",
-        "it is aborted, and done again",
+        "an output partition is down for longer than the transaction timeout",
+        "the transaction is aborted, and its records must be processed again",
         RECORDS,
         Fault(At(70 * MS), Crash("out-0", 450 * MS)),
         processors=1,
     ),
     schedule(
-        "the coordinators do not hear the processor for longer than a transaction lasts",
-        "aborted by its time-out: and its offsets with it",
+        "the processor cannot reach the coordinators for longer than the transaction timeout",
+        "the timeout aborts the transaction together with its offsets",
         RECORDS,
         *[Fault(Doing("p1", "send", "EndTxn", 1), Cut("p1", c, 450 * MS)) for c in COORDINATORS],
         processors=1,
     ),
     schedule(
-        "questions are lost",
-        "asked again",
+        "FetchOffsets, Fetch and Fetched messages are lost",
+        "the processor must resend its requests",
         RECORDS,
         *lost("p1", GROUP, "FetchOffsets", 1, 2),
         *[f for name in INPUTS for f in lost("p1", name, "Fetch", 1, 2, 4)],
@@ -161,23 +166,23 @@ PROCESSING = (
         processors=1,
     ),
     schedule(
-        "every message takes 40 ms, and a transaction longer than the group waits for a sign of life",
-        "who works is alive, and says so",
+        "every message takes 40 ms, so a transaction outlasts the group's session timeout",
+        "the processor must keep sending heartbeats during a transaction",
         [transact(60, "a3", "in-0=a,b")],
         noise=Noise(delay=(40 * MS, 40 * MS)),
         fine=True,
         processors=1,
     ),
     schedule(
-        "the group's offsets come again, late",
-        "the processor knows better by now",
+        "a duplicate OffsetsAre arrives late",
+        "the stale offsets must not rewind the processor",
         RECORDS,
         twice(GROUP, "p1", "OffsetsAre", 790),
         processors=1,
     ),
     schedule(
-        "a Fetched comes late",
-        "it answers a question of the past",
+        "a Fetched reply arrives late",
+        "the processor must ignore replies to earlier requests",
         RECORDS,
         *[
             late(name, "p1", "Fetched", by, n)
@@ -190,8 +195,8 @@ PROCESSING = (
     ),
     exact(
         schedule(
-            "a Fetched for its former life comes before the processor knows its share",
-            "it has asked nothing yet",
+            "a Fetched for the previous incarnation arrives before the first assignment",
+            "the restarted processor has no pending request",
             [transact(60, "a3", "in-0=a,b"), transact(400, "a3", "in-0=c")],
             *[Fault(At(150 * MS), Clog(name, "p1", 170 * MS)) for name in INPUTS],
             Fault(At(290 * MS), Cut(GROUP, "p1", 60 * MS)),
@@ -200,8 +205,8 @@ PROCESSING = (
         )
     ),
     schedule(
-        "both processors come and go",
-        "inputs move again and again",
+        "both processors crash repeatedly",
+        "the inputs are reassigned many times",
         RECORDS,
         *[
             Fault(At(t * MS), Crash(PROCESSORS[n % 2], 120 * MS))

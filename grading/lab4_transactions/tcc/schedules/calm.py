@@ -26,16 +26,18 @@ from grading.lab4_transactions.tcc.schedules.common import (
 PAYS = leg(1, "alice", -30)
 
 CALM = (
-    schedule("a transfer, all is well", "from one bank to the other", ONE, fine=True),
     schedule(
-        "two at once, one of which cannot be paid",
-        "who is refused is cancelled, the others too",
+        "one TCC transfer without faults", "money moves from one bank to another", ONE, fine=True
+    ),
+    schedule(
+        "two concurrent transfers, one with insufficient funds",
+        "all branches of the refused transfer must be canceled",
         [*ONE, *POOR],
         refused=["too much"],
     ),
     schedule(
-        "the teller asks twice, and once for something else",
-        "one business key, one transfer",
+        "the teller retries a transfer, and then reuses its key for another amount",
+        "a business key identifies exactly one transfer",
         [
             pay_across(5 * MS, "rent"),
             pay_across(6 * MS, "rent"),
@@ -45,8 +47,8 @@ CALM = (
     ),
     exact(
         schedule(
-            "a key for one transfer, and for others that are nearly the same",
-            "each has another account, another bank, or more legs",
+            "a business key is reused for slightly different transfers",
+            "each has a different account, a different bank or more legs",
             [
                 pay(5 * MS, "rent", PAYS, leg(2, "bob", 30)),
                 pay(200 * MS, "rent", PAYS, leg(2, "carol", 30)),
@@ -57,15 +59,15 @@ CALM = (
         )
     ),
     schedule(
-        "another transfer wants a key that is in use",
-        "it is refused, and the first one goes on",
+        "a different transfer uses the key of a running transfer",
+        "the second must be refused, and the first must complete",
         [pay_across(5 * MS, "rent"), pay_across(7 * MS, "rent", 31)],
         fine=True,
     ),
     *(
         schedule(
             f"the first Try is lost ({bank})",
-            "it is said again before patience ends: one lost message costs no transfer",
+            "the manager must resend the Try before it times out",
             ONE,
             Fault(Nth(MANAGER, bank, 1, "Try"), Drop()),
             fine=True,
@@ -73,8 +75,8 @@ CALM = (
         for bank in (FIRST, SECOND_BANK)
     ),
     schedule(
-        "transfers that are none",
-        "amounts of zero, amounts that do not add up, amounts too great, accounts and banks that there are not",
+        "invalid transfers",
+        "the transfers have zero, unbalanced or excessive amounts, or unknown accounts or banks",
         [
             pay(5 * MS, "zero", leg(1, "alice", 0), leg(2, "bob", 0)),
             pay(6 * MS, "from nothing", leg(2, "bob", 40)),
@@ -88,8 +90,8 @@ CALM = (
         ],
     ),
     schedule(
-        "two branches on one account",
-        "a fence is of a branch, not of a transaction",
+        "two branches use one account",
+        "each branch needs its own fence row",
         [
             pay(5 * MS, "two", leg(1, "alice", -30), leg(1, "alice", -20), leg(2, "bob", 50)),
             pay(200 * MS, "and back", leg(2, "bob", -40), leg(1, "alice", 25), leg(1, "bob", 15)),
@@ -97,16 +99,16 @@ CALM = (
         ],
     ),
     schedule(
-        "forty transfers, one after the other",
-        "rows of what is over go",
+        "forty sequential transfers",
+        "the fence rows of finished transfers must be deleted",
         [pay_across(5 * MS + n * 60 * MS, f"t{n}", 1) for n in range(40)],
         cost=True,
         fine=True,
     ),
     exact(
         schedule(
-            "a key is used again after forty others",
-            "it means its transfer for ever, also when the banks have forgotten it",
+            "a business key is reused after forty other transfers",
+            "the manager must remember the key even after the banks have deleted its rows",
             [
                 *(pay_across(5 * MS + n * 10 * MS, f"t{n}", 1) for n in range(41)),
                 pay_across(900 * MS, "t0", 1),
@@ -116,8 +118,8 @@ CALM = (
     ),
     exact(
         schedule(
-            "twenty transfers, and then the manager dies twice",
-            "what is over is over in its next life, too",
+            "the manager crashes twice after twenty transfers",
+            "finished transfers must not be resumed after a restart",
             [pay_across(5 * MS + n * 60 * MS, f"t{n}", 1) for n in range(20)],
             *(Fault(At(t * MS), Crash(MANAGER, 20 * MS, Survival.NOTHING)) for t in (1_300, 1_400)),
             heal_at=1_500 * MS,
@@ -125,8 +127,8 @@ CALM = (
         )
     ),
     schedule(
-        "one without legs, and forty others after it",
-        "what is refused was never begun: nobody waits for its end",
+        "forty transfers follow one without legs",
+        "a rejected transfer must not hold back the Forget horizon",
         [
             pay(2 * MS, "no legs"),
             *(pay_across(5 * MS + n * 60 * MS, f"t{n}", 1) for n in range(40)),
@@ -134,8 +136,8 @@ CALM = (
         cost=True,
     ),
     schedule(
-        "an overdraft, and forty others after it",
-        "what is cancelled is over, too, and holds the horizon back no longer",
+        "forty transfers follow an overdraft",
+        "a canceled transfer must not hold back the Forget horizon",
         [
             pay_across(2 * MS, "too much", 101),
             *(pay_across(65 * MS + n * 60 * MS, f"t{n}", 1) for n in range(40)),
@@ -143,8 +145,8 @@ CALM = (
         cost=True,
     ),
     schedule(
-        "all that there is",
-        "an account may be emptied",
+        "transfers empty their accounts",
+        "a balance of zero is valid",
         [
             pay_across(5 * MS, "all", 100),
             pay(105 * MS, "and all of that", leg(2, "bob", -200), leg(1, "carol", 200)),

@@ -35,8 +35,8 @@ from grading.lab4_transactions.tcc.schedules.common import (
 DANGERS = (
     *(
         schedule(
-            f"a bank is away, and others want the money ({when})",
-            "patience ends, and what was frozen is free again",
+            f"a bank is unreachable, and another transfer needs the frozen money ({when})",
+            "the manager must time out and release the frozen money",
             [
                 pay_across(5 * MS, "stuck", 80),
                 pay(600 * MS, "rent", leg(1, "alice", -80), leg(1, "bob", 80)),
@@ -46,8 +46,8 @@ DANGERS = (
             paid=["rent"],
         )
         for when, faults in (
-            ("from the beginning", ()),
-            ("the manager dies meanwhile", (power_cut(MANAGER, "send", "Try", 3, back=50 * MS),)),
+            ("no other fault", ()),
+            ("the manager also crashes", (power_cut(MANAGER, "send", "Try", 3, back=50 * MS),)),
             (
                 "the manager's clock jumps back",
                 (Fault(At(30 * MS), JumpClock(MANAGER, -31 * SECOND)),),
@@ -63,8 +63,8 @@ DANGERS = (
         fine=True,
     ),
     schedule(
-        "a bank is away, and others pay each other",
-        "nothing is locked: a transfer waits for its own banks only",
+        "a bank is unreachable while other banks transfer money",
+        "a transfer must wait only for its own banks",
         [
             pay(5 * MS, "stuck", leg(1, "alice", -10), leg(3, "bob", 10)),
             *(pay_across((20 + 30 * n) * MS, f"t{n}", 10) for n in range(3)),
@@ -74,40 +74,40 @@ DANGERS = (
         prompt=["t0", "t1", "t2"],
     ),
     schedule(
-        "the Try of a branch is overtaken by its Cancel",
-        "an empty rollback, and then the Try arrives",
+        "a Cancel overtakes the receiving branch's Try",
+        "the Try arrives after an empty rollback",
         ONE,
         *(late("Try", SECOND_BANK, 500 * MS, n) for n in (1, 2, 3, 4)),
     ),
     schedule(
-        "the Try of the payer is overtaken by its Cancel",
-        "an empty rollback, and then money would be frozen for ever",
+        "a Cancel overtakes the paying branch's Try",
+        "accepting the late Try would freeze the money forever",
         ONE,
         *(late("Try", FIRST, 400 * MS, n) for n in (1, 2, 3, 4)),
     ),
     schedule(
         "a Try is 31 seconds late",
-        "a fence of 30 seconds is only a timer",
+        "blocking a late Try for only 30 seconds is not enough",
         ONE,
         *(late("Try", FIRST, 31 * SECOND, n) for n in (1, 2, 3, 4)),
         until=33 * SECOND,
     ),
     schedule(
         "a Try is late, and the bank's clock jumps",
-        "31 seconds can pass in an instant",
+        "the bank must not use its clock to expire fence rows",
         ONE,
         *(late("Try", FIRST, 400 * MS, n) for n in (1, 2, 3, 4)),
         Fault(At(300 * MS), JumpClock(FIRST, 31 * SECOND)),
     ),
     schedule(
-        "a second Try comes after the Cancel",
-        "it was tried and cancelled; the copy of the Try must not reserve again",
+        "a duplicate Try arrives after the Cancel",
+        "the duplicate must not reserve the money again",
         [pay(5 * MS, "no", leg(1, "alice", -30), leg(2, "carol", -10), leg(2, "bob", 40))],
         twice("Try", FIRST, 300 * MS),
     ),
     schedule(
-        "overtaken by its Cancel, while an older transfer is stuck",
-        "nothing may be forgotten yet: only the row of the empty rollback can refuse the Try",
+        "a Cancel overtakes its Try while an older transfer is stuck",
+        "the horizon cannot advance, so only the empty rollback's fence row can block the Try",
         [
             pay(1 * MS, "stuck", leg(3, "alice", -10), leg(3, "bob", 10)),
             pay(5 * MS, "rent", leg(1, "alice", -30), leg(2, "bob", 30)),
@@ -120,8 +120,8 @@ DANGERS = (
         banks=3,
     ),
     schedule(
-        "the refused branch is tried again",
-        "the money comes in before the copy of the Try does",
+        "a refused Try arrives again",
+        "the account has received enough money before the duplicate arrives",
         [
             pay(4 * MS, "stuck", leg(3, "alice", -10), leg(3, "bob", 10)),
             *POOR,
@@ -131,43 +131,50 @@ DANGERS = (
         Fault(At(0), Cut(MANAGER, "bank-3", 700 * MS)),
         banks=3,
     ),
-    schedule("Confirm comes twice", "once consumed is consumed", ONE, twice("Confirm", FIRST)),
     schedule(
-        "Confirm comes twice to the one who receives",
-        "once received is received",
+        "a Confirm is duplicated", "the money must be deducted once", ONE, twice("Confirm", FIRST)
+    ),
+    schedule(
+        "the receiving branch's Confirm is duplicated",
+        "the money must be credited once",
         ONE,
         twice("Confirm", SECOND_BANK),
     ),
-    schedule("Cancel comes twice", "once freed is freed", POOR, twice("Cancel", FIRST)),
     schedule(
-        "Cancel comes twice to one who has frozen",
-        "once freed is freed",
+        "a Cancel is duplicated",
+        "the duplicate must change no balance",
+        POOR,
+        twice("Cancel", FIRST),
+    ),
+    schedule(
+        "a Cancel is duplicated for a branch with frozen money",
+        "the money must be released once",
         [pay(5 * MS, "no", leg(1, "alice", -30), leg(2, "carol", -10), leg(2, "bob", 40))],
         twice("Cancel", FIRST),
     ),
     schedule(
-        "Try comes twice at once",
-        "one reservation, and both copies are answered",
+        "each Try is duplicated immediately",
+        "the bank must reserve once and reply to both copies",
         ONE,
         twice("Try", FIRST, 1 * MS),
         twice("Try", SECOND_BANK, 1 * MS),
     ),
     schedule(
-        "a Try comes again when all is over and forgotten",
-        "the horizon stands for the row that has gone",
+        "a duplicate Try arrives after its fence row is deleted",
+        "the horizon must block the Try in place of the deleted row",
         [*ONE, *(pay_across(100 * MS + n * 40 * MS, f"t{n}", 3) for n in range(5))],
         twice("Try", FIRST, 600 * MS),
         twice("Try", SECOND_BANK, 600 * MS),
     ),
     schedule(
-        "a cancelled one is forgotten, and its Try comes",
-        "what is below the horizon is never tried",
+        "a canceled branch's Try arrives after its fence row is deleted",
+        "a Try below the horizon must reserve nothing",
         [*ONE, *(pay_across(400 * MS + n * 40 * MS, f"t{n}", 3) for n in range(5))],
         *(late("Try", FIRST, 750 * MS, n) for n in (1, 2, 3, 4)),
     ),
     schedule(
-        "an old one hangs while many others end",
-        "rows go by the oldest that is not over, not by age or number",
+        "an old transfer is stuck while many newer ones finish",
+        "rows may be deleted only below the oldest unfinished transfer, regardless of their age or number",
         [
             *ONE,
             *(
@@ -181,8 +188,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"{node} loses power before its sync {n}",
-            "what was on disk, and what was said of it",
+            f"{node} loses power before its sync #{n}",
+            "messages must be consistent with what is on disk",
             [*ONE, look(700 * MS, 1)],
             power_cut(node, "sync", "db", n, back=50 * MS),
         )
@@ -192,7 +199,7 @@ DANGERS = (
     *(
         schedule(
             f"{node} loses power at {time} ms",
-            "between any two writes",
+            "the power fails between two writes",
             ONE,
             Fault(At(time * MS), Crash(node, 50 * MS, Survival.NOTHING)),
         )
@@ -201,8 +208,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"{node} loses power before it sends {message}, {n}",
-            "the row is there, and nobody was told",
+            f"{node} loses power before it sends {message} #{n}",
+            "the state is stored, but the message is never sent",
             [*ONE, *POOR, look(700 * MS, 1)],
             power_cut(node, "send", message, n, back=50 * MS),
         )
@@ -219,49 +226,49 @@ DANGERS = (
         for n in (1, 2)
     ),
     schedule(
-        "the manager dies when one bank has confirmed",
-        "a decision is driven to its end, over all restarts",
+        "the manager crashes after one bank has confirmed",
+        "the restarted manager must complete its decision",
         ONE,
         Fault(At(0), Cut(MANAGER, SECOND_BANK, 0)),
         Fault(Nth(MANAGER, SECOND_BANK, 1, "Confirm"), Drop()),
         power_cut(MANAGER, "send", "Confirm", 3, back=50 * MS),
     ),
     schedule(
-        "the manager dies again and again",
-        "each life takes up what is not over",
+        "the manager crashes repeatedly",
+        "each restart must resume the unfinished transfers",
         [*ONE, pay_across(30 * MS, "more", 20)],
         *(Fault(At(t * MS), Crash(MANAGER, 20 * MS, Survival.NOTHING)) for t in range(9, 400, 31)),
     ),
     schedule(
-        "the manager dies while it tries, and a bank was never reached",
-        "every branch is cancelled, also one that never heard of it",
+        "the manager crashes in the Try phase while a bank is unreachable",
+        "an abort must cancel every branch, including one that never received its Try",
         ONE,
         *hole((0, 200 * MS)),
         Fault(At(60 * MS), Crash(MANAGER, 30 * MS, Survival.NOTHING)),
     ),
     schedule(
-        "the manager dies when the branches are tried, and the teller never asks again",
-        "money is frozen; nobody else knows of it",
+        "the manager crashes after the Try phase, and the teller is partitioned",
+        "the manager must resolve the frozen money without a retry from the teller",
         ONE,
         power_cut(MANAGER, "sync", "db", 2, back=50 * MS),
         Fault(At(14 * MS), Cut("teller", MANAGER, 700 * MS)),
     ),
     schedule(
-        "a bank cannot be reached while it should confirm",
-        "a commit cannot be taken back, so it is said until it is heard",
+        "many Confirm messages to a bank are lost",
+        "Confirm must be resent until it is acknowledged",
         ONE,
         *(Fault(Nth(MANAGER, SECOND_BANK, n, "Confirm"), Drop()) for n in range(1, 12)),
     ),
     schedule(
-        "a bank cannot be reached while it should cancel",
-        "an abort is said until it is heard",
+        "many Cancel messages to a bank are lost",
+        "Cancel must be resent until it is acknowledged",
         [pay(5 * MS, "no", leg(1, "carol", -30), leg(2, "alice", -10), leg(2, "bob", 40))],
         *(Fault(Nth(MANAGER, SECOND_BANK, n, "Cancel"), Drop()) for n in range(1, 12)),
     ),
     exact(
         schedule(
-            "a bank is away for ten seconds, with one branch to confirm and one to cancel",
-            "no number of repetitions is enough",
+            "a bank is unreachable for ten seconds, with one branch to confirm and one to cancel",
+            "the manager must not limit its retries",
             [
                 *ONE,
                 pay(5 * MS, "no", leg(1, "carol", -30), leg(2, "alice", -10), leg(2, "bob", 40)),
@@ -272,8 +279,8 @@ DANGERS = (
         )
     ),
     schedule(
-        "answers are lost",
-        "Tried, Confirmed and Cancelled are said again when they are asked for again",
+        "the banks' replies are lost",
+        "a bank must repeat its reply to a resent request",
         [*ONE, *POOR],
         *(
             Fault(Nth(bank, MANAGER, n, message), Drop())
@@ -283,23 +290,23 @@ DANGERS = (
         ),
     ),
     schedule(
-        "Refused comes late, after a decision",
-        "an answer of the first phase does not change the second one",
+        "duplicate phase 1 messages arrive after the decision",
+        "a late phase 1 reply must not change the decision",
         ONE,
         twice("Try", FIRST, 200 * MS),
         Fault(Nth(FIRST, MANAGER, 1, "Tried"), Duplicate(100 * MS)),
         Fault(Nth(SECOND_BANK, MANAGER, 1, "Tried"), Duplicate(150 * MS)),
     ),
     schedule(
-        "Tried comes twice, and the other branch is silent",
-        "votes are counted by branch",
+        "one Tried is duplicated while the other branch is delayed",
+        "each branch's reply must count once",
         ONE,
         Fault(Nth(FIRST, MANAGER, 1, "Tried"), Duplicate(10 * MS)),
         Fault(At(0), Clog(MANAGER, SECOND_BANK, 300 * MS)),
     ),
     schedule(
-        "two transfers want the same money",
-        "what is frozen is not available",
+        "two transfers compete for the same money",
+        "frozen money must not be reserved again",
         [
             pay_across(5 * MS, "one", 70),
             pay_across(6 * MS, "two", 70),
@@ -310,8 +317,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"the disk of {node} is full before it says {message}",
-            "what cannot be written is not said: stop",
+            f"the disk of {node} is full before it sends {message}",
+            "a node that cannot write must stop without sending the message",
             [*ONE, pay_across(1_200 * MS, "later", 20)],
             Fault(Doing(node, "send", message), FillDisk(node, 60 * MS)),
             Fault(At(300 * MS), Crash(node, 50 * MS, Survival.NOTHING)),
@@ -324,15 +331,15 @@ DANGERS = (
         )
     ),
     schedule(
-        "the disk of a bank is full from the beginning",
-        "no Tried without a reservation",
+        "the disk of a bank is full from the start",
+        "the bank must not reply Tried without a stored reservation",
         ONE,
         Fault(At(3 * MS), FillDisk(SECOND_BANK, 60 * MS)),
         Fault(At(300 * MS), Crash(SECOND_BANK, 50 * MS, Survival.NOTHING)),
     ),
     schedule(
-        "a refusal comes late, and what was tried again is confirmed",
-        "who may confirm may not cancel any more",
+        "a delayed Refused arrives after the retried branch is confirmed",
+        "the manager must not cancel a committed transfer",
         [
             pay(10 * MS, "rent", leg(1, "alice", -150), leg(2, "bob", 150)),
             pay(12 * MS, "gift", leg(1, "bob", -100), leg(1, "alice", 100)),

@@ -36,7 +36,7 @@ def ends_in_time(run: Run) -> Verdict:
             verdict = bounded_liveness(
                 None if entry.ended is None or _gave_up(entry) else entry.ended,
                 deadline,
-                f"The reply to {words(entry)}",
+                f"the reply to {words(entry)}",
             )
             return shown_by(verdict, entry.call)
     despite = expected(run, "despite") or ()
@@ -49,7 +49,7 @@ def ends_in_time(run: Run) -> Verdict:
     if (most := expected(run, "patience")) is not None:
         for entry in run.history:
             if entry.ended is None or entry.ended > entry.began + most:
-                goal = f"The reply to {words(entry)}"
+                goal = f"the reply to {words(entry)}"
                 return shown_by(bounded_liveness(entry.ended, entry.began + most, goal), entry.call)
     return _nothing_is_left(run) if must_be_clean(run) else kept()
 
@@ -65,8 +65,8 @@ def _nothing_is_left(run: Run) -> Verdict:
         )
         if not isinstance(probe, shows):
             return broken(
-                f"{address}'s probe() did not return a {shows.__name__}, so the grader cannot check its "
-                "final state.",
+                f"{address}'s probe() did not return {shows.__name__}, so the grader cannot check its "
+                "state.",
                 expected=f"{shows.__name__} from probe()",
                 got=repr(probe),
             )
@@ -109,7 +109,7 @@ def waits_for_locks(run: Run) -> Verdict:
         return verdict
     for entry in run.history:
         if entry.ended is None or entry.ended > entry.began + most:
-            late = bounded_liveness(entry.ended, entry.began + most, f"The reply to {words(entry)}")
+            late = bounded_liveness(entry.ended, entry.began + most, f"the reply to {words(entry)}")
             return shown_by(late, entry.call)
     return kept()
 

@@ -41,7 +41,7 @@ def cheap(
     """One transaction, and the syncs and messages that it may cost."""
     return schedule(
         name,
-        "each sync and each message is there for a reason",
+        "the grader counts the syncs and messages of one transaction",
         (call,),
         rms=3,
         ends=[end],
@@ -51,22 +51,22 @@ def cheap(
 
 CALM = (
     schedule(
-        "all is well",
-        "a transfer, and then a look at everything",
+        "one transfer without faults",
+        "a transfer is followed by a read of all accounts",
         (*ONE, audit(300 * MS, TWO)),
         ends=["ok", "ok"],
     ),
     schedule(
-        "all is well, with many",
-        "transactions of two applications, one after the other and side by side",
+        "many transactions without faults",
+        "two applications run sequential and concurrent transactions",
         MANY,
         rms=3,
         aps=2,
         ends=["ok"] * 16,
     ),
     schedule(
-        "within one participant",
-        "a transaction like any other",
+        "a transfer within one participant",
+        "both accounts are at the same participant",
         (transfer(10 * MS, "rm1/a", "rm1/b", 30), audit(300 * MS, TWO)),
         ends=["ok", "ok"],
     ),
@@ -78,14 +78,14 @@ CALM = (
         12 + MORE,
     ),
     cheap(
-        "cost of a commit with a look",
+        "cost of a commit with a read-only participant",
         "a transfer with a third, read-only participant",
         transact(10 * MS, ("rm1/a", -5), ("rm2/a", 5), "rm3/a"),
         {"tm1": 1, "rm1": 2, "rm2": 2, "rm3": 0},
         16 + MORE,
     ),
     cheap(
-        "cost of looking",
+        "cost of a read-only transaction",
         "a read-only transaction",
         audit(10 * MS, THREE),
         {"tm1": 0, "rm1": 0, "rm2": 0, "rm3": 0},
@@ -100,8 +100,8 @@ CALM = (
         end="refused",
     ),
     schedule(
-        "cost of what is over, when the coordinator begins a new life",
-        "whose END is on disk is told no more",
+        "cost of a coordinator restart after finished transfers",
+        "a commit whose END record is on disk must not be resent",
         tuple(transfer((10 + 50 * n) * MS, "rm1/a", "rm2/b", 1) for n in range(12)),
         (At(800 * MS), Crash("tm1", 5 * MS, GONE)),
         cost={
@@ -112,8 +112,8 @@ CALM = (
         },
     ),
     schedule(
-        "cost of an abort after a yes",
-        "who has said yes has forced that; the abort itself is forced nowhere",
+        "cost of an abort after a yes vote",
+        "the yes vote is forced, but the abort must not be",
         ONE,
         (nth("tm1", "rm2", "Prepare"), Delay(450 * MS)),
         *((nth("tm1", "rm2", "Prepare", n), Drop()) for n in range(2, 20)),
@@ -130,8 +130,8 @@ CALM = (
 
 LOCKS = (
     schedule(
-        "ten want one account",
-        "one after the other gets it, and all are committed",
+        "ten transfers compete for one account",
+        "each gets the lock in turn, and all must commit",
         tuple(transfer(10 * MS + n * MS, "rm1/a", "rm2/a", 1, f"ap{n % 2 + 1}") for n in range(10)),
         aps=2,
         lock_wait=380,  # the last one waits for nine others, also in a program that takes its time
@@ -140,8 +140,8 @@ LOCKS = (
         within=600 * MS,
     ),
     schedule(
-        "two accounts, one of them taken",
-        "who has one of its locks waits for the other",
+        "a transfer needs one free and one locked account",
+        "a transaction that holds one of its locks must wait for the other",
         (
             transfer(10 * MS, "rm1/a", "rm2/a", 5),
             transfer(12 * MS, "rm1/b", "rm1/a", 7, "ap2"),
@@ -154,8 +154,8 @@ LOCKS = (
         within=200 * MS,
     ),
     schedule(
-        "two accounts of one participant, in both orders",
-        "what one participant sees alone is no deadlock",
+        "transfers lock two accounts of one participant in opposite orders",
+        "locks at a single participant must not deadlock",
         (
             transfer(10 * MS, "rm1/a", "rm1/b", 5),
             transfer(11 * MS, "rm1/a", "rm1/b", 7, "ap2"),
@@ -169,8 +169,8 @@ LOCKS = (
         within=190 * MS,
     ),
     schedule(
-        "one is refused, and another one wants what it had elsewhere",
-        "an abort is told once, and then the locks are free",
+        "a transfer needs a lock that a refused transfer held",
+        "an abort must release the locks at the other participant promptly",
         (transfer(10 * MS, "rm1/a", "rm2/b", 1000), transfer(20 * MS, "rm1/b", "rm2/b", 5, "ap2")),
         aps=2,
         ends=["refused", "ok"],
@@ -178,8 +178,8 @@ LOCKS = (
         within=100 * MS,
     ),
     schedule(
-        "a crowd, and then others without a pause",
-        "who came first is not passed by those who come later",
+        "new transfers keep joining a lock queue",
+        "later transactions must not overtake earlier ones",
         (
             *(transfer((10 + n) * MS, "rm1/a", "rm2/a", 1) for n in range(6)),
             *(transfer((20 + 9 * n) * MS, "rm1/a", "rm2/a", 1, "ap2") for n in range(40)),
@@ -188,8 +188,8 @@ LOCKS = (
         in_turn=True,
     ),
     schedule(
-        "looks are shared",
-        "who only looks does not wait for others who only look",
+        "twenty readers share their locks",
+        "readers must not wait for each other",
         tuple(audit(10 * MS + n * MS, TWO) for n in range(20)),
         noise=SLOW,
         ends=["ok"] * 20,
@@ -197,8 +197,8 @@ LOCKS = (
         within=80 * MS,
     ),
     schedule(
-        "a writer, and many who look after it",
-        "when it is over, all of them go on",
+        "fifteen readers wait for one writer",
+        "all readers must resume when the writer finishes",
         (
             transfer(10 * MS, "rm1/a", "rm2/a", 5),
             *(transact((20 + n) * MS, "rm1/a", ap="ap2") for n in range(15)),
@@ -210,8 +210,8 @@ LOCKS = (
         within=150 * MS,
     ),
     schedule(
-        "who waits for two accounts gives up",
-        "another one waits behind it for the account that is free",
+        "a transfer times out waiting for two accounts",
+        "the transfer queued behind it must then get the free account",
         (
             transfer(10 * MS, "rm1/a", "rm2/a", 5),
             transfer(30 * MS, "rm1/a", "rm1/b", 7, "ap2"),
@@ -225,8 +225,8 @@ LOCKS = (
         wait=True,
     ),
     schedule(
-        "a writer among readers",
-        "readers come without a pause, and the writer gets its turn",
+        "a writer competes with a stream of readers",
+        "the readers must not starve the writer",
         (
             *(transact((10 + 3 * n) * MS, "rm1/a", "rm2/a") for n in range(100)),
             transfer(50 * MS, "rm1/a", "rm2/a", 5, "ap2"),
@@ -240,7 +240,7 @@ LOCKS = (
     *(
         schedule(
             f"a deadlock ({ms} ms apart)",
-            "each has what the other one wants, at different participants",
+            "two transfers each hold a lock that the other needs, at different participants",
             (
                 transfer(10 * MS, "rm1/a", "rm2/a", 5),
                 transfer((10 + ms) * MS, "rm2/a", "rm1/a", 7, "ap2"),
@@ -255,8 +255,8 @@ LOCKS = (
         for ms in (0, 1, 5)
     ),
     schedule(
-        "three in a ring",
-        "a deadlock of three",
+        "three transfers deadlock",
+        "each transfer waits for the next one's lock",
         (
             transfer(10 * MS, "rm1/a", "rm2/a", 5),
             transfer(10 * MS, "rm2/a", "rm3/a", 5, "ap2"),
@@ -304,8 +304,8 @@ SENSELESS: tuple[tuple[tuple[str, int] | str, ...], ...] = (
 )
 NONSENSE = (
     schedule(
-        "an account is emptied, and filled again",
-        "nothing is less than something, and more than less than nothing",
+        "an account is emptied and refilled",
+        "a balance of zero is valid",
         (
             transfer(10 * MS, "rm1/a", "rm2/a", 100),
             transfer(110 * MS, "rm2/a", "rm1/a", 200),
@@ -314,8 +314,8 @@ NONSENSE = (
         ends=["ok"] * 3,
     ),
     schedule(
-        "amounts that are as large as they may be, and larger",
-        "there is enough, and it is refused all the same",
+        "the largest valid amount, and one above it",
+        "an amount above LARGEST must be refused even if the account can cover it",
         (
             transfer(10 * MS, "rm1/a", "rm2/a", LARGEST),
             transfer(110 * MS, "rm1/a", "rm2/a", LARGEST + 1),
@@ -325,8 +325,8 @@ NONSENSE = (
         ends=["ok", "refused", "ok"],
     ),
     schedule(
-        "nonsense",
-        "each of these is refused, and nothing moves",
+        "invalid transactions",
+        "each must be refused without changing any balance",
         (
             *(transact((10 + 40 * n) * MS, *steps) for n, steps in enumerate(SENSELESS)),
             audit(900 * MS, TWO),
@@ -336,8 +336,8 @@ NONSENSE = (
     ),
     *(
         schedule(
-            f"two transactions under one name ({after // MS} ms apart, {amount})",
-            "the first one counts; the other is rejected, whether or not the first is over",
+            f"two transactions use one ID ({after // MS} ms apart, amount {amount})",
+            "the first one counts, and the second must be rejected whether or not the first has finished",
             (_forged(10 * MS, after, amount), audit(900 * MS, TWO)),
             ends=["first" if amount == 20 else "unsaid", "ok"],
         )
@@ -346,8 +346,8 @@ NONSENSE = (
     ),
     *(
         schedule(
-            f"two transactions under one name ({after // MS} ms apart, {what})",
-            "a transaction is its accounts and its amounts",
+            f"two transactions use one ID ({after // MS} ms apart, {what})",
+            "a request is a retry only if both its accounts and its amounts match",
             (_forged(10 * MS, after, amount, other=other), audit(900 * MS, TWO)),
             ends=["first", "ok"],
         )
@@ -355,15 +355,15 @@ NONSENSE = (
         for what, amount, other in (("the same accounts", 20, "a"), ("the same amounts", 50, "b"))
     ),
     schedule(
-        "two transactions under one name, and the coordinator dies between them",
-        "its next life knows what was committed under that name, not only that something was",
+        "two transactions use one ID, and the coordinator crashes between them",
+        "the coordinator must recover the steps of a commit, not just its ID",
         (_forged(10 * MS, 500 * MS, 20), audit(900 * MS, TWO)),
         (At(300 * MS), Crash("tm1", 20 * MS, GONE)),
         ends=["first", "ok"],
     ),
     schedule(
-        "under a name that nobody gave",
-        "what the coordinator does not know is aborted",
+        "a client uses a transaction ID that was never issued",
+        "the coordinator must not run a transaction with an unknown ID",
         (_forged(10 * MS, 0, 20, made_up=True), audit(900 * MS, TWO)),
         ends=["unsaid", "ok"],
     ),

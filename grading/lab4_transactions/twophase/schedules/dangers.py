@@ -27,8 +27,9 @@ RIVAL = (transfer(60 * MS, "rm2/b", "rm1/b", 7, "ap2"), audit(2_500 * MS, TWO))
 DANGERS = (
     *(
         schedule(
-            f"blocked: the coordinator dies with all votes in ({down} ms)",
-            "participants in doubt can do nothing but ask; who wants their accounts waits, or is refused",
+            f"the coordinator crashes just before it can decide ({down} ms down)",
+            "in-doubt participants can only send Inquiry, and other transactions on their accounts must "
+            "wait or be refused",
             (*ONE, *RIVAL),
             (Doing("rm2", "send", "Vote"), Crash("tm1", down * MS, GONE)),
             aps=2,
@@ -39,8 +40,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"committed, and nobody was told ({down} ms)",
-            "the record is on disk, the coordinator is not: its next life must tell",
+            f"the coordinator crashes after logging a commit, before announcing it ({down} ms down)",
+            "the restarted coordinator must announce the logged commit",
             (*ONE, *RIVAL),
             (Doing("tm1", "send", "Outcome"), Crash("tm1", down * MS, GONE)),
             aps=2,
@@ -52,8 +53,8 @@ DANGERS = (
     *(
         exact(
             schedule(
-                f"the coordinator is away for six seconds, and {what}",
-                "no time in doubt is long enough to decide",
+                f"the coordinator is down for six seconds and {what}",
+                "an in-doubt participant must not decide, however long it waits",
                 (*ONE, audit(7_500 * MS, TWO)),
                 (trigger, Crash("tm1", 6_000 * MS, GONE)),
                 heal_at=6_100 * MS,
@@ -66,8 +67,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"one was told, and the coordinator dies ({down} ms)",
-            "one participant has committed, so the other one must",
+            f"the coordinator crashes after sending its decision to one participant ({down} ms down)",
+            "one participant has committed, so the other must commit too",
             (*ONE, *LATER),
             (Doing("tm1", "send", "Decision", 2), Crash("tm1", down * MS, GONE)),
             heal_at=2_000 * MS,
@@ -76,8 +77,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"{rm} dies before {verb} {what}{n} of its own ({down} ms down)",
-            "a yes is for life, and no yes is none",
+            f"{rm} crashes before {verb} {what or 'call'} #{n} ({down} ms down)",
+            "a participant must keep a yes vote across a crash",
             (*ONE, *LATER),
             (Doing(rm, verb, what, n), Crash(rm, down * MS, GONE)),
             heal_at=2_000 * MS,
@@ -93,8 +94,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"{rm} dies in doubt, and somebody else wants its account",
-            "its locks are there again before anybody can ask",
+            f"{rm} crashes while in doubt, and another transfer needs its account",
+            "the participant must restore its locks before it handles requests",
             (*ONE, *RIVAL),
             (nth("tm1", rm, "Decision"), Drop()),
             (nth("tm1", rm, "Decision", 2), Drop()),
@@ -108,8 +109,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"rm1 dies in doubt about two accounts, and somebody else wants {account}",
-            "all its locks are there again",
+            f"rm1 crashes while in doubt about two accounts, and another transfer needs {account}",
+            "the participant must restore all of its locks",
             (
                 transact(10 * MS, ("rm1/a", -30), ("rm1/b", -5), ("rm2/b", 35)),
                 transfer(60 * MS, account, "rm2/a", 7, "ap2"),
@@ -126,7 +127,7 @@ DANGERS = (
     *(
         schedule(
             f"the decision reaches {rm} late ({ms} ms)",
-            "in doubt for longer than any time-out",
+            "the participant stays in doubt for longer than any timeout",
             (*ONE, *RIVAL),
             (nth("tm1", rm, "Vote") if ms < 0 else At(20 * MS), Cut("tm1", rm, ms * MS)),
             aps=2,
@@ -138,8 +139,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"{rm} is away in phase 2 ({ms} ms)",
-            "a commit is told until everybody has acknowledged it (dble #1077)",
+            f"{rm} is down during phase 2 ({ms} ms)",
+            "a commit must be resent until every participant acknowledges it (dble #1077)",
             (*ONE, *LATER),
             (Doing("tm1", "send", "Decision"), Crash(rm, ms * MS, GONE)),
             heal_at=2_000 * MS,
@@ -148,16 +149,16 @@ DANGERS = (
         for ms in (400, 1_400)
     ),
     schedule(
-        "two are in doubt at once, and their aborts are lost",
-        "each of them is asked about",
+        "two transactions are in doubt, and their aborts are lost",
+        "the participant must send Inquiry for both",
         (*ONE, transfer(10 * MS, "rm1/b", "rm2/a", 5), *LATER),
         *((nth("rm2", "tm1", "Vote", n), Drop()) for n in range(1, 30)),
         *((nth("tm1", "rm1", "Decision", n), Drop()) for n in (1, 2)),
     ),
     *(
         schedule(
-            f"{rm} acknowledges, the coordinator dies, {other} asks",
-            "what not all have acknowledged must be known for ever",
+            f"the coordinator crashes after {rm}'s Ack, and {other} sends Inquiry",
+            "the coordinator must remember a commit that some participant has not acknowledged",
             (*ONE, *LATER),
             (nth("tm1", other, "Decision"), Drop()),
             (nth("tm1", other, "Decision", 2), Drop()),
@@ -168,8 +169,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"everything that {rm} hears comes twice, {ms} ms later",
-            "what has been done is not done again",
+            f"messages to {rm} are duplicated {ms} ms later",
+            "duplicates must have no effect",
             (*ONE, *LATER),
             *(
                 (nth("tm1", rm, message, n), Duplicate(ms * MS))
@@ -181,8 +182,8 @@ DANGERS = (
         for ms in (8, 60, 900)
     ),
     schedule(
-        "everything that the coordinator hears comes twice",
-        "an old vote is no new vote",
+        "messages to the coordinator are duplicated",
+        "a duplicate vote must not count twice",
         (*ONE, *LATER),
         *(
             (nth("rm1", "tm1", message), Duplicate(ms * MS))
@@ -193,8 +194,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"an old request comes when the coordinator has forgotten ({ms} ms)",
-            "what was aborted, or lost in a crash, is not begun again",
+            f"a duplicate Execute arrives after the coordinator restarts ({ms} ms later)",
+            "a transaction that was aborted or lost in a crash must not start again",
             (transfer(10 * MS, "rm1/a", "rm2/b", 30), *LATER),
             (nth("ap1", "tm1", "Execute"), Duplicate(ms * MS)),
             (Doing("tm1", "send", "Work"), Crash("tm1", 30 * MS, GONE)),
@@ -203,8 +204,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"a vote for an old transaction meets a new one ({lives} lives)",
-            "no name is used twice, whatever a crash took",
+            f"a delayed vote arrives during a later transaction ({lives} incarnations)",
+            "transaction IDs must not be reused after a crash",
             (
                 transfer(10 * MS, "rm1/a", "rm2/b", 30),
                 transfer(150 * MS, "rm1/a", "rm2/b", 7),
@@ -218,8 +219,8 @@ DANGERS = (
         for lives in (2, 3)
     ),
     schedule(
-        "a look, a crash, and another look",
-        "a crash took the lock: what was seen before it does not belong to what is seen now",
+        "a participant crashes after a read, and the Work arrives again",
+        "the crash released the read lock, so the value read before it is no longer valid",
         (
             transact(10 * MS, "rm1/a", ("rm2/a", -5), ("rm2/b", 5)),
             transfer(32 * MS, "rm1/a", "rm2/b", 30, "ap2"),
@@ -233,8 +234,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"the look of {ap} is over before the work elsewhere is ({late} ms)",
-            "locks go when all are held everywhere, and not before",
+            f"{ap}'s read at rm1 finishes before its Work reaches rm2 ({late} ms)",
+            "no lock may be released until the transaction holds all of its locks",
             (
                 transact(10 * MS, "rm1/a", "rm2/a", ap=ap),
                 transfer(20 * MS, "rm1/a", "rm2/a", 30, ap),
@@ -249,8 +250,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"the yes of {rm} is lost, and then {rm} crashes",
-            "asked again in its next life, it says yes again: a yes is for life",
+            f"{rm}'s yes vote is lost, and then {rm} crashes",
+            "the restarted participant must vote yes again",
             (*ONE, *LATER),
             (nth(rm, "tm1", "Vote"), Drop()),
             (At(30 * MS), Crash(rm, 5 * MS, GONE)),
@@ -258,8 +259,8 @@ DANGERS = (
         for rm in ("rm1", "rm2")
     ),
     schedule(
-        "what is long over, its participant crashes, and its coordinator is away",
-        "who has acknowledged a commit is not in doubt about it in any life",
+        "a participant restarts after a finished commit while its coordinator is down",
+        "an acknowledged commit must not be in doubt after a restart",
         (*ONE, transfer(200 * MS, "rm1/a", "rm2/b", 5, "ap2"), audit(2_500 * MS, TWO)),
         (At(100 * MS), Crash("tm1", 900 * MS, GONE)),
         (At(150 * MS), Crash("rm1", 5 * MS, GONE)),
@@ -269,8 +270,8 @@ DANGERS = (
         despite=["ok", "ok", "ok"],
     ),
     schedule(
-        "a participant has let its work go, and then it is asked for its vote",
-        "others have changed the account: what was given up is not promised afterwards",
+        "Prepare arrives after the participant has aborted its idle work",
+        "the account has changed since, so the participant must not vote yes",
         (*ONE, transfer(130 * MS, "rm1/a", "rm1/b", 50, "ap2"), audit(2_500 * MS, TWO)),
         *((nth("tm1", "rm2", "Work", n), Drop()) for n in (1, 2, 3)),
         aps=2,
@@ -278,21 +279,21 @@ DANGERS = (
         idle=100,
     ),
     schedule(
-        "the coordinator is asked while it is voting",
-        "no record means aborted, but not while there may still be one",
+        "an Inquiry arrives while the coordinator is collecting votes",
+        "presumed abort must not apply to a transaction that may still commit",
         (*ONE, *LATER),
         *((nth("tm1", "rm2", "Prepare", n), Drop()) for n in (1, 2, 3)),
     ),
     schedule(
-        "one votes twice, the other one not at all",
-        "votes are counted by who gave them",
+        "one vote is duplicated and the other is lost",
+        "each participant's vote must count once",
         (*ONE, *LATER),
         (nth("rm1", "tm1", "Vote"), Duplicate(1 * MS)),
         *((nth("rm2", "tm1", "Vote", n), Drop()) for n in (1, 2, 3)),
     ),
     schedule(
-        "an old request comes after the abort",
-        "the client was told that it is aborted, and so it is for ever",
+        "a duplicate Execute arrives after the abort",
+        "a transaction that was reported as aborted must stay aborted",
         (*ONE, *LATER),
         (At(0), Crash("rm2", 450 * MS, GONE)),
         (nth("ap1", "tm1", "Execute"), Duplicate(900 * MS)),
@@ -301,7 +302,7 @@ DANGERS = (
     *(
         schedule(
             f"{message} from {source} to {to} is lost",
-            "what is not answered is said again: it costs time, and not the transaction",
+            "one lost message must cause a retry, not an abort",
             (*ONE, audit(1_500 * MS, TWO)),
             (nth(source, to, message), Drop()),
             despite=["ok", "ok"],
@@ -317,8 +318,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"{message} of one that only looks is lost",
-            "asked again it votes as before, though its locks have gone",
+            f"a read-only participant's {message} is lost",
+            "the participant must repeat its read vote, although it has released its locks",
             (transact(10 * MS, ("rm1/a", -5), ("rm2/a", 5), "rm3/a"), audit(1_500 * MS, THREE)),
             (nth(source, to, message), Drop()),
             rms=3,
@@ -327,8 +328,8 @@ DANGERS = (
         for source, to, message in (("tm1", "rm3", "Prepare"), ("rm3", "tm1", "Vote"))
     ),
     schedule(
-        "Prepare comes again when all is committed, and the Acks were lost",
-        "what is done is done: it is no reason to say no, nor to be silent about the commit",
+        "a duplicate Prepare arrives after the commit, and the Acks are lost",
+        "the participant must not vote no, and must keep acknowledging the commit",
         (*ONE, audit(1_500 * MS, TWO)),
         (nth("tm1", "rm1", "Prepare"), Duplicate(30 * MS)),
         *((nth("rm1", "tm1", "Ack", n), Drop()) for n in (1, 2, 3)),
@@ -336,8 +337,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"a participant is away for long ({ms} ms)",
-            "nothing is promised yet: the coordinator does not wait for it for ever",
+            f"a participant is down for a long time (from {ms} ms)",
+            "the coordinator has not decided yet, so it must time out and abort",
             (*ONE, audit(2_500 * MS, TWO)),
             (At(ms * MS), Crash("rm2", 1_800 * MS, GONE)),
             heal_at=2_000 * MS,
@@ -346,16 +347,17 @@ DANGERS = (
         for ms in (0, 12)
     ),
     schedule(
-        "the coordinator forgets a transaction that has worked",
-        "its locks are not for ever",
+        "the coordinator crashes after Work, before Prepare",
+        "the participants must eventually release the forgotten transaction's locks",
         (*ONE, transfer(1_000 * MS, "rm1/a", "rm2/b", 5), audit(2_500 * MS, TWO)),
         (Doing("tm1", "send", "Prepare"), Crash("tm1", 30 * MS, GONE)),
         ends=["fail", "ok", "ok"],
     ),
     *(
         schedule(
-            f"a sync of {node} fails ({n})",
-            "what it covered may never be on disk, though a second sync succeeds: stop, and say nothing",
+            f"sync #{n} of {node} fails",
+            "the data may never reach the disk even if a later sync succeeds, so the node must stop "
+            "without replying",
             (*ONE, *LATER),
             (Doing(node, "sync", n=n), FailSync(node)),
             heal_at=300 * MS,
@@ -364,8 +366,8 @@ DANGERS = (
     ),
     *(
         schedule(
-            f"the disk of {node} is full before it sends {message}{n}",
-            "what could not be written was not said: stop, and say nothing",
+            f"the disk of {node} is full before it sends {message} #{n}",
+            "a node that cannot write a record must stop without sending the message",
             (*ONE, *LATER),
             (Doing(node, "send", message, n=n), FillDisk(node, 60 * MS)),
             (At(80 * MS), Crash(node, 40 * MS, GONE)),
@@ -380,8 +382,8 @@ DANGERS = (
         )
     ),
     schedule(
-        "the coordinator's disk is full at the commit point, and it dies",
-        "what could not be written was not decided",
+        "the coordinator's disk is full at the commit point, and then it crashes",
+        "a commit that could not be logged must not be announced",
         (*ONE, *LATER),
         (Doing("tm1", "send", "Prepare"), FillDisk("tm1", 60 * MS)),
         (nth("tm1", "rm2", "Decision"), Drop()),
@@ -389,31 +391,31 @@ DANGERS = (
         heal_at=300 * MS,
     ),
     schedule(
-        "the answer is lost, and the client is cut off for long",
-        "what was committed is committed whenever it asks",
+        "the Outcome is lost, and the client is partitioned for a long time",
+        "the coordinator must report a commit however late the client retries",
         (*ONE, *LATER),
         (nth("tm1", "ap1", "Outcome"), Drop()),
         (At(14 * MS), Cut("tm1", "ap1", 1_500 * MS)),
         heal_at=2_000 * MS,
     ),
     schedule(
-        "the answer is lost",
-        "the client asks again, and hears the same",
+        "the Outcome is lost",
+        "the client's retry must get the same outcome",
         (*ONE, *LATER),
         (nth("tm1", "ap1", "Outcome"), Drop()),
         (nth("tm1", "ap1", "Outcome", 2), Drop()),
     ),
     schedule(
-        "the answer is lost, and the coordinator dies",
-        "the client asks the next life, and hears the same",
+        "the Outcome is lost, and the coordinator crashes",
+        "the restarted coordinator must report the same outcome",
         (*ONE, *LATER),
         (nth("tm1", "ap1", "Outcome"), Drop()),
         (At(50 * MS), Crash("tm1", 30 * MS, GONE)),
     ),
     *(
         schedule(
-            f"a cut log comes back ({node}, {seed})",
-            "what recovery cuts off is off for good, also after the next crash",
+            f"{node} crashes repeatedly with torn writes (seed {seed})",
+            "a truncated tail must not reappear after the next crash",
             (
                 *ONE,
                 transfer(100 * MS, "rm1/a", "rm2/b", 3),
@@ -428,15 +430,15 @@ DANGERS = (
         for seed in range(3)
     ),
     schedule(
-        "slow answers",
-        "a clog on the way back: everything is repeated, and counts once",
+        "replies to the coordinator are delayed",
+        "requests are resent, and each must take effect once",
         (*ONE, *LATER),
         (At(5 * MS), Clog("rm1", "tm1", 180 * MS)),
         (At(5 * MS), Clog("rm2", "tm1", 150 * MS)),
     ),
     schedule(
-        "a refusal comes late, and what was asked again is committed",
-        "who may commit may not abort any more",
+        "a delayed Refused arrives after the retried work has committed",
+        "the coordinator must not abort a committed transaction",
         (
             transact(10 * MS, ("rm1/a", -150), ("rm2/b", 150)),
             transact(11 * MS, ("rm1/b", -100), ("rm1/a", 100)),
@@ -454,8 +456,8 @@ DANGERS = (
 MEMORY = (
     exact(
         schedule(
-            "the answer is lost, seventy others commit, and the coordinator dies twice",
-            "a commit is remembered behind its END, behind newer ones, and in every later life",
+            "the Outcome is lost, seventy other transactions commit, and the coordinator crashes twice",
+            "a commit must be remembered after its END record, after newer commits and across restarts",
             (
                 *ONE,
                 *(transfer((100 + 25 * n) * MS, "rm1/b", "rm2/a", 1, "ap2") for n in range(70)),

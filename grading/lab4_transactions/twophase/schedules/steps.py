@@ -30,10 +30,10 @@ def _points(node: str) -> list[Doing]:
 
 
 def _tour(*crashes: tuple[Doing, int]) -> Schedule:
-    where = " and ".join(f"{at.node} dies before its {at.verb} {at.n}" for at, _ in crashes)
+    where = " and ".join(f"{at.node} crashes before its {at.verb} #{at.n}" for at, _ in crashes)
     return schedule(
-        f"{where} ({', '.join(str(down) for _, down in crashes)} ms)",
-        "a crash at every step, and at pairs of steps",
+        f"{where} ({', '.join(str(down) for _, down in crashes)} ms down)",
+        "nodes crash before each send and sync, singly and in pairs",
         TOUR,
         *((at, Crash(at.node, down * MS, GONE)) for at, down in crashes),
         heal_at=1_200 * MS,
