@@ -157,7 +157,7 @@ def is_read(run: Run) -> Verdict:
 
 READ_BY_THE_GROUP: Final = Promise(
     "RL-S8",
-    "what was acknowledged is read by the group, in its place",
+    "The consumer group must read every acknowledged record at its acknowledged offset.",
     0,
     "consumed",
     judge=is_read,

@@ -43,7 +43,8 @@ PART_E = Part(
     promises=(
         Promise(
             "RL-S4",
-            "who leads is in the ISR, and came there by right; or the state says that it did not",
+            "A leader must be in the ISR and come from the ISR or ELR, unless its election is marked "
+            "unclean.",
             9,
             "by-right",
             judge=judged_apart(leadership.rightful),
@@ -57,7 +58,8 @@ PART_E = Part(
         ),
         Promise(
             "RL-S9",
-            "the ISR changes by compare-and-set, and whoever may be in it counts",
+            "The ISR must change by compare-and-set, and a commit must wait for every replica that may "
+            "be in it.",
             9,
             "compare-and-set",
             judge=judged_apart(durability.changed_by_asking),
@@ -74,7 +76,8 @@ PART_E = Part(
         ),
         Promise(
             "RL-S7",
-            "a version is one decision and an epoch has one leader, whoever is the active controller",
+            "Each version must have one partition state and each epoch one leader, across controller "
+            "failovers.",
             5,
             "one-decision",
             judge=judged_apart(leadership.one_decision),
@@ -87,7 +90,7 @@ PART_E = Part(
         ),
         Promise(
             "RL-S1",
-            "what is acknowledged to all is in the log of each replica that may lead",
+            "A record acknowledged with acks=all must be in the log of every replica in the ISR or ELR.",
             4,
             "nothing-lost",
             judge=judged_apart(durability.nothing_lost),
@@ -95,7 +98,8 @@ PART_E = Part(
         ),
         Promise(
             "RL-S10",
-            "what is acknowledged to all is on all who may be in the ISR, and they are enough",
+            "A record acknowledged with acks=all must be on every possible ISR member, at least "
+            "min_insync of them.",
             2,
             "acknowledged",
             judge=judged_apart(durability.acknowledged),
@@ -103,7 +107,8 @@ PART_E = Part(
         ),
         Promise(
             "RL-L4",
-            "a partition that can have a leader has one in time",
+            "A partition with an electable replica must have a leader within 2 s after the last fault "
+            "ends.",
             4,
             "a-leader-in-time",
             judge=judged_apart(liveness.led),
@@ -129,7 +134,7 @@ PART_E = Part(
         ),
         Promise(
             "RL-L1",
-            "soon after all is well every replica is in sync, and everything is committed",
+            "Soon after the last fault ends, every replica must be in sync and every record committed.",
             3,
             "in-sync-again",
             judge=judged_apart(liveness.in_sync_again),
@@ -142,7 +147,7 @@ PART_E = Part(
         ),
         Promise(
             "RL-L2",
-            "neither a burst of records nor another controller throws anybody out of the ISR",
+            "A burst of records or a controller failover must not remove a healthy replica from the ISR.",
             2,
             "bursts",
             judge=judged_apart(liveness.nobody_is_thrown_out),
@@ -156,7 +161,8 @@ PART_E = Part(
         ),
         Promise(
             "RL-C2",
-            "the quorum writes down decisions, and nothing else",
+            "The controller must write only decisions to the quorum's log, and must not resend them "
+            "needlessly.",
             2,
             "cost-of-deciding",
             judge=liveness.written_seldom,

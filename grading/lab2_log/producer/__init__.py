@@ -50,7 +50,8 @@ PART = Part(
     promises=(
         Promise(
             "PR-S1",
-            "in the log of a partition each record is there once, and a producer's batches follow each other",
+            "Idempotence: a record must be in the log at most once, and a producer's batches must be in "
+            "sequence.",
             6,
             "once",
             judge=safety.once_and_in_sequence,
@@ -81,7 +82,8 @@ PART = Part(
         ),
         Promise(
             "PR-S2",
-            "what is reported is true: where a record stands, that it stands nowhere, or that nobody knows",
+            "Outcomes must be true: Ok gives the record's offset, and Fail means that it is not in the "
+            "log.",
             5,
             "truly-reported",
             judge=safety.truly_reported,
@@ -104,7 +106,8 @@ PART = Part(
         ),
         Promise(
             "PR-S3",
-            "a key's records go to the key's partition, and no record ever goes to two",
+            "A record with a key must go to that key's partition, and no record may be sent to two "
+            "partitions.",
             3,
             "where-it-belongs",
             judge=safety.where_it_belongs,
@@ -120,7 +123,8 @@ PART = Part(
         ),
         Promise(
             "PR-S4",
-            "in a partition what was sent later stands behind, and nothing is sent over a hole nobody heard of",
+            "A partition must store a producer's records in send order, and none may follow an "
+            "unreported gap.",
             4,
             "in-order",
             judge=safety.in_order,
@@ -129,7 +133,7 @@ PART = Part(
         ),
         Promise(
             "PR-L1",
-            "every record's outcome comes in time, what can pass is waited for, and a flush returns",
+            "The producer must retry temporary errors and report every outcome within delivery_timeout.",
             4,
             "settled",
             judge=cost.settled_in_time,
@@ -151,7 +155,8 @@ PART = Part(
         ),
         Promise(
             "PR-C1",
-            "records travel together, none lingers too long, and nothing is sent again without patience",
+            "The producer must batch records, send them without needless delay, and back off between "
+            "retries.",
             2,
             "together",
             judge=cost.batched,
@@ -170,7 +175,7 @@ PART = Part(
         ),
         Promise(
             "PR-C2",
-            "records without a key are spread evenly over the partitions that somebody leads",
+            "Records without a key must be spread evenly over the partitions that have a leader.",
             1,
             "spread",
             judge=cost.spread,

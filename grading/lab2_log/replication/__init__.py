@@ -21,7 +21,7 @@ WAITED = Situation("a consumer waited for what was not there yet", waiting.someb
 def _in_sync(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RL-L1",
-        "soon after all is well every replica is in sync, and everything is committed",
+        "Soon after the last fault ends, every replica must be in sync and every record committed.",
         points,
         "in-sync-again",
         judge=commits.all_in_sync,
@@ -44,7 +44,8 @@ PART_B = Part(
     promises=(
         Promise(
             "RL-S5",
-            "the high watermark covers what all in-sync replicas have, and never goes back",
+            "The high watermark must not pass the end of an in-sync replica's log, or decrease within an "
+            "epoch.",
             10,
             "high-watermark",
             judge=commits.high_watermark,
@@ -57,7 +58,8 @@ PART_B = Part(
         ),
         Promise(
             "RL-S10",
-            "what is acknowledged to all is on all in-sync replicas, and they are enough",
+            "A batch acknowledged with acks=all must be on all in-sync replicas, at least min_insync of "
+            "them.",
             9,
             "acknowledged",
             judge=commits.acknowledged,
@@ -72,7 +74,8 @@ PART_B = Part(
         ),
         Promise(
             "LOG-L1",
-            "whoever waits is answered as soon as there is something, or when the time is up",
+            "A waiting fetch or produce request must get its reply as soon as it can complete or times "
+            "out.",
             7,
             "long-poll",
             judge=waiting.nobody_waits_too_long,
@@ -93,7 +96,7 @@ PART_B = Part(
         ),
         Promise(
             "RL-C1",
-            "a follower asks once for each answer, and gets each record once",
+            "A follower must send only one fetch per reply, and must receive each record only once.",
             3,
             "cost-of-following",
             judge=commits.few_fetches,
@@ -121,7 +124,7 @@ PART_C = Part(
     promises=(
         Promise(
             "RL-S1",
-            "what is acknowledged to all is in the log of every later leader, at its offset",
+            "A batch acknowledged with acks=all must be in every later leader's log, at the same offset.",
             9,
             "nothing-lost",
             judge=commits.nothing_lost,
@@ -129,7 +132,8 @@ PART_C = Part(
         ),
         Promise(
             "RL-S2",
-            "below a leader's high watermark every in-sync replica has what the leader has",
+            "Strong ISR: below the leader's high watermark, every in-sync replica must match the "
+            "leader's log.",
             8,
             "strong-isr",
             unit_tests=(
@@ -143,7 +147,7 @@ PART_C = Part(
         ),
         Promise(
             "RL-S6",
-            "no two replicas differ below both their high watermarks",
+            "Any two replicas must have identical logs below the lower of their high watermarks.",
             6,
             "replicas-agree",
             judge=elections.replicas_agree,
@@ -151,7 +155,8 @@ PART_C = Part(
         ),
         Promise(
             "RL-S7",
-            "only the leader of an epoch answers, and only those who are in its epoch",
+            "Fencing: only the leader may serve requests, and it must reject those from another leader "
+            "epoch.",
             6,
             "fencing",
             judge=elections.only_in_its_epoch,
@@ -165,7 +170,8 @@ PART_C = Part(
         ),
         Promise(
             "RL-S8",
-            "what a consumer has read stays, and nothing is passed over",
+            "A record that a consumer has read must stay in the log, and the consumer must not skip a "
+            "record.",
             6,
             "consumed",
             judge=elections.consumed_stays,
@@ -180,7 +186,7 @@ PART_C = Part(
         _in_sync(6, CHANGED, unit_tests=(unit_test("a new leader gives time", asking.has_time),)),
         Promise(
             "RL-L3",
-            "a follower finds out where its log leaves its leader's in a few questions",
+            "A follower must need only a few requests to find where its log diverges from the leader's.",
             4,
             "few-rounds",
             judge=elections.reconciles_in_time,

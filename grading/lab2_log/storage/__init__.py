@@ -31,7 +31,7 @@ PART_A = Part(
     promises=(
         Promise(
             "LOG-S1",
-            "each batch gets the next offset",
+            "Each appended batch must get the next offset in the log.",
             4,
             "next-offset",
             judge=judges.judge("LOG-S1"),
@@ -39,7 +39,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S2",
-            "what stands at an offset never changes",
+            "The record at an offset must never change.",
             3,
             "never-changes",
             judge=judges.judge("LOG-S2"),
@@ -50,7 +50,8 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S3",
-            "after a crash the log is a prefix of what it was, with all that was promised to be on disk",
+            "Durability: after a crash, the log must be a prefix that has every batch acknowledged with "
+            "acks=all.",
             9,
             "prefix",
             judge=judges.judge("LOG-S3"),
@@ -83,7 +84,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S4",
-            "a read finds what a scan of the whole log would find",
+            "A read must return the same batches as a scan of the whole log.",
             5,
             "found",
             judge=judges.judge("LOG-S4"),
@@ -95,7 +96,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S5",
-            "old segments go, whole, the oldest first, and do not come back",
+            "Retention must delete old segments whole, oldest first, and they must never reappear.",
             4,
             "old",
             judge=judges.judge("LOG-S5"),
@@ -128,7 +129,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S6",
-            "of each key the newest record stays, in its place",
+            "Compaction must keep the newest record of each key at its original offset.",
             4,
             "newest",
             judge=judges.judge("LOG-S6"),
@@ -158,7 +159,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S7",
-            "where there is nothing, a read is refused",
+            "A read must be rejected if, and only if, its offset is outside the log.",
             3,
             "nothing",
             judge=judges.judge("LOG-S7"),
@@ -168,7 +169,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S8",
-            "what a producer sealed is what a consumer opens",
+            "End-to-end integrity: a consumer must get exactly the data that the producer's CRC covers.",
             6,
             "end-to-end",
             judge=judges.judge("LOG-S8"),
@@ -190,7 +191,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-C1",
-            "finding a record and starting again cost a few kilobytes, however large the log is",
+            "A lookup or a restart must read only a few kilobytes, however large the log is.",
             2,
             "cost",
             unit_tests=(
