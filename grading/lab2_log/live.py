@@ -147,7 +147,8 @@ def is_read(run: Run) -> Verdict:
         if entry.is_ok and read.get(tuple(entry.value)) != {entry.operation.value}:
             number, offset = entry.value
             return broken(
-                f"orders-{number}, offset {offset}: acknowledged, and the group read something else there",
+                f"Record {entry.operation.value!r} was acknowledged at offset {offset} of "
+                f"orders-{number}, but the consumer group read a different record there, or none.",
                 entry.ret,
                 expected=entry.operation.value,
                 got=", ".join(sorted(read.get((number, offset), {"nothing"}))),
@@ -199,11 +200,11 @@ def stage(solution: Solution) -> LiveStage:
     return LiveStage(
         about=[
             f"two producers send {ROUNDS * SENDS} records to two partitions on three brokers,",
-            "a group of two reads them",
+            "and a consumer group of two members reads them",
         ],
         dangers=[
-            "b1, a leader, will be killed (-9) in the act of writing; so will k1, which",
-            "coordinates the group; b2 will be stopped (SIGSTOP)",
+            "b1, a leader, will be killed (SIGKILL) during a write; k1, the group coordinator,",
+            "will be killed too; b2 will be paused (SIGSTOP)",
             "to use the log yourself: make live LAB=2 KEEP=1",
         ],
         cluster=cluster(solution),
@@ -232,7 +233,7 @@ class Traffic(Operations):
     def lines(self) -> list[str]:
         return [
             self.ended(),
-            f"polls and work of the group {self.polls}  messages lost {self.lost}",
+            f"consumer operations {self.polls}  messages lost {self.lost}",
         ]
 
 

@@ -20,13 +20,13 @@ from grading.lab2_log.replication.unit_tests.asking import where_the_epoch_began
 
 FAILED_OVER = Situation("another controller took over", seen_somewhere(situations.failed_over))
 UNCLEAN = Situation(
-    "a broker came back that had been killed", seen_somewhere(situations.was_unclean)
+    "a broker restarted after an unclean shutdown", seen_somewhere(situations.was_unclean)
 )
-ELIGIBLE = Situation("a leader came from the ELR", seen_somewhere(situations.from_elr))
-FLAGGED = Situation("an election was unclean, and allowed", seen_somewhere(situations.flagged))
-GREW = Situation("a follower fell out of the ISR, and came back", seen_somewhere(situations.grew))
-CHANGED = Situation("another broker led", seen_somewhere(situations.leaders_changed))
-BURST = Situation("records came in a burst", situations.burst)
+ELIGIBLE = Situation("a leader was elected from the ELR", seen_somewhere(situations.from_elr))
+FLAGGED = Situation("a permitted unclean election took place", seen_somewhere(situations.flagged))
+GREW = Situation("a follower left the ISR and rejoined it", seen_somewhere(situations.grew))
+CHANGED = Situation("the partition's leader changed", seen_somewhere(situations.leaders_changed))
+BURST = Situation("records arrived in a burst", situations.burst)
 
 PART_E = Part(
     code="E",
@@ -50,10 +50,18 @@ PART_E = Part(
             judge=judged_apart(leadership.rightful),
             needs=(UNCLEAN, ELIGIBLE, FLAGGED),
             unit_tests=(
-                unit_test("a table of elections", decisions.elections, "decisions"),
-                unit_test("another life, another epoch", decisions.a_new_epoch, "decisions"),
-                unit_test("a long walk, beside the truth", random_walk.walks, "decisions"),
-                unit_test("a clean end, and another one", shutdown.farewells, "membership"),
+                unit_test("election scenarios", decisions.elections, "decisions"),
+                unit_test(
+                    "a restarted leader gets a new epoch", decisions.a_new_epoch, "decisions"
+                ),
+                unit_test(
+                    "random commands, checked against a model", random_walk.walks, "decisions"
+                ),
+                unit_test(
+                    "Alive.previous after clean and unclean shutdowns",
+                    shutdown.farewells,
+                    "membership",
+                ),
             ),
         ),
         Promise(
@@ -65,12 +73,22 @@ PART_E = Part(
             judge=judged_apart(durability.changed_by_asking),
             needs=(GREW,),
             unit_tests=(
-                unit_test("compare and set", decisions.compare_and_set, "decisions"),
-                unit_test("a leader is answered", controller.leaders_are_answered, "controller"),
-                unit_test("who comes in has caught up", decisions.caught_up, "insync"),
-                unit_test("a newcomer, and where the epoch began", where_the_epoch_began),
                 unit_test(
-                    "an answer that settles nothing", an_answer_that_says_nothing, "membership"
+                    "AlterPartition is a compare-and-set", decisions.compare_and_set, "decisions"
+                ),
+                unit_test(
+                    "AlterPartition always gets a reply",
+                    controller.leaders_are_answered,
+                    "controller",
+                ),
+                unit_test("only a caught-up follower joins the ISR", decisions.caught_up, "insync"),
+                unit_test(
+                    "a joining follower must reach the start of the epoch", where_the_epoch_began
+                ),
+                unit_test(
+                    "a stale reply does not settle a proposal",
+                    an_answer_that_says_nothing,
+                    "membership",
                 ),
             ),
         ),
@@ -84,7 +102,9 @@ PART_E = Part(
             needs=(FAILED_OVER, CHANGED),
             unit_tests=(
                 unit_test(
-                    "who is deposed is silent", controller.who_is_deposed_is_silent, "controller"
+                    "a deposed controller sends nothing to brokers",
+                    controller.who_is_deposed_is_silent,
+                    "controller",
                 ),
             ),
         ),
@@ -115,18 +135,20 @@ PART_E = Part(
             needs=(FAILED_OVER, CHANGED),
             unit_tests=(
                 unit_test(
-                    "the office ends, and somebody waits",
+                    "the controller is deposed while ElectPreferred is pending",
                     controller.the_operator_does_not_wait_for_ever,
                     "controller",
                 ),
                 unit_test(
-                    "echoes of a former life", controller.echoes_keep_nobody_alive, "controller"
+                    "heartbeats from an earlier incarnation are ignored",
+                    controller.echoes_keep_nobody_alive,
+                    "controller",
                 ),
                 unit_test(
-                    "the operator is answered", controller.the_operator_is_answered, "controller"
+                    "ElectPreferred gets a reply", controller.the_operator_is_answered, "controller"
                 ),
                 unit_test(
-                    "the operator waits in line",
+                    "ElectPreferred arrives while another decision is pending",
                     controller.the_operator_waits_in_line,
                     "controller",
                 ),
@@ -140,9 +162,15 @@ PART_E = Part(
             judge=judged_apart(liveness.in_sync_again),
             needs=(GREW,),
             unit_tests=(
-                unit_test("the answer names another leader", news_of_another_epoch),
-                unit_test("an answer to a former life", an_answer_to_a_former_life, "membership"),
-                unit_test("the last follower leaves", the_last_follower_leaves, "membership"),
+                unit_test("PartitionAltered names another leader", news_of_another_epoch),
+                unit_test(
+                    "a PartitionAltered from before a restart",
+                    an_answer_to_a_former_life,
+                    "membership",
+                ),
+                unit_test(
+                    "the last follower leaves the ISR", the_last_follower_leaves, "membership"
+                ),
             ),
         ),
         Promise(
@@ -153,10 +181,22 @@ PART_E = Part(
             judge=judged_apart(liveness.nobody_is_thrown_out),
             needs=(BURST, FAILED_OVER),
             unit_tests=(
-                unit_test("time, not records", decisions.in_time, "insync"),
-                unit_test("a short silence", controller.a_short_silence, "controller"),
-                unit_test("it stood still itself", controller.it_stood_still, "controller"),
-                unit_test("active for the second time", controller.a_second_office, "controller"),
+                unit_test("lag is measured in time, not in records", decisions.in_time, "insync"),
+                unit_test(
+                    "a short gap in heartbeats does not fence a broker",
+                    controller.a_short_silence,
+                    "controller",
+                ),
+                unit_test(
+                    "a paused controller does not fence brokers",
+                    controller.it_stood_still,
+                    "controller",
+                ),
+                unit_test(
+                    "a controller becomes active for the second time",
+                    controller.a_second_office,
+                    "controller",
+                ),
             ),
         ),
         Promise(
@@ -168,7 +208,9 @@ PART_E = Part(
             judge=liveness.written_seldom,
             unit_tests=(
                 unit_test(
-                    "what is heard", controller.what_is_heard_is_not_told_again, "controller"
+                    "an acknowledged LeaderAndIsr is not resent",
+                    controller.what_is_heard_is_not_told_again,
+                    "controller",
                 ),
                 under_load("E", cluster.stage, generate.load),
             ),

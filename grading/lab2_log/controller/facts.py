@@ -138,8 +138,8 @@ def is_model(run: Run) -> bool:
 
 
 def isr_of(state: PartitionState) -> str:
-    return ", ".join(state.isr) or "nobody"
+    return ", ".join(state.isr) or "empty"
 
 
 def elr_of(state: PartitionState) -> str:
-    return ", ".join(state.elr) or "nobody"
+    return ", ".join(state.elr) or "empty"

@@ -33,11 +33,11 @@ def stage(solution: Solution) -> LiveStage:
     shape: dict[str, Any] = {"brokers": 3, "min_insync": 2, "lag": 600, "slow": 3}
     return LiveStage(
         about=[
-            f"a producer appends {BATCHES} batches to a log on three brokers, a consumer reads",
-            "three controllers decide who leads, one of them at a time",
+            f"a producer appends {BATCHES} batches to a log on three brokers while a consumer reads",
+            "one active controller out of three elects the partition's leader",
         ],
         dangers=[
-            "b1 and k1 will be killed (-9) in the act of writing, and k2 will be stopped (SIGSTOP)",
+            "b1 and k1 will be killed (SIGKILL) during a write, and k2 will be paused (SIGSTOP)",
         ],
         cluster=simulated.stage(solution, Scenario(shape=shape)).cluster,
         faults=FAULTS,

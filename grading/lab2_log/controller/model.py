@@ -186,7 +186,7 @@ def everybody_has_it(ends: tuple[int, ...], high_watermark: int, isr: tuple[str,
     """Who is in the ISR, as it is decided, and lacks something that is committed; empty: nobody."""
     for broker, end in zip(FOLLOWERS, ends, strict=True):
         if broker in isr and end < high_watermark:
-            return f"{broker} is in the ISR, and lacks a record that is committed"
+            return f"{broker} is in the controller's ISR, but it lacks a record that the leader has committed."
     return ""
 
 
@@ -208,20 +208,20 @@ def _is_told_late(world: Any) -> bool:
 def scope(cluster: Cluster) -> Scope:
     return Scope(
         cluster=cluster,
-        invariants={"what is committed is on all members of the ISR": _valid},
+        invariants={"every ISR member must have all committed records": _valid},
         prune=lambda world: world["controller"].decided.version >= VERSIONS,
         seen={
-            "a follower fell out of the ISR, and came back": _came_back,
-            "the ISR was changed, something was committed, and the leader had not heard of the change": _is_told_late,
+            "a follower left the ISR and rejoined it": _came_back,
+            "a record was committed and the leader had not yet learned of an ISR change": _is_told_late,
         },
     )
 
 
 SMALL = Exhaustive(
-    name="changes of the ISR",
+    name="ISR changes",
     about=(
-        "A leader, two followers, one record, three changes of the ISR; messages arrive never, once or again, "
-        "and a controller that was deposed answers, too."
+        "A leader and two followers replicate one record across three ISR changes. Messages may be lost "
+        "or duplicated, and a deposed controller also replies."
     ),
     promise="RL-S9",
     scope=scope,
@@ -238,6 +238,8 @@ def judge(run: Run) -> Verdict:
         return kept()
     if reason := everybody_has_it(leader.ends, leader.high_watermark, decided.state.isr):
         return broken(
-            reason, expected="all records that are committed", got=", ".join(decided.state.isr)
+            reason,
+            expected="every committed record on every ISR member",
+            got=", ".join(decided.state.isr),
         )
     return kept()

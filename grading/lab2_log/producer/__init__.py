@@ -14,12 +14,12 @@ from grading.lab2_log.producer.judges import cost, safety
 from grading.lab2_log.producer.schedules import SCHEDULES
 from grading.lab2_log.producer.unit_tests import broker, client, outcomes, patience, records
 
-AGAIN = Situation("a batch was sent again that was in the log already", safety.came_again)
-MOVED = Situation("a batch was sent to one broker, and then to another", safety.moved)
-OVERTOOK = Situation("a batch came before the one that it follows", safety.overtook)
-HOLE = Situation("a record was given up, and a later one was delivered", safety.had_a_hole)
-VAIN = Situation("an attempt was not answered, and a later one was", cost.tried_in_vain)
-MANY = Situation("a batch took several records", cost.many_at_once)
+AGAIN = Situation("a batch that was already in the log was retried", safety.came_again)
+MOVED = Situation("a batch was retried on another broker", safety.moved)
+OVERTOOK = Situation("a batch arrived out of sequence", safety.overtook)
+HOLE = Situation("a record was abandoned and a later one was delivered", safety.had_a_hole)
+VAIN = Situation("an attempt got no reply and a retry did", cost.tried_in_vain)
+MANY = Situation("a batch held several records", cost.many_at_once)
 NO_KEY = Situation("many records had no key", cost.many_without_a_key)
 
 BROKERS, CLIENT = "producers", "producer"
@@ -60,23 +60,23 @@ PART = Part(
                 *_unit_tests(
                     "PR-S1",
                     BROKERS,
-                    the_next_batch_a_repeat_a_gap=broker.next_repeat_gap,
-                    five_are_remembered=broker.remembers_five,
-                    a_new_epoch_ends_the_old_one=broker.epochs,
-                    who_is_not_known_begins_at_0=broker.unknown,
-                    behind_the_greatest_number_comes_0=broker.wraps,
-                    a_silent_producer_is_forgotten_in_time=broker.forgets_in_time,
-                    known_after_a_restart=broker.restarts,
-                    known_to_followers=broker.follows,
-                    random_programs=broker.programs,
-                    what_is_damaged_is_corrupt=broker.checked_first,
+                    next_batches_retries_and_sequence_gaps=broker.next_repeat_gap,
+                    the_broker_remembers_five_batches=broker.remembers_five,
+                    a_new_producer_epoch_fences_the_old_one=broker.epochs,
+                    an_unknown_producer_starts_at_sequence_0=broker.unknown,
+                    sequence_numbers_wrap_around_to_0=broker.wraps,
+                    an_idle_producer_expires=broker.forgets_in_time,
+                    producer_state_survives_a_restart=broker.restarts,
+                    followers_track_producer_state=broker.follows,
+                    random_batches_and_leader_changes=broker.programs,
+                    the_checksum_is_checked_before_the_sequence=broker.checked_first,
                 ),
                 *_unit_tests(
                     "PR-S1",
                     CLIENT,
                     a_retry_is_the_same_batch=client.passing_errors,
-                    not_known_and_in_doubt=client.forgotten_in_doubt,
-                    other_partitions_keep_their_numbers=client.others_stay,
+                    a_batch_in_doubt_is_not_renumbered=client.forgotten_in_doubt,
+                    other_partitions_keep_their_sequence_numbers=client.others_stay,
                 ),
             ),
         ),
@@ -92,15 +92,15 @@ PART = Part(
                 *_unit_tests(
                     "PR-S2",
                     BROKERS,
-                    what_was_cut_off_is_forgotten=broker.cut_is_forgotten,
-                    a_repeat_waits_for_the_commit=broker.repeats_wait,
+                    truncated_batches_leave_the_producer_table=broker.cut_is_forgotten,
+                    a_duplicate_waits_for_the_commit=broker.repeats_wait,
                 ),
                 *_unit_tests(
                     "PR-S2",
                     CLIENT,
-                    a_doubt_stays_one=client.doubt_stays,
+                    an_unknown_outcome_stays_unknown=client.doubt_stays,
                     a_sent_batch_times_out=outcomes.sent_batch_is_unknown,
-                    empty_is_not_none=records.empty_is_not_none,
+                    empty_keys_and_values_are_preserved=records.empty_is_not_none,
                 ),
             ),
         ),
@@ -114,11 +114,11 @@ PART = Part(
             unit_tests=_unit_tests(
                 "PR-S3",
                 "partitioner",
-                hashes=client.murmur_values,
+                murmur2_test_vectors=client.murmur_values,
                 partitions_of_keys=client.places_of_keys,
                 the_partition_of_any_key=client.partition_law,
-                a_key_does_not_move=client.only_where_somebody_leads,
-                to_the_one_named=records.to_the_one_named,
+                a_keyed_record_waits_for_its_partition=client.only_where_somebody_leads,
+                an_explicit_partition_overrides_the_key=records.to_the_one_named,
             ),
         ),
         Promise(
@@ -129,7 +129,9 @@ PART = Part(
             "in-order",
             judge=safety.in_order,
             needs=(OVERTOOK, HOLE),
-            unit_tests=_unit_tests("PR-S4", CLIENT, a_new_epoch_behind_a_hole=client.over_a_hole),
+            unit_tests=_unit_tests(
+                "PR-S4", CLIENT, a_new_epoch_follows_an_abandoned_batch=client.over_a_hole
+            ),
         ),
         Promise(
             "PR-L1",
@@ -141,16 +143,16 @@ PART = Part(
             unit_tests=_unit_tests(
                 "PR-L1",
                 CLIENT,
-                what_may_pass_is_tried_again=client.passing_errors,
-                patience_has_an_end=patience.has_an_end,
-                what_cannot_pass_is_reported=client.final_errors,
-                forgotten_begins_anew=client.forgotten,
-                no_epoch_is_left=client.no_epoch_is_left,
-                the_newest_state_counts=client.newest_state,
-                a_flush_waits_and_hurries=client.fills_and_lingers,
-                other_partitions_go_on=client.others_stay,
-                larger_than_a_batch=records.larger_than_a_batch,
-                nobody_answers=records.without_answers,
+                temporary_errors_are_retried=client.passing_errors,
+                the_backoff_is_capped=patience.has_an_end,
+                permanent_errors_are_reported=client.final_errors,
+                an_expired_producer_starts_a_new_epoch=client.forgotten,
+                the_producer_runs_out_of_epochs=client.no_epoch_is_left,
+                stale_metadata_is_ignored=client.newest_state,
+                a_flush_sends_immediately_and_waits=client.fills_and_lingers,
+                a_failure_does_not_affect_other_partitions=client.others_stay,
+                a_record_larger_than_a_batch=records.larger_than_a_batch,
+                acks_0_needs_no_reply=records.without_answers,
             ),
         ),
         Promise(
@@ -165,10 +167,10 @@ PART = Part(
                 *_unit_tests(
                     "PR-C1",
                     "accumulator",
-                    full_lingered_flushed=client.fills_and_lingers,
-                    nobody_lingers_twice=client.lingers_once,
-                    patience_grows=patience.grows,
-                    patience_differs=patience.differs,
+                    batches_are_sent_when_full_or_after_linger=client.fills_and_lingers,
+                    linger_counts_from_the_first_record=client.lingers_once,
+                    the_backoff_grows=patience.grows,
+                    the_backoff_has_jitter=patience.differs,
                 ),
                 under_load("F", cluster.stage, generate.load, free=SHORT_LOG),
             ),
@@ -183,8 +185,8 @@ PART = Part(
             unit_tests=_unit_tests(
                 "PR-C2",
                 "partitioner",
-                only_where_somebody_leads=client.only_where_somebody_leads,
-                dealt_out_in_turn=client.dealt_out,
+                partitions_without_a_leader_are_avoided=client.only_where_somebody_leads,
+                round_robin_is_even=client.dealt_out,
             ),
         ),
     ),

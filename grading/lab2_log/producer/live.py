@@ -85,7 +85,7 @@ def stage(solution: Solution) -> LiveStage:
             f"two producers send {ROUNDS * SENDS} records to two partitions on three brokers",
         ],
         dangers=[
-            "b1 will be killed (-9) in the act of writing, and b2 will be stopped (SIGSTOP)",
+            "b1 will be killed (SIGKILL) during a write, and b2 will be paused (SIGSTOP)",
         ],
         cluster=patient_cluster(solution),
         faults=FAULTS,

@@ -13,9 +13,9 @@ from grading.lab2_log.replication.unit_tests import answering, asking, three_bro
 
 PAGE = "labs/lab2.md"
 
-SHRANK = Situation("a follower fell out of the ISR", commits.isr_shrank)
-LACK = Situation("too few were in sync for a batch", commits.refused_for_lack)
-WAITED = Situation("a consumer waited for what was not there yet", waiting.somebody_waited)
+SHRANK = Situation("a follower was removed from the ISR", commits.isr_shrank)
+LACK = Situation("a produce request failed because the ISR was too small", commits.refused_for_lack)
+WAITED = Situation("a consumer's fetch waited for new records", waiting.somebody_waited)
 
 
 def _in_sync(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
@@ -51,9 +51,17 @@ PART_B = Part(
             judge=commits.high_watermark,
             needs=(SHRANK,),
             unit_tests=(
-                unit_test("a follower's high watermark", asking.no_further_than_its_end),
-                unit_test("a follower that has more", asking.no_further_than_it_heard),
-                unit_test("the first record", answering.times_of_the_committed),
+                unit_test(
+                    "a follower's high watermark stays within its log",
+                    asking.no_further_than_its_end,
+                ),
+                unit_test(
+                    "a follower's high watermark does not pass the leader's",
+                    asking.no_further_than_it_heard,
+                ),
+                unit_test(
+                    "ListOffsets returns only committed offsets", answering.times_of_the_committed
+                ),
             ),
         ),
         Promise(
@@ -65,11 +73,18 @@ PART_B = Part(
             judge=commits.acknowledged,
             needs=(LACK,),
             unit_tests=(
-                unit_test("the table of acks", asking.the_table_of_acks),
-                unit_test("asked for is not in", asking.asked_for_is_not_in),
-                unit_test("two producers wait", answering.each_has_its_own_time),
-                unit_test("no answer is wanted", answering.no_answer_is_wanted),
-                unit_test("a follower has what it says", asking.has_what_it_says),
+                unit_test("replies for acks=0, acks=1 and acks=all", asking.the_table_of_acks),
+                unit_test(
+                    "a proposed ISR member does not count for min_insync",
+                    asking.asked_for_is_not_in,
+                ),
+                unit_test(
+                    "two produce requests with different timeouts", answering.each_has_its_own_time
+                ),
+                unit_test(
+                    "acks=0 gets no reply, even for a corrupt batch", answering.no_answer_is_wanted
+                ),
+                unit_test("a follower syncs before its next fetch", asking.has_what_it_says),
             ),
         ),
         Promise(
@@ -81,17 +96,17 @@ PART_B = Part(
             judge=waiting.nobody_waits_too_long,
             needs=(WAITED,),
             unit_tests=(
-                unit_test("two consumers wait", answering.each_in_its_time),
-                unit_test("one consumer waits twice", answering.one_waits_twice),
-                unit_test("no bytes are enough", answering.nothing_is_enough),
+                unit_test("two fetches with different max_wait", answering.each_in_its_time),
+                unit_test("one consumer has two waiting fetches", answering.one_waits_twice),
+                unit_test("a fetch with min_bytes=0 does not wait", answering.nothing_is_enough),
             ),
         ),
         _in_sync(
             6,
             SHRANK,
             unit_tests=(
-                unit_test("KIP-16: always a little behind", asking.keeps_up),
-                unit_test("at the same place, or far behind", asking.falls_behind),
+                unit_test("KIP-16: a follower one batch behind stays in the ISR", asking.keeps_up),
+                unit_test("a stuck or slow follower leaves the ISR", asking.falls_behind),
             ),
         ),
         Promise(
@@ -107,8 +122,8 @@ PART_B = Part(
 )
 
 CHANGED = Situation("records were appended in two epochs", elections.leader_changed)
-CUT = Situation("something was appended that is in nobody's log", elections.tail_was_cut)
-FENCED = Situation("somebody was in another epoch", elections.was_fenced)
+CUT = Situation("an appended batch was later truncated from every log", elections.tail_was_cut)
+FENCED = Situation("a request was rejected for its leader epoch", elections.was_fenced)
 
 PART_C = Part(
     code="C",
@@ -138,11 +153,18 @@ PART_C = Part(
             "strong-isr",
             unit_tests=(
                 *(unit_test(name, story) for name, story in three_brokers.STORIES.items()),
-                unit_test("KIP-595: a follower that only fetches", asking.only_fetches),
-                unit_test("restarted, and elected again", answering.after_a_restart),
-                unit_test("a refusal", answering.a_refusal_cuts_nothing),
-                unit_test("an old place to cut", answering.an_old_place_to_cut),
-                unit_test("another life", answering.an_answer_to_another_life),
+                unit_test(
+                    "KIP-595: the leader detects divergence from a fetch", asking.only_fetches
+                ),
+                unit_test("a leader restarts and is reelected", answering.after_a_restart),
+                unit_test(
+                    "an error reply does not cause a truncation", answering.a_refusal_cuts_nothing
+                ),
+                unit_test("a new leader ignores a late EpochOffset", answering.an_old_place_to_cut),
+                unit_test(
+                    "a reply to a request from before a restart",
+                    answering.an_answer_to_another_life,
+                ),
             ),
         ),
         Promise(
@@ -162,10 +184,12 @@ PART_C = Part(
             judge=elections.only_in_its_epoch,
             needs=(FENCED,),
             unit_tests=(
-                unit_test("an answer of yesterday", asking.answer_of_yesterday),
-                unit_test("who is behind, and who is ahead", asking.behind_and_ahead),
-                unit_test("who waits when an epoch ends", answering.told_that_it_is_over),
-                unit_test("the first record", answering.only_leaders_answer),
+                unit_test("a new leader ignores a late Fetched", asking.answer_of_yesterday),
+                unit_test("requests from older and newer epochs", asking.behind_and_ahead),
+                unit_test(
+                    "a deposed leader fails its waiting requests", answering.told_that_it_is_over
+                ),
+                unit_test("a follower rejects ListOffsets", answering.only_leaders_answer),
             ),
         ),
         Promise(
@@ -178,12 +202,21 @@ PART_C = Part(
             needs=(CHANGED,),
             unit_tests=(
                 unit_test(
-                    "a consumer that is further", answering.further_than_the_new_leader_knows
+                    "a consumer is ahead of the new leader's high watermark",
+                    answering.further_than_the_new_leader_knows,
                 ),
-                unit_test("known to be committed", answering.still_committed),
+                unit_test(
+                    "committed records stay readable after a reelection", answering.still_committed
+                ),
             ),
         ),
-        _in_sync(6, CHANGED, unit_tests=(unit_test("a new leader gives time", asking.has_time),)),
+        _in_sync(
+            6,
+            CHANGED,
+            unit_tests=(
+                unit_test("a new leader gives followers lag_time to fetch", asking.has_time),
+            ),
+        ),
         Promise(
             "RL-L3",
             "A follower must need only a few requests to find where its log diverges from the leader's.",

@@ -50,10 +50,10 @@ def stage(solution: Solution) -> LiveStage:
     cluster = simulated.stage(solution, Scenario(shape=shape)).cluster
     return LiveStage(
         about=[
-            f"a producer appends {BATCHES} batches to a log on three brokers, a consumer reads",
+            f"a producer appends {BATCHES} batches to a log on three brokers while a consumer reads",
         ],
         dangers=[
-            "b1 will be killed (-9) in the act of writing, and b2 will be stopped (SIGSTOP)",
+            "b1 will be killed (SIGKILL) during a write, and b2 will be paused (SIGSTOP)",
             "to use the log yourself: make live LAB=2 KEEP=1",
         ],
         cluster=cluster,

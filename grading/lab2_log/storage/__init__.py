@@ -11,7 +11,7 @@ from grading.lab2_log.storage.unit_tests import segments, storage, truncation
 
 PAGE = "labs/lab2.md"
 
-LOST = Situation("a crash took records that nobody had promised", judges.lost_something)
+LOST = Situation("a crash lost records that were not yet durable", judges.lost_something)
 CAME_BACK = Situation("the log was read after a crash", judges.read_after_crash)
 
 INDEX = {"entries in memory": 12}
@@ -35,7 +35,9 @@ PART_A = Part(
             4,
             "next-offset",
             judge=judges.judge("LOG-S1"),
-            unit_tests=(unit_test("random programs", storage.law(storage.QUIET), code="LOG-S1"),),
+            unit_tests=(
+                unit_test("random request sequences", storage.law(storage.QUIET), code="LOG-S1"),
+            ),
         ),
         Promise(
             "LOG-S2",
@@ -44,8 +46,14 @@ PART_A = Part(
             "never-changes",
             judge=judges.judge("LOG-S2"),
             unit_tests=(
-                unit_test("random programs", storage.law(storage.QUIET, times=4), code="LOG-S2"),
-                unit_test("a copy comes twice", storage.copies_do_not_overlap, code="LOG-S2"),
+                unit_test(
+                    "random request sequences", storage.law(storage.QUIET, times=4), code="LOG-S2"
+                ),
+                unit_test(
+                    "append_copy rejects a duplicate batch",
+                    storage.copies_do_not_overlap,
+                    code="LOG-S2",
+                ),
             ),
         ),
         Promise(
@@ -58,28 +66,44 @@ PART_A = Part(
             needs=(LOST, CAME_BACK),
             unit_tests=(
                 unit_test(
-                    "random programs with crashes",
+                    "random request sequences with crashes",
                     storage.law(storage.CRASHES, times=10),
                     code="LOG-S3",
                 ),
-                unit_test("a bit rots", storage.rot, code="LOG-S3"),
+                unit_test("a bit flips in an old segment", storage.rot, code="LOG-S3"),
                 unit_test(
-                    "a bit rots in the segment that grows",
+                    "a bit flips in the active segment",
                     storage.rot_where_it_grows,
                     code="LOG-S3",
                 ),
-                unit_test("what was cut off stays away", storage.the_dead_stay_dead, code="LOG-S3"),
-                unit_test("cut, and begun anew", storage.cut_and_begun_anew, code="LOG-S3"),
                 unit_test(
-                    "torn before the old recovery point", storage.torn_further_down, code="LOG-S3"
+                    "truncated batches do not reappear after a crash",
+                    storage.the_dead_stay_dead,
+                    code="LOG-S3",
+                ),
+                unit_test(
+                    "truncate and restart_at, with crashes",
+                    storage.cut_and_begun_anew,
+                    code="LOG-S3",
+                ),
+                unit_test(
+                    "a torn batch below the old recovery point",
+                    storage.torn_further_down,
+                    code="LOG-S3",
                 ),
                 unit_test("a crash during a truncation", truncation.crash_during_truncation),
-                unit_test("cut to nothing", storage.cut_to_nothing, code="LOG-S3"),
+                unit_test(
+                    "a segment is truncated until it is empty",
+                    storage.cut_to_nothing,
+                    code="LOG-S3",
+                ),
                 unit_test("an index entry is torn", storage.torn_beside_the_batches, code="LOG-S3"),
                 unit_test(
                     "a gap before the active segment", storage.cleaned_at_its_end, code="LOG-S3"
                 ),
-                unit_test("any requests and crashes", segments.matches_model, code="LOG-S3"),
+                unit_test(
+                    "the log matches a model across crashes", segments.matches_model, code="LOG-S3"
+                ),
             ),
         ),
         Promise(
@@ -89,9 +113,11 @@ PART_A = Part(
             "found",
             judge=judges.judge("LOG-S4"),
             unit_tests=(
-                unit_test("random programs", storage.law(storage.QUIET), code="LOG-S4"),
+                unit_test("random request sequences", storage.law(storage.QUIET), code="LOG-S4"),
                 unit_test("large batches", storage.large_batches, code="LOG-S4"),
-                unit_test("cut in a gap", storage.cut_in_a_gap, code="LOG-S4"),
+                unit_test(
+                    "a truncation in a gap left by compaction", storage.cut_in_a_gap, code="LOG-S4"
+                ),
             ),
         ),
         Promise(
@@ -101,27 +127,53 @@ PART_A = Part(
             "old",
             judge=judges.judge("LOG-S5"),
             unit_tests=(
-                unit_test("old segments go", storage.retention_works, code="LOG-S5"),
+                unit_test("retention deletes old segments", storage.retention_works, code="LOG-S5"),
                 unit_test(
-                    "old records in new files", storage.old_records_in_new_files, code="LOG-S5"
+                    "retention uses record timestamps, not file age",
+                    storage.old_records_in_new_files,
+                    code="LOG-S5",
                 ),
-                unit_test("one reason is enough", storage.one_reason_is_enough, code="LOG-S5"),
-                unit_test("cleaned bytes", storage.cleaned_bytes_do_not_count, code="LOG-S5"),
-                unit_test("killed while segments go", storage.gone_twice, code="LOG-S5"),
+                unit_test(
+                    "either retention limit triggers deletion",
+                    storage.one_reason_is_enough,
+                    code="LOG-S5",
+                ),
+                unit_test(
+                    "compacted bytes do not count for retention",
+                    storage.cleaned_bytes_do_not_count,
+                    code="LOG-S5",
+                ),
+                unit_test(
+                    "the broker is killed while it deletes segments",
+                    storage.gone_twice,
+                    code="LOG-S5",
+                ),
                 unit_test("batches larger than a segment", storage.larger_than_a_segment),
-                unit_test("a small old segment", storage.small_and_old, code="LOG-S5"),
                 unit_test(
-                    "an old record before a young one", storage.young_behind_old, code="LOG-S5"
+                    "an old segment is rolled before it is full",
+                    storage.small_and_old,
+                    code="LOG-S5",
                 ),
-                unit_test("old segments and restarts", storage.old_though_restarted, code="LOG-S5"),
-                unit_test("no segment is too large", storage.no_more_than_promised, code="LOG-S5"),
                 unit_test(
-                    "random programs",
+                    "a segment with one recent record is kept",
+                    storage.young_behind_old,
+                    code="LOG-S5",
+                ),
+                unit_test(
+                    "a segment's age survives restarts", storage.old_though_restarted, code="LOG-S5"
+                ),
+                unit_test(
+                    "the log stays within its size limit",
+                    storage.no_more_than_promised,
+                    code="LOG-S5",
+                ),
+                unit_test(
+                    "random request sequences",
                     storage.law(storage.QUIET, configs=storage.RETENTION),
                     code="LOG-S5",
                 ),
                 unit_test(
-                    "random programs with crashes",
+                    "random request sequences with crashes",
                     storage.law(storage.CRASHES, configs=storage.RETENTION),
                     code="LOG-S5",
                 ),
@@ -134,24 +186,28 @@ PART_A = Part(
             "newest",
             judge=judges.judge("LOG-S6"),
             unit_tests=(
-                unit_test("old values go", storage.compaction_works, code="LOG-S6"),
-                unit_test("tombstones stay for a while", storage.early_tombstones, code="LOG-S6"),
-                unit_test("records without a key stay", storage.without_a_key, code="LOG-S6"),
-                unit_test("a cleaned segment's index is torn", storage.torn_after_cleaning),
-                unit_test("the power fails between two renames", storage.half_renamed),
-                unit_test("an empty value", storage.empty_values, code="LOG-S6"),
+                unit_test("compaction removes old values", storage.compaction_works, code="LOG-S6"),
                 unit_test(
-                    "the power fails while a key is deleted",
+                    "tombstones are kept for delete_retention",
+                    storage.early_tombstones,
+                    code="LOG-S6",
+                ),
+                unit_test("records without a key are kept", storage.without_a_key, code="LOG-S6"),
+                unit_test("a compacted segment's index is torn", storage.torn_after_cleaning),
+                unit_test("the power fails between two renames", storage.half_renamed),
+                unit_test("an empty value is not a tombstone", storage.empty_values, code="LOG-S6"),
+                unit_test(
+                    "the power fails while a tombstone is removed",
                     storage.deleted_for_good,
                     code="LOG-S6",
                 ),
                 unit_test(
-                    "random programs",
+                    "random request sequences",
                     storage.law(storage.QUIET, configs=storage.COMPACTION),
                     code="LOG-S6",
                 ),
                 unit_test(
-                    "random programs with crashes",
+                    "random request sequences with crashes",
                     storage.law(storage.CRASHES, configs=storage.COMPACTION, times=16),
                     code="LOG-S6",
                 ),
@@ -164,7 +220,9 @@ PART_A = Part(
             "nothing",
             judge=judges.judge("LOG-S7"),
             unit_tests=(
-                unit_test("random programs", storage.law(storage.QUIET, times=4), code="LOG-S7"),
+                unit_test(
+                    "random request sequences", storage.law(storage.QUIET, times=4), code="LOG-S7"
+                ),
             ),
         ),
         Promise(
@@ -174,19 +232,21 @@ PART_A = Part(
             "end-to-end",
             judge=judges.judge("LOG-S8"),
             unit_tests=(
-                unit_test("CRC-32C of RFC 3720", storage.crc_values, code="LOG-S8"),
-                unit_test("Kafka's format 2", storage.layout, code="LOG-S8"),
-                unit_test("damage shows", storage.damage, code="LOG-S8"),
-                unit_test("a damaged copy", storage.copies_are_checked, code="LOG-S8"),
                 unit_test(
-                    "damaged batches among sound ones",
+                    "the CRC-32C test vectors of RFC 3720", storage.crc_values, code="LOG-S8"
+                ),
+                unit_test("batches use Kafka's format version 2", storage.layout, code="LOG-S8"),
+                unit_test("unseal detects corruption", storage.damage, code="LOG-S8"),
+                unit_test(
+                    "append_copy rejects a corrupt batch", storage.copies_are_checked, code="LOG-S8"
+                ),
+                unit_test(
+                    "corrupt batches among valid ones",
                     storage.law({**storage.QUIET, "damaged": 4}, times=2),
                     code="LOG-S8",
                 ),
-                unit_test("a bit rots", storage.rot, code="LOG-S8"),
-                unit_test(
-                    "a bit rots before the cleaner comes", storage.rot_and_clean, code="LOG-S8"
-                ),
+                unit_test("a bit flips in an old segment", storage.rot, code="LOG-S8"),
+                unit_test("a bit flips before compaction", storage.rot_and_clean, code="LOG-S8"),
             ),
         ),
         Promise(

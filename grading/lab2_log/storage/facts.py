@@ -145,7 +145,7 @@ class LogOracle:
         if not codec.is_sound(request.records):
             if answer.error != CORRUPT_MESSAGE:
                 raise Wrong(
-                    "a batch that does not fit its CRC was appended",
+                    "The broker did not reply CORRUPT_MESSAGE to a batch that does not match its CRC.",
                     CORRUPT_MESSAGE,
                     answer.error or f"offset {answer.base_offset}",
                     code="LOG-S8",
@@ -157,7 +157,9 @@ class LogOracle:
             self.is_blind = True
             return
         if answer.error != NONE:
-            raise Wrong("a sound batch was refused", "an offset", answer.error, code="LOG-S8")
+            raise Wrong(
+                "The broker rejected a valid batch.", "an offset", answer.error, code="LOG-S8"
+            )
         self._settle(batch, answer.base_offset, "was appended")
         self.least_end = max(self.least_end, batch.next)
         if request.acks == ALL:
@@ -169,11 +171,17 @@ class LogOracle:
         if base == batch.base:
             return
         if not self.crashes or batch.base < self.least_end or base > batch.base:
-            raise Wrong(f"a batch {what} at {base}", f"offset {batch.base}", base, code="LOG-S1")
+            raise Wrong(
+                f"A batch {what} at offset {base}, but the next offset in the log was {batch.base}.",
+                f"offset {batch.base}",
+                base,
+                code="LOG-S1",
+            )
         if base < self.safe:
             raise Wrong(
-                f"a batch {what} at {base}: of what was on disk, something is gone",
-                f"an offset from {self.safe} on",
+                f"After a crash, a batch {what} at offset {base}, so records that had been acknowledged "
+                "with acks=all are lost.",
+                f"offset {self.safe} or higher",
                 base,
                 code="LOG-S3",
             )
@@ -182,7 +190,11 @@ class LogOracle:
         left = base - sum(kept.next - kept.base for kept in self.batches[mine:since])
         before = [kept for kept in self.batches[:mine] if kept.next <= left]
         if left != (before[-1].next if before else 0):
-            raise Wrong(f"a crash left half a batch: the next {what} at {base}", code="LOG-S3")
+            raise Wrong(
+                f"After a crash, a batch {what} at offset {base}, which implies that recovery kept only part "
+                "of an earlier batch.",
+                code="LOG-S3",
+            )
         self._cut(len(before), mine)
 
     def _cut(self, first: int, last: int) -> None:
@@ -204,19 +216,25 @@ class LogOracle:
         if answer.error == OFFSET_OUT_OF_RANGE:
             if answer.log_start <= offset <= question.least_end:
                 raise Wrong(
-                    f"there is nothing at offset {offset}, it says",
-                    f"offsets {answer.log_start} to {question.least_end}",
+                    f"The broker rejected a read at offset {offset} as out of range, but that offset is "
+                    "within the log.",
+                    f"a successful read at any offset from {answer.log_start} to {question.least_end}",
                     answer.error,
                     code="LOG-S3" if self.crashes and offset <= self.safe else "LOG-S7",
                 )
             return
         if answer.error != NONE:
-            raise Wrong(f"a read at {offset} was refused", "records", answer.error, code="LOG-S7")
+            raise Wrong(
+                f"The broker replied with an error to a read at offset {offset}.",
+                "records",
+                answer.error,
+                code="LOG-S7",
+            )
         if offset < answer.log_start or offset > self.end:
             raise Wrong(
-                f"a read at {offset} was answered as if there was something",
+                f"The broker accepted a read at offset {offset}, which is outside the log.",
                 OFFSET_OUT_OF_RANGE,
-                f"log from {answer.log_start} to {self.end}",
+                f"no error, although the log runs from offset {answer.log_start} to {self.end}",
                 code="LOG-S7",
             )
         self._read(answer, request, question)
@@ -224,7 +242,11 @@ class LogOracle:
     def _starts_at(self, start: int, before: int) -> None:
         """The log begins at ``start`` now, and began at ``before`` when that was asked: was that allowed?"""
         if start < before:
-            raise Wrong(f"the log began at {before}, and begins at {start} again", code="LOG-S5")
+            raise Wrong(
+                f"The log start offset moved back from {before} to {start}, so deleted records have "
+                "reappeared.",
+                code="LOG-S5",
+            )
         if start <= self.start:
             return
         gone = [kept for kept in self.batches if kept.next <= start]
@@ -235,10 +257,14 @@ class LogOracle:
             record.timestamp < self.now - time for kept in gone for record in kept.records
         )
         if self.batches and not left and not (is_old and self._may_have_rolled()):
-            raise Wrong(f"the log begins at {start}: all of it is gone", code="LOG-S5")
+            raise Wrong(
+                f"Retention deleted the entire log, up to offset {start}, but it must keep the active segment.",
+                code="LOG-S5",
+            )
         if not is_spare and not is_old:
             raise Wrong(
-                f"the log begins at {start}: records are gone that are neither old nor too many",
+                f"The log start offset advanced to {start}, but neither retention_time nor "
+                "retention_bytes allows deleting the records before it.",
                 self.start,
                 start,
                 code="LOG-S5",
@@ -256,7 +282,10 @@ class LogOracle:
         blobs = list(codec.split(answer.records))
         if len(blobs) > 1 and len(answer.records) > max_bytes:
             raise Wrong(
-                f"more than {max_bytes} bytes came", max_bytes, len(answer.records), code="LOG-S4"
+                f"A read returned several batches that together exceed its max_bytes of {max_bytes}.",
+                max_bytes,
+                len(answer.records),
+                code="LOG-S4",
             )
         at = offset
         for blob in blobs:
@@ -264,13 +293,24 @@ class LogOracle:
                 if self.rotten:
                     return
                 code = "LOG-S3" if self.crashes else "LOG-S8"
-                raise Wrong(f"what was read at {at} does not fit its CRC", code=code)
+                raise Wrong(
+                    f"The batch that the broker returned for offset {at} does not match its CRC.",
+                    code=code,
+                )
             at = self._batch(blob, at, offset)
         if not blobs and not self._may_be_missing(offset, question.least_end):
             if offset < self.safe and self.crashes:
-                raise Wrong(f"nothing is at {offset}, which was on disk", code="LOG-S3")
+                raise Wrong(
+                    f"After a crash, a read at offset {offset} returned no records, although that offset had "
+                    "been acknowledged as durable.",
+                    code="LOG-S3",
+                )
             raise Wrong(
-                f"a read at {offset} brought nothing", f"end {self.end}", "empty", code="LOG-S4"
+                f"A read at offset {offset} returned no records, although the log has records from that "
+                "offset on.",
+                f"records (the log ends at offset {self.end})",
+                "an empty reply",
+                code="LOG-S4",
             )
         self.least_end = max(self.least_end, at)
         if not blobs and self._is_still_so(question):
@@ -303,16 +343,19 @@ class LogOracle:
         kept = next((k for k in self.batches if k.base <= batch.base_offset < k.next), None)
         if kept is None or batch.base_offset != kept.base or batch.next_offset != kept.next:
             raise Wrong(
-                f"a batch of offsets {batch.base_offset} to {batch.last_offset} was never appended",
+                f"A read returned a batch with offsets {batch.base_offset} to {batch.last_offset}, but no "
+                "batch was appended at those offsets.",
                 code="LOG-S3" if self.crashes else "LOG-S2",
             )
         if kept.next <= at:
             raise Wrong(
-                f"a read at {offset} brought offset {kept.base} again or too early", code="LOG-S4"
+                f"A read at offset {offset} returned the batch at offset {kept.base}, which ends before "
+                "the requested offset or is repeated in the reply.",
+                code="LOG-S4",
             )
         if kept.base > at and not self._may_be_missing(at, kept.base):
             raise Wrong(
-                f"a read at {offset} passed over offset {at}",
+                f"A read at offset {offset} skipped the record at offset {at}.",
                 at,
                 kept.base,
                 code="LOG-S4" if not self.config.compact else "LOG-S6",
@@ -320,16 +363,26 @@ class LogOracle:
         if blob != kept.blob:
             if not self.config.compact:
                 code = "LOG-S3" if self.crashes and kept.next > self.safe else "LOG-S2"
-                raise Wrong(f"the batch at {kept.base} is not what was appended there", code=code)
+                raise Wrong(
+                    f"The batch read at offset {kept.base} differs from the batch that was appended there.",
+                    code=code,
+                )
             self._compacted(batch.records, kept)
         return kept.next
 
     def _compacted(self, records: tuple[Record, ...], kept: Kept) -> None:
         if not set(records) <= set(kept.records):
             code = "LOG-S8" if self.rotten else "LOG-S6"
-            raise Wrong(f"cleaning changed records of the batch at {kept.base}", code=code)
+            raise Wrong(
+                f"Compaction changed records in the batch at offset {kept.base}, but it may only remove "
+                "records.",
+                code=code,
+            )
         if list(records) != sorted(records, key=lambda record: record.offset):
-            raise Wrong(f"cleaning changed the order in the batch at {kept.base}", code="LOG-S6")
+            raise Wrong(
+                f"Compaction reordered the records in the batch at offset {kept.base}.",
+                code="LOG-S6",
+            )
         for record in kept.records:
             if record not in records:
                 self._must_be_outdated(record)
@@ -354,8 +407,10 @@ class LogOracle:
             if gone.value is None and gone.timestamp < self.now - self.config.delete_retention:
                 return
         raise Wrong(
-            f"cleaning took the record at {gone.offset}, the newest of key {gone.key!r}",
-            "the newest value of each key stays; a tombstone for so long as is promised",
+            f"The record at offset {gone.offset} (key {gone.key!r}) is missing from the compacted log, "
+            "although no newer record replaces it.",
+            "every key's newest value, every record without a key, and tombstones younger than "
+            "delete_retention",
             code="LOG-S6",
         )
 
@@ -376,7 +431,8 @@ class LogOracle:
         )
         if first >= 0 and answer.offset != first and not is_gone:
             raise Wrong(
-                f"the first record from {request.timestamp} on is not at {answer.offset}",
+                f"ListOffsets returned offset {answer.offset} for timestamp {request.timestamp}, but the "
+                f"first record at or after that time is at offset {first}.",
                 first,
                 answer.offset,
                 code="LOG-S4",

@@ -86,7 +86,7 @@ def _can_be_read(run: Run) -> Verdict:
     for entry in run.history.of_type(Drain):
         if entry.began > max(healed + 50 * MS, last) and not entry.is_ok:
             return broken(
-                "all is well, and the log cannot be read",
+                "A consumer could not read the log, although all faults had ended.",
                 entry.call,
                 expected="records",
                 got=repr(entry.outcome),

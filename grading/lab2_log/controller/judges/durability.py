@@ -25,10 +25,11 @@ def changed_by_asking(run: Run) -> Verdict:
             is_new = member not in old.isr
             if is_new and member != new.leader and not found.was_asked(before, after, member):
                 return broken(
-                    f"{member} is in the ISR, and no leader that knew version {old.version} has asked for it",
+                    f"The controller added {member} to the ISR, but no leader had requested that in an "
+                    f"AlterPartition for the current version, {old.version}.",
                     before.event.id,
                     after.event.id,
-                    expected=f"ISR {isr_of(old)}, or less",
+                    expected=f"ISR {isr_of(old)}, or a subset",
                     got=f"ISR {isr_of(new)}",
                 )
     return commits.high_watermark(run, leaders_facts(run))
@@ -45,21 +46,22 @@ def acknowledged(run: Run) -> Verdict:
             continue
         if len(state.isr) < least:
             return broken(
-                f"{done.life[0]} acknowledged a batch with only {len(state.isr)} in sync",
+                f"{done.life[0]} acknowledged a batch with acks=all while the ISR had size "
+                f"{len(state.isr)}, which is below min_insync.",
                 done.asked.id,
                 done.event.id,
-                expected=f"{least}, or NOT_ENOUGH_REPLICAS",
+                expected=f"an ISR of at least {least}, or NOT_ENOUGH_REPLICAS",
                 got=f"ISR {isr_of(state)}",
             )
         lacking = found.lacking(done.life, state, end, done.at)
         if lacking:
             return broken(
-                f"{done.life[0]} acknowledged offset {end - 1} to all, and {lacking[0]}, which may be in the ISR, "
-                "had not fetched it",
+                f"{done.life[0]} acknowledged offset {end - 1} with acks=all before {lacking[0]}, which "
+                "is or may be in the ISR, had replicated it.",
                 done.asked.id,
                 done.event.id,
-                expected=f"a fetch of {lacking[0]} at {end}",
-                got="an answer without error",
+                expected=f"a fetch by {lacking[0]} at offset {end} before the acknowledgement",
+                got="a successful reply",
             )
     return kept()
 
@@ -82,13 +84,16 @@ def nothing_lost(run: Run) -> Verdict:
                 continue  # the state says that it may be lost
             base = done.answer.base_offset
             if there.get(base) != crc_of(done.question.records):
-                role = "leads" if name == state.leader else "may lead next"
+                role = "is the leader" if name == state.leader else "is in the ISR or ELR"
                 return broken(
-                    f"{done.life[0]} acknowledged a batch at {base}, and in the log of {name}, which {role}, "
-                    f"{'there is another one' if base in there else 'it is not'}",
+                    f"{done.life[0]} acknowledged a batch at offset {base} with acks=all, but {name}, "
+                    f"which {role}, has {'a different batch' if base in there else 'no batch'} at that "
+                    "offset.",
                     done.asked.id,
                     done.event.id,
                     expected=f"offsets {base} to {end - 1}",
-                    got=f"a log that ends at {view.end}" if base not in there else "another batch",
+                    got=f"a log that ends at offset {view.end}"
+                    if base not in there
+                    else "another batch",
                 )
     return kept()

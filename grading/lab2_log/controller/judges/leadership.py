@@ -25,9 +25,10 @@ def rightful(run: Run) -> Verdict:
         state = said.state
         if state.leader and state.leader not in state.isr:
             return broken(
-                f"{said.event.node} says that {state.leader} leads, and that it is not in the ISR",
+                f"{said.event.node} announced a partition state in which the leader, {state.leader}, is "
+                "not in the ISR.",
                 said.event.id,
-                expected=f"a leader from the ISR, {isr_of(state)}, or none",
+                expected=f"a leader from the ISR ({isr_of(state)}), or no leader",
                 got=state.leader,
             )
     for before, after in pairwise(found.versions):
@@ -46,21 +47,22 @@ def _elected(run: Run, found: Facts, before: Said, after: Said) -> Verdict:
         if run.scenario.shape.get("unclean"):
             return kept()
         return broken(
-            f"{new.leader} was elected uncleanly, and nobody has allowed that",
+            f"{new.leader} became the leader in an unclean election, although unclean elections are "
+            "disabled.",
             before.event.id,
             after.event.id,
-            expected="no leader, until one comes back that surely has everything",
-            got=f"{new.leader} leads epoch {new.leader_epoch}",
+            expected="no leader until a member of the ISR or ELR returns",
+            got=f"{new.leader} as the leader in epoch {new.leader_epoch}",
         )
     if new.leader in (*old.isr, *old.elr) or found.was_asked(before, after, new.leader):
         return kept()
     return broken(
-        f"{new.leader} was elected, and was neither in the ISR nor eligible: it may lack what is committed",
+        f"{new.leader} was elected although it was in neither the ISR nor the ELR, so it may lack "
+        "committed records.",
         before.event.id,
         after.event.id,
-        expected=f"one of the ISR ({isr_of(old)}) or of the ELR ({elr_of(old)}); "
-        "otherwise the state says that it was unclean",
-        got=f"{new.leader} leads epoch {new.leader_epoch}",
+        expected=f"a member of the ISR ({isr_of(old)}) or the ELR ({elr_of(old)}), or an election marked as unclean",
+        got=f"{new.leader} as the leader in epoch {new.leader_epoch}",
     )
 
 
@@ -69,7 +71,8 @@ def _honest(found: Facts) -> Verdict:
     for life in found.unclean_lives():
         if life.previous:
             return broken(
-                f"{life.broker} says that its former life ended cleanly, and it was killed",
+                f"{life.broker} reported a clean shutdown in Alive.previous, but its previous incarnation "
+                "had crashed.",
                 life.start.id,
                 life.said,
                 expected="Alive with previous=0",
@@ -120,11 +123,11 @@ def _without(found: Facts, life: Lived, state: PartitionState, event: int) -> Ve
     ):
         return kept()
     return broken(
-        f"{life.broker} was killed and came back, nobody has asked for it since, and it still counts as one that has "
-        "everything",
+        f"{life.broker} is still in the ISR or ELR after an unclean shutdown, although no leader has "
+        "asked to add it since it restarted.",
         life.start.id,
         event,
-        expected=f"neither in the ISR nor in the ELR: {life.broker} may have lost the end of its log",
+        expected=f"{life.broker} in neither the ISR nor the ELR, because it may have lost the end of its log",
         got=f"ISR {isr_of(state)}; ELR {elr_of(state)}",
     )
 
@@ -142,28 +145,32 @@ def one_decision(run: Run) -> Verdict:
         first = versions.setdefault(state.version, said)
         if first.state != state:
             return broken(
-                f"{first.event.node} and {event.node} say different things of version {state.version}",
+                f"Two different partition states were announced as version {state.version}, first by "
+                f"{first.event.node} and then by {event.node}.",
                 first.event.id,
                 event.id,
-                expected=f"{first.state.leader or 'nobody'} leads epoch {first.state.leader_epoch}, "
-                f"ISR {isr_of(first.state)}",
-                got=f"{state.leader or 'nobody'} leads epoch {state.leader_epoch}, ISR {isr_of(state)}",
+                expected=(
+                    f"leader {first.state.leader or 'none'}, epoch {first.state.leader_epoch}, ISR "
+                    f"{isr_of(first.state)}"
+                ),
+                got=f"leader {state.leader or 'none'}, epoch {state.leader_epoch}, ISR {isr_of(state)}",
             )
         first = leaders.setdefault(state.leader_epoch, said)
         if first.state.leader != state.leader:
             return broken(
-                f"epoch {state.leader_epoch} has two leaders",
+                f"The partition's leader changed within leader epoch {state.leader_epoch}, but every "
+                "change of leader must start a new epoch.",
                 first.event.id,
                 event.id,
-                expected=first.state.leader or "nobody",
-                got=state.leader or "nobody",
+                expected=first.state.leader or "no leader",
+                got=state.leader or "no leader",
             )
         if isinstance(event.what, LeaderAndIsr):
             epoch = event.what.controller_epoch
             first = controllers.setdefault(epoch, said)
             if first.event.node != event.node:
                 return broken(
-                    f"two controllers speak in controller epoch {epoch}",
+                    f"Two different controllers sent LeaderAndIsr in controller epoch {epoch}.",
                     first.event.id,
                     event.id,
                     expected=first.event.node,
@@ -172,7 +179,8 @@ def one_decision(run: Run) -> Verdict:
     for before, after in pairwise(found.versions):
         if after.state.leader_epoch < before.state.leader_epoch:
             return broken(
-                f"version {after.state.version} is of an earlier epoch than version {before.state.version}",
+                f"The leader epoch decreased between versions {before.state.version} and "
+                f"{after.state.version} of the partition state.",
                 before.event.id,
                 after.event.id,
                 expected=f"epoch {before.state.leader_epoch} or later",

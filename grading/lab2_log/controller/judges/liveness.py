@@ -23,15 +23,19 @@ def led(run: Run) -> Verdict:
     if not is_late(run):
         return kept()
     state = newest(run.probes.values())
-    when = f"{IN_TIME // MS} ms after all is well"
+    when = f"{IN_TIME // MS} ms after the last fault ended"
     if state is None:
-        return broken(f"{when}, nothing is decided", expected="a leader", got="none")
+        return broken(
+            f"No controller had any state for the partition {when}.",
+            expected="a leader",
+            got="none",
+        )
     up = [name for name in brokers(run.scenario.shape) if Address(name) in run.probes]
     if not state.leader:
         able = [name for name in up if name in _able(run, state)]
         if able:
             return broken(
-                f"{when}, nobody leads, and {able[0]} could",
+                f"The partition still had no leader {when}, although {able[0]} was running and electable.",
                 expected=able[0],
                 got=f"no leader; ISR {isr_of(state)}; ELR {elr_of(state)}",
             )
@@ -39,10 +43,17 @@ def led(run: Run) -> Verdict:
     view = views(run).get(state.leader)
     if view is None or (view.leader, view.leader_epoch) != (state.leader, state.leader_epoch):
         return broken(
-            f"{when}, {state.leader} is to lead epoch {state.leader_epoch}, and "
-            + ("it is down" if state.leader not in up else "does not know"),
-            expected=f"one of {', '.join(up)} leads, and knows",
-            got=f"{state.leader} believes that {view.leader or 'nobody'} leads epoch {view.leader_epoch}"
+            (
+                f"The controller's latest state makes {state.leader} the leader in epoch "
+                f"{state.leader_epoch}, but {when}, "
+            )
+            + (
+                "that broker was down."
+                if state.leader not in up
+                else "that broker had not applied the state."
+            ),
+            expected=f"a running leader (one of {', '.join(up)}) that has applied the latest state",
+            got=f"on {state.leader}: leader {view.leader or 'none'}, epoch {view.leader_epoch}"
             if view
             else "nothing",
         )
@@ -63,7 +74,7 @@ def in_sync_again(run: Run) -> Verdict:
         return kept()
     shown = views(run)
     leader = shown.get(state.leader)
-    when = f"{IN_TIME // MS} ms after all is well"
+    when = f"{IN_TIME // MS} ms after the last fault ended"
     if leader is None:
         return kept()  # that is RL-L4's to say
     for name in brokers(run.scenario.shape):
@@ -72,15 +83,19 @@ def in_sync_again(run: Run) -> Verdict:
         view = shown.get(name)
         if name not in state.isr:
             return broken(
-                f"{when}, {name} is not in sync", expected=f"{name} in the ISR", got=isr_of(state)
+                f"{name} was still not in the ISR {when}.",
+                expected=f"{name} in the ISR",
+                got=isr_of(state),
             )
         if len(state.isr) < run.scenario.shape.get("min_insync", 2):
             continue
         if view is None or (view.end, view.high_watermark) != (leader.end, leader.end):
             return broken(
-                f"{when}, {name} has not caught up",
-                expected=f"end and high watermark {leader.end}, as the leader {state.leader}",
-                got="nothing" if view is None else f"{view.end} and {view.high_watermark}",
+                f"{name} had not replicated and committed the leader's whole log {when}.",
+                expected=f"log end offset and high watermark {leader.end}, the end of {state.leader}'s log",
+                got="no replica of the partition"
+                if view is None
+                else f"log end offset {view.end}, high watermark {view.high_watermark}",
             )
     if len(state.isr) < len(brokers(run.scenario.shape)):
         return kept()
@@ -88,7 +103,8 @@ def in_sync_again(run: Run) -> Verdict:
         is_last = entry.began >= recovers_from(run.scenario) + IN_TIME
         if is_last and not entry.is_ok:
             return broken(
-                f"{when}, {type(entry.operation).__name__} is not answered",
+                f"A client's {type(entry.operation).__name__} did not succeed, although it started at "
+                f"least {when}.",
                 entry.call,
                 expected="Ok",
                 got=repr(entry.outcome),
@@ -110,7 +126,7 @@ def nobody_is_thrown_out(run: Run) -> Verdict:
         missing = sorted(everybody - set(said.state.isr))
         if missing:
             return broken(
-                f"{missing[0]} was taken out of the ISR, and nothing had befallen it",
+                f"{missing[0]} was removed from the ISR, although no fault had affected it.",
                 said.event.id,
                 expected=f"ISR {', '.join(sorted(everybody))}",
                 got=f"ISR {isr_of(said.state)}",
@@ -133,7 +149,8 @@ def written_seldom(run: Run) -> Verdict:
     limit = 20 + 3 * decided + 3 * lives + 3 * terms + 12 * len(run.scenario.plan.faults)
     if len(entries) > limit:
         return broken(
-            f"the quorum's log has {len(entries)} entries after {run.time // MS} ms, for {decided} decisions",
+            f"The quorum's log grew to {len(entries)} entries in {run.time // MS} ms, which is too many "
+            f"for {decided} changes of partition state.",
             max(entries.values()),
             expected=f"at most {limit}",
             got=len(entries),
@@ -143,7 +160,8 @@ def written_seldom(run: Run) -> Verdict:
         limit = 4 * decided * len(brokers(run.scenario.shape)) + 12
         if len(told) > limit:
             return broken(
-                f"LeaderAndIsr was sent {len(told)} times, for {decided} decisions, and nothing was lost",
+                f"The controller sent LeaderAndIsr {len(told)} times in a fault-free run, which is too "
+                f"many for {decided} changes of partition state.",
                 *told[-2:],
                 expected=f"at most {limit} times",
                 got=len(told),

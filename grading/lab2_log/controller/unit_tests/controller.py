@@ -71,7 +71,11 @@ def _b2_leads(controller: Controller) -> None:
     controller.pass_time(80 * MS)
     state = controller.state
     if state is None or state.leader != "b2":
-        raise Wrong("b1 has led, and was silent for 400 ms", "b2 leads", state)
+        raise Wrong(
+            "The controller did not elect b2 after the leader, b1, had sent no heartbeat for 400 ms.",
+            "b2 as the leader",
+            state,
+        )
     request = AlterPartition(1, P, state.leader_epoch, ALL3, state.version)
     controller.deliver(request, "b2")
     controller.pass_time(80 * MS)
@@ -82,12 +86,24 @@ def the_operator_is_answered(solution: Solution) -> None:
     controller = Controller(solution)
     refused = controller.elect()
     if not isinstance(refused, Fail):
-        raise Wrong("k1 is not active, and is asked for an election", "Fail", refused or "nothing")
+        raise Wrong(
+            "k1 is not the active controller, but it did not reject an ElectPreferred request.",
+            "Fail",
+            refused or "no reply",
+        )
     _b2_leads(controller)
     answered, state = controller.elect(), controller.state
     if state is None or state.leader != "b1":
-        raise Wrong("b1 is in sync and comes first, and was asked for", "b1 leads", state)
-    expect(answered, Ok("b1"), "b1 was elected, and the operator who asked for it is not told")
+        raise Wrong(
+            "ElectPreferred did not make b1 the leader, although b1 is the first replica and is in the ISR.",
+            "b1 as the leader",
+            state,
+        )
+    expect(
+        answered,
+        Ok("b1"),
+        "ElectPreferred made b1 the leader, but the controller did not return that result to the operator.",
+    )
 
 
 def the_operator_waits_in_line(solution: Solution) -> None:
@@ -102,13 +118,16 @@ def the_operator_waits_in_line(solution: Solution) -> None:
     controller.pass_time(40 * MS)
     for ticket in tickets:
         if isinstance(early := controller.outcome(ticket), Ok):
-            why = "no other controller has the election, and the operator is answered"
-            raise Wrong(why, "no answer yet", early)
+            why = "k1 returned Ok for ElectPreferred before the quorum had committed the election."
+            raise Wrong(why, "no reply yet", early)
     controller.followers = followers
     controller.pass_time(400 * MS)
     for ticket in tickets:
-        why = "an operator asked for b1, which is in sync, while another decision was being written"
-        expect(controller.outcome(ticket) or "no answer", Ok("b1"), why)
+        why = (
+            "An ElectPreferred that arrived while another decision was being committed did not return b1, "
+            "the preferred in-sync replica."
+        )
+        expect(controller.outcome(ticket) or "no reply", Ok("b1"), why)
 
 
 def _in_office(solution: Solution) -> tuple[Controller, PartitionState]:
@@ -117,7 +136,12 @@ def _in_office(solution: Solution) -> tuple[Controller, PartitionState]:
     controller.pass_time(1_000 * MS)
     state = controller.state
     if state is None or not state.leader:
-        raise Wrong("k1 leads the quorum, and all brokers live", "somebody leads", "nobody")
+        raise Wrong(
+            "k1 elected no partition leader within 1 s, although it leads the quorum and all brokers send "
+            "heartbeats.",
+            "a leader",
+            "no leader",
+        )
     return controller, state
 
 
@@ -128,7 +152,12 @@ def a_short_silence(solution: Solution) -> None:
     controller.pass_time(120 * MS)
     controller.up.add(before.leader)
     controller.pass_time(80 * MS)
-    expect(controller.state, before, "a broker was silent for 160 ms, and `session` is 200 ms")
+    expect(
+        controller.state,
+        before,
+        "The controller changed the partition state after a broker had sent no heartbeat for only 160 ms. "
+        "The session timeout is 200 ms.",
+    )
 
 
 def echoes_keep_nobody_alive(solution: Solution) -> None:
@@ -142,8 +171,11 @@ def echoes_keep_nobody_alive(solution: Solution) -> None:
     controller.pass_time(800 * MS)
     state = controller.state
     if state is None or state.leader in ("", before.leader):
-        why = f"for 800 ms only a former life of {before.leader} was heard"
-        raise Wrong(why, "another broker leads", state)
+        why = (
+            f"The controller did not replace the leader, {before.leader}, although for 800 ms its only "
+            "heartbeats came from an earlier incarnation."
+        )
+        raise Wrong(why, "another broker as the leader", state)
 
 
 def leaders_are_answered(solution: Solution) -> None:
@@ -157,9 +189,12 @@ def leaders_are_answered(solution: Solution) -> None:
         said = controller.said(PartitionAltered, to=before.leader)
         answers = [answer for answer in said if answer.id == number]
         if not any(answer.state == controller.state for answer in answers):
-            why = f"{before.leader} has asked {request!r}"
-            got = answers[-1] if answers else "no answer"
-            raise Wrong(why, "PartitionAltered, with the current state", got)
+            why = (
+                f"The controller did not reply with the current partition state after {before.leader} had "
+                f"sent {request!r}."
+            )
+            got = answers[-1] if answers else "no reply"
+            raise Wrong(why, "PartitionAltered with the current state", got)
 
 
 def what_is_heard_is_not_told_again(solution: Solution) -> None:
@@ -170,7 +205,10 @@ def what_is_heard_is_not_told_again(solution: Solution) -> None:
     for broker in ALL3:
         told = [news.state for news in controller.said(LeaderAndIsr, to=broker)]
         if (times := told.count(controller.state)) > 4:
-            why = f"{broker} answers every LeaderAndIsr at once, and is told the last decision again and again"
+            why = (
+                f"The controller kept resending the latest LeaderAndIsr to {broker}, although {broker} "
+                "acknowledged each one immediately."
+            )
             raise Wrong(why, "four times at most", f"{times} times")
 
 
@@ -183,7 +221,8 @@ def it_stood_still(solution: Solution) -> None:
     expect(
         controller.state,
         before,
-        "the active controller stood still, and takes it for silence of the brokers",
+        "The active controller changed the partition state after it had been paused for 260 ms. It must "
+        "not treat its own pause as missed broker heartbeats.",
     )
 
 
@@ -199,7 +238,10 @@ def a_second_office(solution: Solution) -> None:
             break
     controller.advance(60 * MS)
     controller.pass_time(120 * MS)
-    why = "k1 is active for the second time, and no broker was silent for more than 100 ms"
+    why = (
+        "k1 changed the partition state when it became active for the second time, although no broker had "
+        "gone more than 100 ms without a heartbeat."
+    )
     expect(controller.state, before, why)
 
 
@@ -213,7 +255,11 @@ def who_is_deposed_is_silent(solution: Solution) -> None:
         effects = controller.deliver(message, state.leader)
         said = [message for broker in ALL3 for message in sent(effects, to=broker)]
         if said:
-            raise Wrong("k1 was active, is not any more, and speaks to brokers", "silence", said[0])
+            raise Wrong(
+                "k1 sent a message to a broker after it had been deposed as the active controller.",
+                "no message",
+                said[0],
+            )
 
 
 def the_operator_does_not_wait_for_ever(solution: Solution) -> None:
@@ -226,12 +272,16 @@ def the_operator_does_not_wait_for_ever(solution: Solution) -> None:
     controller.deliver(AppendEntries(term, 0, 0, (), 0), "k2")
     if controller.outcome(ticket) is None:
         raise Wrong(
-            "k1 was asked for an election, and is not active any more",
-            "Fail, or Info",
-            "the operator still waits",
+            "k1 was deposed as the active controller, but left an ElectPreferred request pending.",
+            "Fail or Info",
+            "no outcome",
         )
     controller.followers = followers
     controller.pass_time(800 * MS)
     ends = [e.outcome for e in controller.effects if isinstance(e, Done) and e.ticket == ticket]
     if len(ends) > 1:
-        raise Wrong("k1 ends the operation of its former office again", "one outcome", ends)
+        raise Wrong(
+            "k1 finished the same ElectPreferred request more than once after it had been deposed.",
+            "one outcome",
+            ends,
+        )

@@ -30,9 +30,17 @@ def moved_on(story: str, old: PartitionState, new: PartitionState) -> None:
     """Versions and epochs rise with what they count."""
     plain = structs.replace(new, version=old.version, leader_epoch=old.leader_epoch)
     if plain != old and new.version <= old.version:
-        raise Wrong(f"{story}: the version", f"more than {old.version}", new.version)
+        raise Wrong(
+            f"decisions.apply changed the partition state without increasing its version ({story}).",
+            f"more than {old.version}",
+            new.version,
+        )
     if new.leader != old.leader and new.leader_epoch <= old.leader_epoch:
-        raise Wrong(f"{story}: the leader epoch", f"more than {old.leader_epoch}", new.leader_epoch)
+        raise Wrong(
+            f"decisions.apply changed the leader without increasing the leader epoch ({story}).",
+            f"more than {old.leader_epoch}",
+            new.leader_epoch,
+        )
 
 
 # -- tables: what a controller decides -------------------------------------------------------------
@@ -87,38 +95,136 @@ def ended(b: int) -> Register:
 
 
 ELECTIONS: tuple[Row, ...] = (
-    ("the leader is silent", "1/123/", "", (silent(1),), TWO, "2/23/"),
-    ("the order of the assignment", "3/123/", "", (silent(3),), TWO, "1/12/"),
-    ("not in sync, not eligible", "1/13/", "", (silent(1),), ONE, "3/3/"),
-    ("one of two is silent", "1/12/", "", (silent(2),), TWO, "1/1/2"),
-    ("the leader of two is silent", "1/12/", "", (silent(1),), TWO, "2/2/1"),
-    ("the last one is silent", "1/1/", "23", (silent(1),), TWO, "//1"),
-    ("the last one is silent, others live", "1/1/", "", (silent(1),), ONE, "//1"),
-    ("an eligible one lives", "1/1/3", "", (silent(1),), TWO, "3/3/1"),
-    ("an eligible one comes back", "//23", "123", (back(3),), TWO, "3/3/2"),
-    ("another one comes back", "//23", "123", (back(1),), TWO, "//23"),
-    ("eligible, and it ended cleanly", "//2", "123", (ended(2),), TWO, "2/2/"),
-    ("eligible, and it was killed", "//2", "123", (killed(2),), TWO, "//"),
-    ("it ended cleanly, but long ago", "//2", "123", (killed(2, 9),), TWO, "//"),
-    ("a follower was killed", "1/123/", "", (killed(2),), TWO, "1/13/"),
-    ("a follower ended cleanly", "1/123/", "", (ended(2),), TWO, "1/123/"),
-    ("one of two was killed", "1/12/", "", (killed(2),), TWO, "1/1/"),
-    ("the leader was killed, and is back at once", "1/123/", "", (killed(1),), TWO, "2/23/"),
-    ("last replica standing, killed (KIP-966)", "3/3/", "12", (killed(3),), ONE, "//"),
-    ("last replica standing, ended cleanly", "3/3/", "12", (ended(3),), ONE, "3/3/"),
-    ("an echo of a former life", "1/123/", "", (back(1, 9),), TWO, "1/123/"),
-    ("an echo of the life before that", "1/123/", "", (ended(2), back(2, 9)), TWO, "1/123/"),
-    ("silence in a former life", "1/123/", "", (silent(1, 9),), TWO, "1/123/"),
-    ("silent, and back in the same life", "1/123/", "", (silent(3), back(3)), TWO, "1/12/"),
-    ("nobody is left, and so be it", "//2", "123", (killed(3),), LAX, "3/3/"),
-    ("somebody is left, though anybody may lead", "1/1/2", "", (silent(1),), LAX, "2/2/1"),
-    ("the preferred one", "3/123/", "", (Prefer(P),), TWO, "1/123/"),
-    ("the preferred one is silent", "3/23/", "1", (Prefer(P),), TWO, "2/23/"),
-    ("the preferred one leads", "1/123/", "", (Prefer(P),), TWO, "1/123/"),
-    ("enough again: nobody else is eligible", "1/1/23", "", (ask("12"),), TWO, "1/12/"),
-    ("not enough yet", "1/1/23", "", (ask("12"),), Rules(3), "1/12/3"),
-    ("out of sync together", "1/123/", "", (ask("1"),), TWO, "1/1/23"),
-    ("one after the other", "1/123/", "", (ask("12"), ask("1", version=10)), TWO, "1/1/2"),
+    ("the leader is fenced", "1/123/", "", (silent(1),), TWO, "2/23/"),
+    (
+        "the leader is fenced, and replica order decides its successor",
+        "3/123/",
+        "",
+        (silent(3),),
+        TWO,
+        "1/12/",
+    ),
+    (
+        "the leader is fenced, and the next replica is not in the ISR",
+        "1/13/",
+        "",
+        (silent(1),),
+        ONE,
+        "3/3/",
+    ),
+    ("the follower in an ISR of two is fenced", "1/12/", "", (silent(2),), TWO, "1/1/2"),
+    ("the leader of an ISR of two is fenced", "1/12/", "", (silent(1),), TWO, "2/2/1"),
+    ("the last live replica is fenced", "1/1/", "23", (silent(1),), TWO, "//1"),
+    (
+        "the last ISR member is fenced while other replicas are alive",
+        "1/1/",
+        "",
+        (silent(1),),
+        ONE,
+        "//1",
+    ),
+    (
+        "the last ISR member is fenced while an ELR member is alive",
+        "1/1/3",
+        "",
+        (silent(1),),
+        TWO,
+        "3/3/1",
+    ),
+    ("an ELR member returns", "//23", "123", (back(3),), TWO, "3/3/2"),
+    ("a replica outside the ELR returns", "//23", "123", (back(1),), TWO, "//23"),
+    ("an ELR member restarts after a clean shutdown", "//2", "123", (ended(2),), TWO, "2/2/"),
+    ("an ELR member restarts after a crash", "//2", "123", (killed(2),), TWO, "//"),
+    (
+        "an ELR member reports the clean shutdown of an older incarnation",
+        "//2",
+        "123",
+        (killed(2, 9),),
+        TWO,
+        "//",
+    ),
+    ("a follower restarts after a crash", "1/123/", "", (killed(2),), TWO, "1/13/"),
+    ("a follower restarts after a clean shutdown", "1/123/", "", (ended(2),), TWO, "1/123/"),
+    (
+        "the follower in an ISR of two restarts after a crash",
+        "1/12/",
+        "",
+        (killed(2),),
+        TWO,
+        "1/1/",
+    ),
+    (
+        "the leader restarts after a crash, before it is fenced",
+        "1/123/",
+        "",
+        (killed(1),),
+        TWO,
+        "2/23/",
+    ),
+    (
+        "the last ISR member restarts after a crash, as in KIP-966",
+        "3/3/",
+        "12",
+        (killed(3),),
+        ONE,
+        "//",
+    ),
+    ("the last ISR member restarts after a clean shutdown", "3/3/", "12", (ended(3),), ONE, "3/3/"),
+    ("a late heartbeat from an earlier incarnation", "1/123/", "", (back(1, 9),), TWO, "1/123/"),
+    (
+        "a late heartbeat from two incarnations ago",
+        "1/123/",
+        "",
+        (ended(2), back(2, 9)),
+        TWO,
+        "1/123/",
+    ),
+    ("an earlier incarnation is fenced", "1/123/", "", (silent(1, 9),), TWO, "1/123/"),
+    (
+        "a follower is fenced and returns without a restart",
+        "1/123/",
+        "",
+        (silent(3), back(3)),
+        TWO,
+        "1/12/",
+    ),
+    (
+        "no ISR or ELR member is alive, and unclean elections are allowed",
+        "//2",
+        "123",
+        (killed(3),),
+        LAX,
+        "3/3/",
+    ),
+    (
+        "an ELR member is alive, and unclean elections are allowed",
+        "1/1/2",
+        "",
+        (silent(1),),
+        LAX,
+        "2/2/1",
+    ),
+    ("the preferred leader is requested", "3/123/", "", (Prefer(P),), TWO, "1/123/"),
+    (
+        "the preferred leader is requested, but the first replica is fenced",
+        "3/23/",
+        "1",
+        (Prefer(P),),
+        TWO,
+        "2/23/",
+    ),
+    ("the preferred replica is already the leader", "1/123/", "", (Prefer(P),), TWO, "1/123/"),
+    ("the ISR grows back to min_insync", "1/1/23", "", (ask("12"),), TWO, "1/12/"),
+    ("the ISR grows but stays below min_insync", "1/1/23", "", (ask("12"),), Rules(3), "1/12/3"),
+    ("two followers leave the ISR together", "1/123/", "", (ask("1"),), TWO, "1/1/23"),
+    (
+        "two followers leave the ISR one after the other",
+        "1/123/",
+        "",
+        (ask("12"), ask("1", version=10)),
+        TWO,
+        "1/1/2",
+    ),
 )
 
 
@@ -130,17 +236,42 @@ def elections(solution: Solution) -> None:
             after = decisions.apply(after, command, rules)
         old, new = led_by(*before.split("/")), after.partitions[P]
         if start != cluster(old, fenced):
-            raise Wrong(f"{story}: what was decided before", "as it was: decide on a copy", start)
+            raise Wrong(
+                f"decisions.apply modified the Cluster that was passed to it, instead of a copy ({story}).",
+                "an unchanged argument",
+                start,
+            )
         got = f"{new.leader[1:]}/{_digits(new.isr)}/{_digits(new.elr)}"
         if got != wanted:
             told = ", then ".join(map(repr, commands))
-            raise Wrong(f"{story}: {told}", _told(wanted), _told(got))
+            raise Wrong(
+                f"decisions.apply returned the wrong leader, ISR or ELR ({story}). It started from "
+                f"[{_told(before)}] with min_insync={rules.min_insync} and applied {told}.",
+                _told(wanted),
+                _told(got),
+            )
         moved_on(story, old, new)
-        is_same = new.leader == old.leader and story != "last replica standing, ended cleanly"
+        is_same = (
+            new.leader == old.leader
+            and story != "the last ISR member restarts after a clean shutdown"
+        )
         if is_same and new.leader_epoch != old.leader_epoch:
-            raise Wrong(f"{story}: the same leader", "the same epoch", new.leader_epoch)
-        unclean = new.leader_epoch if story == "nobody is left, and so be it" else old.unclean
-        expect(new.unclean, unclean, f"{story}: `unclean` says how the leader came")
+            raise Wrong(
+                f"decisions.apply changed the leader epoch although the leader stayed the same ({story}).",
+                "the same epoch",
+                new.leader_epoch,
+            )
+        unclean = (
+            new.leader_epoch
+            if story == "no ISR or ELR member is alive, and unclean elections are allowed"
+            else old.unclean
+        )
+        expect(
+            new.unclean,
+            unclean,
+            "decisions.apply returned the wrong `unclean` field, which must hold the epoch of the latest "
+            f"unclean election ({story}).",
+        )
 
 
 def _digits(names: Iterable[str]) -> str:
@@ -149,8 +280,10 @@ def _digits(names: Iterable[str]) -> str:
 
 def _told(what: str) -> str:
     leader, isr, elr = what.split("/")
-    leads = f"b{leader} leads" if leader else "nobody leads"
-    return f"{leads}; ISR {isr or 'empty'}; ELR {elr or 'empty'}"
+    leads = f"leader b{leader}" if leader else "no leader"
+    return (
+        f"{leads}; ISR {', '.join(_named(isr)) or 'empty'}; ELR {', '.join(_named(elr)) or 'empty'}"
+    )
 
 
 def a_new_epoch(solution: Solution) -> None:
@@ -160,17 +293,20 @@ def a_new_epoch(solution: Solution) -> None:
     new = decisions.apply(before, Register("b1", 11, 10), TWO).partitions[P]
     if new.leader_epoch <= 5:
         raise Wrong(
-            "the leader is back in another life", "an epoch greater than 5", new.leader_epoch
+            "decisions.apply did not start a new leader epoch when the leader restarted after a clean "
+            "shutdown.",
+            "an epoch greater than 5",
+            new.leader_epoch,
         )
 
 
 ISR_CHANGES: tuple[tuple[str, Cluster, Alter, bool, str], ...] = (
-    ("it leads, and knows", cluster(led_by("1", "123")), ask("12"), True, "12"),
-    ("an older version", cluster(led_by("1", "12")), ask("123", version=8), False, "12"),
-    ("a version that is not yet", cluster(led_by("1", "12")), ask("123", version=10), False, "12"),
-    ("an older epoch", cluster(led_by("1", "12")), ask("123", epoch=4), False, "12"),
-    ("a leader of yesterday", cluster(led_by("2", "12")), ask("123"), False, "12"),
-    ("one who is fenced", cluster(led_by("1", "12"), "3"), ask("123"), True, "12"),
+    ("from the leader, with the current epoch and version", cluster(led_by("1", "123")), ask("12"), True, "12"),
+    ("with an older version", cluster(led_by("1", "12")), ask("123", version=8), False, "12"),
+    ("with a version that does not exist yet", cluster(led_by("1", "12")), ask("123", version=10), False, "12"),
+    ("with an older leader epoch", cluster(led_by("1", "12")), ask("123", epoch=4), False, "12"),
+    ("from a former leader", cluster(led_by("2", "12")), ask("123"), False, "12"),
+    ("that includes a fenced broker", cluster(led_by("1", "12"), "3"), ask("123"), True, "12"),
 )  # fmt: skip
 
 
@@ -180,20 +316,33 @@ def compare_and_set(solution: Solution) -> None:
         new = decisions.apply(before, request, TWO).partitions[P]
         if _digits(new.isr) != isr:
             raise Wrong(
-                f"{story}: {request.request!r} of {request.broker}",
-                f"ISR {isr}",
-                f"ISR {_digits(new.isr)}",
+                f"decisions.apply returned the wrong ISR for a request {story}: {request.broker} sent "
+                f"{request.request!r}.",
+                f"ISR {', '.join(_named(isr))}",
+                f"ISR {', '.join(new.isr)}",
             )
         if not is_granted and new != before.partitions[P]:
-            raise Wrong(f"{story}: it must change nothing", before.partitions[P], new)
+            raise Wrong(
+                f"decisions.apply changed the partition state for an AlterPartition {story}, which it must "
+                "reject.",
+                before.partitions[P],
+                new,
+            )
         if is_granted and new.version <= 9:
             raise Wrong(
-                f"{story}: a copy of the request must find a newer version", "10", new.version
+                f"decisions.apply did not increase the version for an AlterPartition {story}, so a "
+                "duplicate of the request would be granted too.",
+                "10",
+                new.version,
             )
     stranger = Alter("b1", AlterPartition(1, "no such partition", 5, ALL3, 9))
     before = cluster(led_by("1", "12"))
     if decisions.apply(before, stranger, TWO) != before:
-        raise Wrong("a partition that is not there", "nothing changes", "something did")
+        raise Wrong(
+            "decisions.apply changed the cluster state for an AlterPartition that names an unknown partition.",
+            "no change",
+            "a changed cluster state",
+        )
 
 
 # -- tables: what a leader wants -------------------------------------------------------------------
@@ -206,14 +355,18 @@ def in_time(solution: Solution) -> None:
     state = led_by("1", "123")
     for story, b2, wanted in (
         (
-            "10,000 records behind, caught up 2 ms ago",
+            "is 10,000 records behind but was caught up 2 ms ago",
             Progress(0, now - 2 * MS, 10_000, now),
             "123",
         ),
-        ("caught up exactly lag_time ago", Progress(5, now - lag, 9, now), "123"),
-        ("one record behind, for longer than lag_time", Progress(9, now - lag - 1, 10, now), "13"),
+        ("was last caught up exactly lag_time ago", Progress(5, now - lag, 9, now), "123"),
         (
-            "not heard for longer than lag_time",
+            "has been one record behind for longer than lag_time",
+            Progress(9, now - lag - 1, 10, now),
+            "13",
+        ),
+        (
+            "has not fetched for longer than lag_time",
             Progress(10, now - lag - 1, 10, now - lag - 1),
             "13",
         ),
@@ -221,7 +374,11 @@ def in_time(solution: Solution) -> None:
         progress = {"b2": b2, "b3": Progress(10, now, 10, now)}
         got = insync.wanted_isr(state, progress, 10, now, lag)
         if _digits(got) != wanted:
-            raise Wrong(f"b2 is in the ISR: {story}", f"ISR {wanted}", f"ISR {_digits(got)}")
+            raise Wrong(
+                f"wanted_isr returned the wrong ISR when b2, an ISR member, {story}.",
+                f"ISR {', '.join(_named(wanted))}",
+                f"ISR {', '.join(got)}",
+            )
 
 
 def caught_up(solution: Solution) -> None:
@@ -230,13 +387,22 @@ def caught_up(solution: Solution) -> None:
     now, lag = 1_000 * MS, 300 * MS
     state = led_by("1", "13")
     for story, end, fetched, wanted in (
-        ("it has all that is needed", 10, now, "123"),
-        ("it has more", 12, now, "123"),
-        ("it lacks one record", 9, now, "13"),
-        ("it has not fetched in this epoch", -1, 0, "13"),
-        ("it had all, and has not been heard for longer than lag_time", 10, now - lag - 1, "13"),
+        ("has just reached the offset required to join", 10, now, "123"),
+        ("is past the offset required to join", 12, now, "123"),
+        ("is one record short of the offset required to join", 9, now, "13"),
+        ("has not fetched in this epoch", -1, 0, "13"),
+        (
+            "has reached the required offset but has not fetched for longer than lag_time",
+            10,
+            now - lag - 1,
+            "13",
+        ),
     ):
         progress = {"b2": Progress(end, fetched, end, fetched), "b3": Progress(12, now, 12, now)}
         got = insync.wanted_isr(state, progress, 10, now, lag)
         if _digits(got) != wanted:
-            raise Wrong(f"b2 is not in the ISR: {story}", f"ISR {wanted}", f"ISR {_digits(got)}")
+            raise Wrong(
+                f"wanted_isr returned the wrong ISR when b2, which is outside the ISR, {story}.",
+                f"ISR {', '.join(_named(wanted))}",
+                f"ISR {', '.join(got)}",
+            )

@@ -74,7 +74,10 @@ class Walk:
             self.do(structs.replace(echo, life=life - 100))
             if self.now != before:
                 raise Wrong(
-                    f"an echo of a former life: {self.told()}", "nothing changes", self.state()
+                    "decisions.apply changed the state for a command about a broker's earlier "
+                    f"incarnation. The last commands were {self.told()}.",
+                    "no change",
+                    self.state(),
                 )
         elif kind == "prefer":
             self.do(Prefer(P))
@@ -99,7 +102,8 @@ class Walk:
         self.do(Alter(state.leader, request))
         if late and self.now != before:
             raise Wrong(
-                f"a request that knew version {request.version}: {self.told()}",
+                "decisions.apply changed the state for an AlterPartition with the outdated version "
+                f"{request.version}. The last commands were {self.told()}.",
                 before.partitions[P],
                 self.state(),
             )
@@ -114,32 +118,56 @@ class Walk:
         self.check(before, self.state(), command)
 
     def told(self) -> str:
-        return "..., ".join(self.story[-3:])
+        return ", then ".join(self.story[-3:])
 
     def check(self, old: PartitionState, new: PartitionState, command: Command) -> None:
         where = f"after {self.told()}"
         moved_on(where, old, new)
         if new.unclean > old.unclean:
             if not self.rules.unclean:
-                raise Wrong(f"an unclean election {where}", "nobody leads", new.leader)
+                raise Wrong(
+                    "decisions.apply held an unclean election, although unclean elections are disabled "
+                    f"({where}).",
+                    "no leader",
+                    new.leader,
+                )
             self.full = {new.leader}
         if new.leader and new.leader not in new.isr:
-            raise Wrong(f"the leader {where}", f"one of the ISR {new.isr}", new.leader)
+            raise Wrong(
+                f"decisions.apply returned a leader that is not in the ISR ({where}).",
+                f"a member of the ISR {new.isr}",
+                new.leader,
+            )
         if new.leader and not self.is_live(new.leader):
-            raise Wrong(f"the leader {where}", "a broker that lives", new.leader)
+            raise Wrong(
+                f"decisions.apply returned a leader that is fenced or not registered ({where}).",
+                "a live broker",
+                new.leader,
+            )
         if lacking := {*new.isr, *new.elr} - self.full:
             raise Wrong(
-                f"{sorted(lacking)[0]} is in the ISR or the ELR {where}",
-                f"only who surely has everything: {', '.join(sorted(self.full))}",
+                f"{sorted(lacking)[0]} is in the ISR or ELR, although it may lack committed records "
+                f"({where}).",
+                f"only replicas that certainly have every committed record: {', '.join(sorted(self.full))}",
                 f"ISR {new.isr}, ELR {new.elr}",
             )
         able = [b for b in ALL3 if b in (*new.isr, *new.elr) and self.is_live(b)]
         if able and not new.leader:
-            raise Wrong(f"nobody leads {where}", f"{able[0]} leads", new)
+            raise Wrong(
+                "decisions.apply left the partition without a leader, although a member of the ISR or ELR is "
+                f"alive ({where}).",
+                f"{able[0]} as the leader",
+                new,
+            )
         if isinstance(command, Fence) and new.unclean == old.unclean:
             is_out = command.broker in old.isr and command.broker not in (*new.isr, *new.elr)
             if is_out and len(new.isr) < self.rules.min_insync:
-                raise Wrong(f"{command.broker} was only silent, {where}", "in the ELR", new)
+                raise Wrong(
+                    f"Fencing {command.broker} left the ISR below min_insync, but decisions.apply did not "
+                    f"move that broker to the ELR ({where}).",
+                    "the broker in the ELR",
+                    new,
+                )
 
 
 def walks(solution: Solution) -> None:

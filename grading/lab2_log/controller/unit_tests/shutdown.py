@@ -11,8 +11,8 @@ from labs.lab2_log.brokers import Alive, BrokerConfig, ShutDown
 def _first_word(effects: list[Effect], when: str) -> Alive:
     """What it says of itself when it starts."""
     said: list[Alive] = sent(effects, Alive)
-    why = f"{when}, a broker does not say that it lives"
-    require(said, why, "Alive, at its start", "nothing")
+    why = f"The broker did not send Alive when it started {when}."
+    require(said, why, "Alive at startup", "nothing")
     return said[0]
 
 
@@ -20,24 +20,29 @@ def farewells(solution: Solution) -> None:
     """It is told to end, loses power while it is down, and starts; then it loses power again, and starts again."""
     config = BrokerConfig(controllers=("k1",))
     broker = Bench(solution.module("broker").Broker, config, "b1")
-    first = _first_word(broker.effects, "in its first life")
+    first = _first_word(broker.effects, "for the first time")
     _, effects = broker.call(ShutDown())
     if not isinstance(effects[-1], Stopped):
         raise Wrong(
-            "a broker was told to end, and goes on: when it is killed, it will say that it ended cleanly",
-            "it stops, and does nothing after that",
+            "The broker kept running after ShutDown. If it crashed now, it could wrongly report a clean "
+            "shutdown at its next start.",
+            "a stop as the last effect",
             effects[-1],
         )
     broker.crash()
-    second = _first_word(broker.start(), "after a clean end")
+    second = _first_word(broker.start(), "after a clean shutdown")
     is_told = second.previous == first.life
-    why = "a broker ended cleanly, the power failed, and it is back"
+    why = (
+        "The broker shut down cleanly and then lost power. After restarting, it did not report the clean "
+        "shutdown in Alive.previous."
+    )
     require(is_told, why, f"previous={first.life}", second.previous)
     broker.crash()
     third = _first_word(broker.start(), "after a crash")
     if third.previous != 0:
         raise Wrong(
-            "a broker ended cleanly, was back, and was killed: it still says that its end was clean",
+            "The broker shut down cleanly, restarted and then crashed. After the crash, it still "
+            "reported a clean shutdown in Alive.previous.",
             "previous=0",
             third.previous,
         )

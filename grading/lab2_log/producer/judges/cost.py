@@ -41,19 +41,21 @@ def settled_in_time(run: Run) -> Verdict:
         took = ended - entry.began
         if took > patience + SLACK:
             return broken(
-                f"nobody was told what became of {value} for {took // MS} ms",
+                f"The producer reported no outcome for record {value!r} for {took // MS} ms, which is "
+                "longer than delivery_timeout.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,
                 expected=f"an outcome within {patience // MS} ms",
-                got="later" if entry.ret else "none",
+                got="a later outcome" if entry.ret else "none",
             )
         if entry.outcome is None or entry.is_ok:
             continue
         is_calm = healed is not None and entry.began >= healed + CALM - SLACK
         if is_calm and not _is_progress(found, entry):
             return broken(
-                f"{value} was not delivered, nor was anything else, and all had been well for {CALM // MS} ms",
+                f"The producer failed to deliver record {value!r}, and delivered nothing else meanwhile, "
+                f"although the faults had ended at least {(CALM - SLACK) // MS} ms earlier.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,
@@ -62,11 +64,12 @@ def settled_in_time(run: Run) -> Verdict:
             )
         if took < patience - SLACK and not _is_behind_a_hole(found, entry):
             return broken(
-                f"{value} was given up after {took // MS} ms, and nothing was wrong that could not pass",
+                f"The producer abandoned record {value!r} after {took // MS} ms, before delivery_timeout "
+                "had expired, although no error was permanent.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,
-                expected=f"another attempt; {patience // MS} ms of patience",
+                expected=f"retries for {patience // MS} ms",
                 got=repr(entry.outcome),
             )
     return _flushes(run, found)
@@ -114,21 +117,23 @@ def _flushes(run: Run, found: Facts) -> Verdict:
         if flush.ret and open_yet:
             value = open_yet[0].operation.value
             return broken(
-                f"the flush returned, and nobody knows yet what becomes of {value}",
+                f"A flush returned before the outcome of record {value!r}, which was sent before it, had "
+                "been reported.",
                 open_yet[0].call,
                 flush.call,
                 flush.ret,
-                expected=f"the outcome of {value}, then Ok",
+                expected=f"the outcome of {value!r}, then Ok",
                 got=repr(flush.outcome),
             )
         last = max((e.ended for e in before if e.ended is not None), default=flush.began)
         if not open_yet and ended > max(last, flush.began) + SLACK:
             return broken(
-                f"a flush did not return, {(ended - last) // MS} ms after the last record was settled",
+                f"A flush was still pending {(ended - last) // MS} ms after all earlier records had their "
+                "outcomes.",
                 flush.call,
                 flush.ret,
                 expected=f"Ok within {SLACK // MS} ms",
-                got="later" if flush.ret else "none",
+                got="a later outcome" if flush.ret else "none",
             )
     return kept()
 
@@ -149,7 +154,8 @@ def _sizes(run: Run, found: Facts) -> Verdict:
     for batch in found.batches.values():
         if len(batch.values) > 1 and batch.size > found.config.batch_size:
             return broken(
-                f"a batch of {len(batch.values)} records has {batch.size} bytes",
+                f"The producer sent a batch of {len(batch.values)} records and {batch.size} bytes, which "
+                "exceeds batch_size.",
                 batch.sent[0].id,
                 expected=f"at most {found.config.batch_size}",
                 got=batch.size,
@@ -179,8 +185,8 @@ def _numbers(run: Run, found: Facts) -> Verdict:
         limit = 3 + lingers + flushes + 2 * total[key] // max(rooms, 1)
         if len(firsts) > limit:
             return broken(
-                f"{key[0][0]} made {len(firsts)} batches of {total[key]} bytes for partition {key[1]}, in "
-                f"{lingers + 1} times the linger",
+                f"{key[0][0]} sent too many small batches to partition {key[1]}: {len(firsts)} batches "
+                f"for {total[key]} bytes of records within {lingers + 1} linger periods.",
                 expected=f"at most {limit}",
                 got=len(firsts),
             )
@@ -200,17 +206,19 @@ def _patience(run: Run, found: Facts) -> Verdict:
         for one, next_one in pairwise(batch.sent):
             if next_one.time - one.time < config.retry_backoff // 2:
                 return broken(
-                    f"the batch of {batch.values[0]} was sent again after {(next_one.time - one.time) / MS:g} ms",
+                    f"The producer retried the batch with record {batch.values[0]!r} after only "
+                    f"{(next_one.time - one.time) / MS:g} ms, which is less than half of retry_backoff.",
                     one.id,
                     next_one.id,
-                    expected=f"no earlier than {config.retry_backoff // 2 // MS} ms",
+                    expected=f"at least {config.retry_backoff // 2 // MS} ms",
                     got=f"{(next_one.time - one.time) / MS:g} ms",
                 )
         elapsed = batch.sent[-1].time - batch.sent[0].time
         limit = 8 + elapsed // (config.retry_backoff_max // 2)
         if len(batch.sent) > limit:
             return broken(
-                f"the batch of {batch.values[0]} was sent {len(batch.sent)} times in {elapsed // MS} ms",
+                f"The producer sent the batch with record {batch.values[0]!r} {len(batch.sent)} times in "
+                f"{elapsed // MS} ms, which is too often. The backoff must grow toward retry_backoff_max.",
                 *[event.id for event in batch.sent[-3:]],
                 expected=f"at most {limit}",
                 got=len(batch.sent),
@@ -226,7 +234,8 @@ def _questions(run: Run, found: Facts) -> Verdict:
         limit = 30 + 6 * run.time // found.config.metadata_retry
         if times > limit:
             return broken(
-                f"{node} asked {times} times for metadata or a producer id in {run.time // MS} ms",
+                f"{node} sent {times} Metadata or InitProducerId requests in {run.time // MS} ms, which "
+                "is too many.",
                 expected=f"at most {limit}",
                 got=times,
             )
@@ -243,11 +252,12 @@ def _prompt(run: Run, found: Facts) -> Verdict:
         if entry.began >= 50 * MS and took > found.config.linger + room:
             value = entry.operation.value
             return broken(
-                f"{value} was delivered {took // MS} ms after it was sent, in quiet weather",
+                f"Record {value!r} waited {took // MS} ms for its outcome, which is too long on a fast, "
+                "fault-free network.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,
-                expected=f"{found.config.linger / MS:g} ms, and {room // MS} more",
+                expected=f"at most the linger of {found.config.linger / MS:g} ms, plus {room // MS} ms",
                 got=f"{took // MS} ms",
             )
     return kept()
@@ -270,10 +280,11 @@ def _abreast(run: Run, found: Facts) -> Verdict:
         waited = [pair for pair in could if pair[1].sent[0].id > pair[0].answers[0].id]
         if len(could) >= FEW and waited == could:
             return broken(
-                f"{life[0]} had {len(batches)} batches ready for partition {partition}, and sent one at a time",
+                f"{life[0]} sent its {len(batches)} batches for partition {partition} one at a time, even "
+                "when the next batch was ready. An idempotent producer must pipeline its batches.",
                 *(batch.sent[0].id for batch in batches[:FEW]),
-                expected="the next one leaves while the first is under way",
-                got="each waits for the answer to the one before",
+                expected="several batches in flight",
+                got="each batch sent after the reply to the previous one",
             )
     return kept()
 
@@ -309,9 +320,10 @@ def spread(run: Run) -> Verdict:
     number = max(counts, key=lambda n: counts[n])
     if total >= MANY and counts[number] > SHARE * total:
         return broken(
-            f"partition {number} got {counts[number]} of {total} records without a key",
+            f"Partition {number} received {counts[number]} of the {total} records without a key, which is "
+            "too uneven for three partitions.",
             expected=f"at most {SHARE:.0%}",
-            got=", ".join(f"{n}: {count}" for n, count in counts.items()),
+            got=", ".join(f"partition {n}: {count}" for n, count in counts.items()),
         )
     return kept()
 

@@ -22,8 +22,8 @@ def once_and_in_sequence(run: Run) -> Verdict:
         if len(places) > 1:
             one, other = places[0], places[1]
             return broken(
-                f"{value} is in the log twice: at offset {one.offset} of partition {one.partition} and at "
-                f"{other.offset} of {other.partition}",
+                f"Duplicate: record {value!r} is at offset {one.offset} of partition {one.partition} and "
+                f"also at offset {other.offset} of partition {other.partition}.",
                 *found.attempts(value),
                 expected="once",
                 got=f"{len(places)} times",
@@ -46,10 +46,11 @@ def _one_name_each(found: Facts) -> Verdict:
         other = named.setdefault(key, batch)
         if other is not batch:
             return broken(
-                f"two batches of partition {batch.partition} have sequence {origin.sequence} in epoch {origin.epoch}",
+                f"Two different batches were sent to partition {batch.partition} with the same producer "
+                f"ID, epoch ({origin.epoch}) and sequence number ({origin.sequence}).",
                 other.sent[0].id,
                 batch.sent[0].id,
-                expected=f"{', '.join(other.values)}, again",
+                expected=f"an identical retry of the batch with {', '.join(other.values)}",
                 got=", ".join(batch.values),
             )
     return kept()
@@ -62,9 +63,9 @@ def _in_sequence(found: Facts, number: int, places: list[Place]) -> Verdict:
         origin = batch.origin
         if origin is None:
             return broken(
-                "an idempotent producer sent a batch without a sequence number",
+                "An idempotent producer sent a batch without a sequence number.",
                 batch.sent[0].id,
-                expected="producer id, epoch, sequence",
+                expected="a producer ID, epoch and sequence number",
                 got="none",
             )
         before = newest.get(origin.producer_id)
@@ -73,18 +74,19 @@ def _in_sequence(found: Facts, number: int, places: list[Place]) -> Verdict:
         if before is not None and before.origin is not None:
             if before.origin.epoch > origin.epoch:
                 return broken(
-                    f"in partition {number} a batch of epoch {origin.epoch} stands behind one of "
-                    f"{before.origin.epoch}",
+                    f"In partition {number}, a batch of producer epoch {origin.epoch} was appended after "
+                    f"a batch of the newer epoch {before.origin.epoch}.",
                     before.sent[0].id,
                     batch.sent[-1].id,
-                    expected="epochs go up",
-                    got=f"{batch.values[0]} behind {before.values[-1]}",
+                    expected="producer epochs that never decrease",
+                    got=f"{batch.values[0]!r} after {before.values[-1]!r}",
                 )
             if before.origin.epoch == origin.epoch:
                 wanted = (before.origin.sequence + before.origin.count) % (MAX_SEQUENCE + 1)
         if origin.sequence != wanted:
             return broken(
-                f"in partition {number} the batch of {batch.values[0]} does not follow what stands before it",
+                f"In partition {number}, the batch with record {batch.values[0]!r} was appended although "
+                "it does not have the producer's next sequence number.",
                 *([before.sent[-1].id] if before else []),
                 batch.sent[-1].id,
                 expected=f"sequence {wanted} in epoch {origin.epoch}",
@@ -106,12 +108,16 @@ def _few_under_way(found: Facts) -> Verdict:
                 oldest += 1
             if n - oldest >= MAX_IN_FLIGHT:
                 return broken(
-                    f"{batch.life[0]} does not know yet what became of {row[oldest].values[0]}, and sends the "
-                    f"{n - oldest}th batch behind it",
+                    f"{batch.life[0]} sent {n - oldest} more batches while the outcome of the batch with "
+                    f"record {row[oldest].values[0]!r} was still unknown. The broker remembers only "
+                    f"{MAX_IN_FLIGHT} batches, so it might not recognize a retry.",
                     row[oldest].sent[0].id,
                     *[other.sent[0].id for other in row[n - 2 : n]],
                     batch.sent[0].id,
-                    expected=f"at most {MAX_IN_FLIGHT} batches of a partition from the oldest on",
+                    expected=(
+                        f"at most {MAX_IN_FLIGHT} batches per partition, counted from the oldest one without "
+                        "an outcome"
+                    ),
                     got=n - oldest + 1,
                 )
     return kept()
@@ -136,7 +142,7 @@ def truly_reported(run: Run) -> Verdict:
     found = facts(run)
     if found.garbage is not None:
         return broken(
-            f"{found.garbage.node} sent something that is no batch of one of the partitions",
+            f"{found.garbage.node} sent a Produce request with an invalid batch or an unknown partition.",
             found.garbage.id,
         )
     for entry in found.sends:
@@ -147,10 +153,11 @@ def truly_reported(run: Run) -> Verdict:
             is_place = isinstance(answer, list | tuple) and len(answer) == 2
             if not is_place or not 0 <= answer[0] < len(found.names):
                 return broken(
-                    f"{value} was reported as {answer!r}",
+                    f"The producer reported Ok for record {value!r} with {answer!r}, which is not a valid "
+                    "partition number and offset.",
                     entry.call,
                     entry.ret,
-                    expected="[partition's number, offset]",
+                    expected="[partition number, offset]",
                     got=repr(answer),
                 )
             if answer[0] not in found.logs or found.config.acks != -1:
@@ -160,22 +167,24 @@ def truly_reported(run: Run) -> Verdict:
                     (p.value for p in found.logs[answer[0]] if p.offset == answer[1]), "nothing"
                 )
                 return broken(
-                    f"{value} was reported to be at offset {answer[1]} of partition {answer[0]}, and there "
-                    f"is {there}",
+                    f"The producer reported record {value!r} at offset {answer[1]} of partition "
+                    f"{answer[0]}, but the log does not have that record there.",
                     entry.call,
                     *found.attempts(value),
                     entry.ret,
                     expected=value,
-                    got=f"{there}; {value} is at {places}" if places else f"{there}",
+                    got=f"{there}; {value!r} is at (partition, offset) {places}"
+                    if places
+                    else f"{there}",
                 )
         elif entry.is_failed and places:
             return broken(
-                f"{value} was reported as certainly not in the log, and is at offset {places[0][1]} of "
-                f"partition {places[0][0]}",
+                f"The producer reported Fail for record {value!r}, but the record is in the log, at "
+                f"offset {places[0][1]} of partition {places[0][0]}.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,
-                expected="Info: nobody knows",
+                expected="Ok, or Info if the outcome is unknown",
                 got=repr(entry.outcome),
             )
     return kept()
@@ -193,10 +202,11 @@ def where_it_belongs(run: Run) -> Verdict:
             continue
         if len(homes) > 1:
             return broken(
-                f"{value} was sent to partitions {' and '.join(map(str, sorted(homes)))}",
+                f"Record {value!r} was sent to partitions {' and '.join(map(str, sorted(homes)))}, but a "
+                "retry must go to the original partition.",
                 entry.call,
                 *found.attempts(value),
-                expected="the partition of the first attempt, for ever",
+                expected="one partition",
                 got=f"{len(homes)} partitions",
             )
         wanted = _home(found, entry)
@@ -204,7 +214,8 @@ def where_it_belongs(run: Run) -> Verdict:
             operation = entry.operation
             assert isinstance(operation, Send)
             return broken(
-                f"{value}, with key {operation.key!r}, was sent to partition {min(homes)}",
+                f"Record {value!r} with key {operation.key!r} was sent to partition {min(homes)}, but it "
+                f"belongs in partition {wanted}.",
                 entry.call,
                 *found.attempts(value),
                 expected=f"partition {wanted} of {len(found.names)}",
@@ -242,12 +253,13 @@ def in_order(run: Run) -> Verdict:
                 if before.call > after.call:
                     early, late = _value(after), _value(before)
                     return broken(
-                        f"{early} was sent before {late}, and stands behind it",
+                        f"Record {early!r} was sent before {late!r}, but it has a higher offset in the "
+                        "same partition.",
                         after.call,
                         before.call,
                         *found.attempts(early)[-1:],
-                        expected=f"{early}, then {late}",
-                        got=f"{late}, then {early}",
+                        expected=f"{early!r}, then {late!r}",
+                        got=f"{late!r}, then {early!r}",
                     )
     return _no_silent_hole(found) if found.config.idempotent else kept()
 
@@ -266,13 +278,14 @@ def _no_silent_hole(found: Facts) -> Verdict:
             is_reported = bool(missing.ret) and missing.ret < entry.call
             if found.life_of(entry) == found.life_of(missing) and not is_reported:
                 return broken(
-                    f"{value} is not in the log, and {place.value} is, which was sent after it and before anybody "
-                    f"heard of the hole",
+                    f"Unreported gap: record {value!r} is not in the log, but {place.value!r} is. The "
+                    f"application sent {place.value!r} later, before the producer had reported the "
+                    f"outcome of {value!r}.",
                     missing.call,
                     entry.call,
                     *found.attempts(place.value)[-1:],
-                    expected=f"{place.value} is given up with {value}",
-                    got=f"{place.value} at offset {place.offset}",
+                    expected=f"{place.value!r} abandoned together with {value!r}",
+                    got=f"{place.value!r} at offset {place.offset}",
                 )
     return kept()
 

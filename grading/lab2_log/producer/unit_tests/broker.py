@@ -71,7 +71,7 @@ class Partition(Brokers):
         """(error, offset) for a batch that the leader alone has to take."""
         answer = self.produce(leader, self.blob(batch, self.solos[leader].time))
         if answer is None:
-            raise Wrong(f"{leader} did not answer a batch with acks of 1", code=ONCE)
+            raise Wrong(f"{leader} did not reply to a produce request with acks=1.", code=ONCE)
         return answer.error, answer.base_offset
 
     def takes(
@@ -82,8 +82,8 @@ class Partition(Brokers):
         if got != wanted:
             producer, epoch, sequence, count = batch
             raise Wrong(
-                f"{why}: the batch with sequence {sequence} ({count} records) of epoch {epoch} of producer "
-                f"{producer}, to {leader}",
+                f"{leader} replied incorrectly to {why} (producer {producer}, epoch {epoch}, sequence "
+                f"{sequence}, record count {count}).",
                 f"offset {offset}" if error == NONE else error,
                 got[0] or f"offset {got[1]}",
                 code,
@@ -93,7 +93,10 @@ class Partition(Brokers):
         """The broker, a follower, fetches these batches from us: its leader has them at the offsets from 0 on."""
         found = [m for a, _, m in self.pending if a == name and isinstance(m, Fetch)]
         if not found:
-            raise Wrong(f"{name} follows with an empty log, and does not fetch", code=ONCE)
+            raise Wrong(
+                f"{name} became a follower with an empty log, but sent no fetch to its leader.",
+                code=ONCE,
+            )
         data, base = b"", 0
         for batch in batches:
             data += codec.place(self.blob(batch), base, self.state.leader_epoch)
@@ -124,49 +127,97 @@ def next_repeat_gap(solution: Solution) -> None:
     """The first batch, the next one, one again, one too far."""
     partition = leading(solution)
     partition.takes("b1", (7, 0, 0, 3), NONE, 0, "a producer's first batch")
-    partition.takes("b1", (7, 0, 3, 1), NONE, 3, "the next one")
-    partition.takes("b1", (7, 0, 3, 1), NONE, 3, "the same again")
-    partition.takes("b1", (7, 0, 0, 3), NONE, 0, "the one before, again")
+    partition.takes("b1", (7, 0, 3, 1), NONE, 3, "the next batch in sequence")
+    partition.takes("b1", (7, 0, 3, 1), NONE, 3, "a retry of the newest batch")
+    partition.takes("b1", (7, 0, 0, 3), NONE, 0, "a retry of the second-newest batch")
     partition.takes(
-        "b1", (7, 0, 3, 2), OUT_OF_ORDER_SEQUENCE, -1, "the same number, and more records"
+        "b1",
+        (7, 0, 3, 2),
+        OUT_OF_ORDER_SEQUENCE,
+        -1,
+        "a batch that repeats a sequence number with more records",
     )
-    partition.takes("b1", (7, 0, 5, 1), OUT_OF_ORDER_SEQUENCE, -1, "one is missing before it")
-    partition.takes("b1", (7, 0, 4, 2), NONE, 4, "the one that was missing")
+    partition.takes(
+        "b1", (7, 0, 5, 1), OUT_OF_ORDER_SEQUENCE, -1, "a batch that skips a sequence number"
+    )
+    partition.takes(
+        "b1", (7, 0, 4, 2), NONE, 4, "the batch with the sequence number that had been skipped"
+    )
     partition.takes("b1", (8, 0, 0, 1), NONE, 6, "another producer's first batch")
-    partition.takes("b1", (7, 0, 6, 1), NONE, 7, "the first producer goes on")
-    partition.takes("b1", (8, 0, 0, 1), NONE, 6, "the other one's again")
+    partition.takes(
+        "b1",
+        (7, 0, 6, 1),
+        NONE,
+        7,
+        "a producer's next batch, which followed another producer's batch",
+    )
+    partition.takes("b1", (8, 0, 0, 1), NONE, 6, "a retry of the second producer's batch")
 
 
 def remembers_five(solution: Solution) -> None:
     """Five may be under way, so any of five may come again."""
     partition = leading(solution)
     for n in range(7):
-        partition.takes("b1", (7, 0, 2 * n, 2), NONE, 2 * n, "one batch after the other")
+        partition.takes("b1", (7, 0, 2 * n, 2), NONE, 2 * n, "the next batch in sequence")
     for n in (2, 6, 4, 3, 5):
-        partition.takes("b1", (7, 0, 2 * n, 2), NONE, 2 * n, "one of the last five again")
+        partition.takes(
+            "b1", (7, 0, 2 * n, 2), NONE, 2 * n, "a retry of one of the last five batches"
+        )
 
 
 def epochs(solution: Solution) -> None:
     """A newer epoch begins at 0 and ends the older one."""
     partition = leading(solution)
     partition.takes("b1", (7, 0, 0, 1), NONE, 0, "a producer's first batch")
-    partition.takes("b1", (7, 0, 1, 1), NONE, 1, "the next one")
+    partition.takes("b1", (7, 0, 1, 1), NONE, 1, "the next batch in sequence")
     partition.takes(
-        "b1", (7, 1, 2, 1), OUT_OF_ORDER_SEQUENCE, -1, "a new epoch does not begin at 0"
+        "b1",
+        (7, 1, 2, 1),
+        OUT_OF_ORDER_SEQUENCE,
+        -1,
+        "a batch that starts a new epoch with a sequence number other than 0",
     )
-    partition.takes("b1", (7, 0, 2, 1), NONE, 2, "so the old one goes on")
-    partition.takes("b1", (7, 1, 0, 1), NONE, 3, "a new epoch begins")
-    partition.takes("b1", (7, 0, 3, 1), INVALID_PRODUCER_EPOCH, -1, "the next one of the old epoch")
-    partition.takes("b1", (7, 0, 2, 1), INVALID_PRODUCER_EPOCH, -1, "an old one of the old epoch")
-    partition.takes("b1", (7, 1, 1, 1), NONE, 4, "the new epoch goes on")
-    partition.takes("b1", (7, 4, 0, 1), NONE, 5, "an epoch may be left out")
+    partition.takes(
+        "b1",
+        (7, 0, 2, 1),
+        NONE,
+        2,
+        "the next batch of the old epoch, after a batch of a new epoch was rejected",
+    )
+    partition.takes("b1", (7, 1, 0, 1), NONE, 3, "the first batch of a new epoch")
+    partition.takes(
+        "b1",
+        (7, 0, 3, 1),
+        INVALID_PRODUCER_EPOCH,
+        -1,
+        "the next batch of an epoch that a newer one has replaced",
+    )
+    partition.takes(
+        "b1",
+        (7, 0, 2, 1),
+        INVALID_PRODUCER_EPOCH,
+        -1,
+        "a retry from an epoch that a newer one has replaced",
+    )
+    partition.takes("b1", (7, 1, 1, 1), NONE, 4, "the second batch of a new epoch")
+    partition.takes(
+        "b1", (7, 4, 0, 1), NONE, 5, "the first batch of a new epoch that skips some epoch numbers"
+    )
 
 
 def unknown(solution: Solution) -> None:
     """Who is not known begins at 0."""
     partition = leading(solution)
-    partition.takes("b1", (7, 0, 4, 1), UNKNOWN_PRODUCER_ID, -1, "nobody knows this producer")
-    partition.takes("b1", (7, 3, 0, 1), NONE, 0, "its first batch that is known, in whatever epoch")
+    partition.takes(
+        "b1",
+        (7, 0, 4, 1),
+        UNKNOWN_PRODUCER_ID,
+        -1,
+        "an unknown producer's batch with a sequence number other than 0",
+    )
+    partition.takes(
+        "b1", (7, 3, 0, 1), NONE, 0, "an unknown producer's first batch, in an epoch other than 0"
+    )
 
 
 def checked_first(solution: Solution) -> None:
@@ -180,10 +231,11 @@ def checked_first(solution: Solution) -> None:
         expect(
             None if answer is None else answer.error,
             CORRUPT_MESSAGE,
-            f"byte {flipped} of a batch was damaged",
+            f"b1 did not reply CORRUPT_MESSAGE to a batch in which byte {flipped}, one of the producer "
+            "fields, was corrupted.",
             ONCE,
         )
-        partition.takes("b1", (7, 2, 1, 1), NONE, 1, "the same batch, undamaged")
+        partition.takes("b1", (7, 2, 1, 1), NONE, 1, "an intact retry of a corrupt batch")
 
 
 def wraps(solution: Solution) -> None:
@@ -194,14 +246,42 @@ def wraps(solution: Solution) -> None:
         partition.copy("b1", (7, 0, last - 2, 3))
         partition.tell(partition.elect("b1", "b1"), "b1")
         following = (last + 1) % (MAX_SEQUENCE + 1)
-        partition.takes("b1", (7, 0, 1, 1), OUT_OF_ORDER_SEQUENCE, -1, f"behind {last}, 1")
-        partition.takes("b1", (7, 0, following, 4), NONE, 3, f"behind {last}, {following}")
+        partition.takes(
+            "b1",
+            (7, 0, 1, 1),
+            OUT_OF_ORDER_SEQUENCE,
+            -1,
+            f"a batch that skips a sequence number after {last}, near the wraparound to 0",
+        )
+        partition.takes(
+            "b1",
+            (7, 0, following, 4),
+            NONE,
+            3,
+            f"the next batch after sequence number {last}, near the wraparound to 0",
+        )
         after = (following + 4) % (MAX_SEQUENCE + 1)
         partition.takes(
-            "b1", (7, 0, after, 1), NONE, 7, f"behind {following} and 4 records, {after}"
+            "b1",
+            (7, 0, after, 1),
+            NONE,
+            7,
+            "the next batch after the sequence numbers wrapped around to 0",
         )
-        partition.takes("b1", (7, 0, following, 4), NONE, 3, "the batch across the end, again")
-        partition.takes("b1", (7, 0, last - 2, 3), NONE, 0, "the batch before the end, again")
+        partition.takes(
+            "b1",
+            (7, 0, following, 4),
+            NONE,
+            3,
+            "a retry of the batch at which the sequence numbers wrapped around to 0",
+        )
+        partition.takes(
+            "b1",
+            (7, 0, last - 2, 3),
+            NONE,
+            0,
+            "a retry of the last batch before the sequence numbers wrapped around to 0",
+        )
 
 
 def forgets_in_time(solution: Solution) -> None:
@@ -210,16 +290,38 @@ def forgets_in_time(solution: Solution) -> None:
     solo = partition.solos["b1"]
     partition._collect("b1", solo.advance(100 * MS))
     partition.takes("b1", (7, 0, 0, 1), NONE, 0, "a producer's first batch")
-    partition.takes("b1", (8, 0, 0, 1), NONE, 1, "another one's")
+    partition.takes("b1", (8, 0, 0, 1), NONE, 1, "another producer's first batch")
     partition._collect("b1", solo.advance(700 * MS))
-    partition.takes("b1", (7, 0, 1, 1), NONE, 2, "a second one, after 700 ms of 1,000")
+    partition.takes(
+        "b1",
+        (7, 0, 1, 1),
+        NONE,
+        2,
+        "a producer's next batch after 700 idle ms, with producer_expiry=1,000 ms",
+    )
     partition._collect("b1", solo.advance(700 * MS))
-    partition.takes("b1", (7, 0, 1, 1), NONE, 2, "the same again, after 700 ms of 1,000")
-    partition.takes("b1", (7, 0, 2, 1), NONE, 3, "a third one")
+    partition.takes(
+        "b1", (7, 0, 1, 1), NONE, 2, "a retry after 700 idle ms, with producer_expiry=1,000 ms"
+    )
+    partition.takes(
+        "b1", (7, 0, 2, 1), NONE, 3, "the next batch of a producer that has not expired"
+    )
     partition._collect("b1", solo.advance(100 * MS))
-    partition.takes("b1", (8, 0, 1, 1), UNKNOWN_PRODUCER_ID, -1, "silent for 1,500 ms of 1,000")
-    partition.takes("b1", (8, 1, 0, 1), NONE, 4, "it begins anew")
-    partition.takes("b1", (7, 0, 3, 1), NONE, 5, "the other one goes on")
+    partition.takes(
+        "b1",
+        (8, 0, 1, 1),
+        UNKNOWN_PRODUCER_ID,
+        -1,
+        "a batch from a producer that was idle for 1,500 ms, with producer_expiry=1,000 ms",
+    )
+    partition.takes("b1", (8, 1, 0, 1), NONE, 4, "an expired producer's first batch in a new epoch")
+    partition.takes(
+        "b1",
+        (7, 0, 3, 1),
+        NONE,
+        5,
+        "the next batch of an active producer after another producer expired",
+    )
 
 
 # -- what the log says, the broker knows -----------------------------------------------------------------------------
@@ -229,14 +331,28 @@ def restarts(solution: Solution) -> None:
     """The power fails; what was on disk is in the log, and so known."""
     partition = leading(solution)
     for n in range(4):
-        partition.takes("b1", (7, 1, n, 1), NONE, n, "one batch after the other")
+        partition.takes("b1", (7, 1, n, 1), NONE, n, "the next batch in sequence")
     partition.restart("b1")
     partition.tell(partition.elect("b1", "b1"), "b1")
-    partition.takes("b1", (7, 1, 2, 1), NONE, 2, "again, after a restart")
-    partition.takes("b1", (7, 1, 3, 1), NONE, 3, "again, after a restart")
-    partition.takes("b1", (7, 0, 0, 1), INVALID_PRODUCER_EPOCH, -1, "an old epoch, after a restart")
-    partition.takes("b1", (7, 1, 5, 1), OUT_OF_ORDER_SEQUENCE, -1, "a gap, after a restart")
-    partition.takes("b1", (7, 1, 4, 1), NONE, 4, "the next one, after a restart")
+    partition.takes("b1", (7, 1, 2, 1), NONE, 2, "a retry after a broker restart")
+    partition.takes("b1", (7, 1, 3, 1), NONE, 3, "a retry after a broker restart")
+    partition.takes(
+        "b1",
+        (7, 0, 0, 1),
+        INVALID_PRODUCER_EPOCH,
+        -1,
+        "a batch of an old epoch after a broker restart",
+    )
+    partition.takes(
+        "b1",
+        (7, 1, 5, 1),
+        OUT_OF_ORDER_SEQUENCE,
+        -1,
+        "a batch that skips a sequence number after a broker restart",
+    )
+    partition.takes(
+        "b1", (7, 1, 4, 1), NONE, 4, "the next batch in sequence after a broker restart"
+    )
 
 
 def follows(solution: Solution) -> None:
@@ -249,9 +365,17 @@ def follows(solution: Solution) -> None:
     partition.talk("b1", "b2")
     pass_on(partition, "b2")
     for n in (0, 3, 1):
-        partition.takes("b2", (7, 0, n, 1), NONE, n, "again, to the new leader")
-    partition.takes("b2", (7, 0, 5, 1), OUT_OF_ORDER_SEQUENCE, -1, "a gap, to the new leader")
-    partition.takes("b2", (7, 0, 4, 1), NONE, 4, "the next one, to the new leader")
+        partition.takes(
+            "b2", (7, 0, n, 1), NONE, n, "a retry of a batch that it had replicated as a follower"
+        )
+    partition.takes(
+        "b2",
+        (7, 0, 5, 1),
+        OUT_OF_ORDER_SEQUENCE,
+        -1,
+        "a batch that skips a sequence number after a leader change",
+    )
+    partition.takes("b2", (7, 0, 4, 1), NONE, 4, "the next batch in sequence after a leader change")
 
 
 def cut_is_forgotten(solution: Solution) -> None:
@@ -272,10 +396,19 @@ def cut_is_forgotten(solution: Solution) -> None:
         if is_restarted:
             partition.restart("b1")
         pass_on(partition, "b1")
-        why = "it was cut off, and is sent again"
+        why = "a retry of a batch that had been truncated from its log"
         partition.takes("b1", (7, 0, 1, 1), NONE, 3, why, KEPT)
-        partition.takes("b1", (7, 0, 1, 1), NONE, 3, "and again", KEPT)
-        partition.takes("b1", (8, 0, 0, 2), NONE, 1, "what replaced it", KEPT)
+        partition.takes(
+            "b1",
+            (7, 0, 1, 1),
+            NONE,
+            3,
+            "a second retry of a batch that had been truncated and appended again",
+            KEPT,
+        )
+        partition.takes(
+            "b1", (8, 0, 0, 2), NONE, 1, "a retry of the batch that replaced a truncated one", KEPT
+        )
 
 
 def repeats_wait(solution: Solution) -> None:
@@ -289,8 +422,9 @@ def repeats_wait(solution: Solution) -> None:
         answer = partition.produce("b1", blob, ALL)
         if answer is not None:
             raise Wrong(
-                f"a batch that b2, which is in the ISR, does not have came {n + 1} times",
-                "no answer before it is committed",
+                f"b1 replied to attempt {n + 1} of a batch with acks=all before b2, an in-sync replica, "
+                "had replicated the batch.",
+                "no reply before the batch is committed",
                 answer.error or f"offset {answer.base_offset}",
                 KEPT,
             )
@@ -299,7 +433,13 @@ def repeats_wait(solution: Solution) -> None:
     partition.talk("b1", "b2", 600 * MS)
     got = partition.answer(last)
     if got is None or (got.error, got.base_offset) != (NONE, 0):
-        raise Wrong("the batch is committed, and had come three times", "offset 0", got, KEPT)
+        raise Wrong(
+            "b1 did not acknowledge the third attempt of a batch with its original offset after b2 had time "
+            "to replicate it.",
+            "offset 0",
+            got,
+            KEPT,
+        )
 
 
 # -- a law -----------------------------------------------------------------------------------------------------------
@@ -318,7 +458,13 @@ def programs(solution: Solution) -> None:
             if kind == "batch":
                 batch = _some_batch(random, written)
                 error, offset = _twin(written, batch, end)
-                partition.takes(leader, batch, error, offset, f"program {seed}")
+                partition.takes(
+                    leader,
+                    batch,
+                    error,
+                    offset,
+                    f"a batch in random sequence {seed} of batches, restarts and leader changes",
+                )
                 if error == NONE and offset == end:
                     written.append((batch, end))
                     end += batch[3]

@@ -123,7 +123,9 @@ def named(request: Produce) -> Origin:
     found = origin_of(request.records)
     if found is None:
         raise Wrong(
-            "an idempotent producer sent a batch without a number", "an origin", code="PR-S1"
+            "An idempotent producer sent a batch without a sequence number.",
+            "a producer ID, epoch and sequence number",
+            code="PR-S1",
         )
     return found
 
@@ -139,12 +141,12 @@ def murmur_values(solution: Solution) -> None:
     """Values that everybody's MurmurHash2 has."""
     murmur2 = solution.module("partitioner").murmur2
     for data, wanted in MURMUR.items():
-        expect(murmur2(data), wanted, f"murmur2({data!r})", "PR-S3")
+        expect(murmur2(data), wanted, f"murmur2({data!r}) returned the wrong hash.", "PR-S3")
     for length in range(40):
         data = bytes((length * 7 + n * 31) % 256 for n in range(length))
         number = hashing.murmur2(data)
         wanted = number - (1 << 32) if number >> 31 else number
-        expect(murmur2(data), wanted, f"murmur2({data!r})", "PR-S3")
+        expect(murmur2(data), wanted, f"murmur2({data!r}) returned the wrong hash.", "PR-S3")
 
 
 def partition_law(solution: Solution) -> None:
@@ -153,7 +155,7 @@ def partition_law(solution: Solution) -> None:
 
     @law(st.binary(max_size=40), st.integers(1, 100), examples=30)
     def holds(key: bytes, count: int) -> None:
-        why = f"partition_for({key!r}, {count}) must return the same partition as Kafka"
+        why = f"partition_for({key!r}, {count}) must return the same partition as Kafka."
         expect(partition_for(key, count), hashing.partition_of(key, count), why, "PR-S3")
 
     holds()
@@ -165,7 +167,12 @@ def places_of_keys(solution: Solution) -> None:
     keys = [*MURMUR, *(f"user-{n}".encode() for n in range(60))]
     for key, count in [(b"foobar", 50), *((key, n) for key in keys for n in (1, 2, 3, 10))]:
         wanted = hashing.partition_of(key, count)
-        expect(partition_for(key, count), wanted, f"partition_for({key!r}, {count})", "PR-S3")
+        expect(
+            partition_for(key, count),
+            wanted,
+            f"partition_for({key!r}, {count}) must return the same partition as Kafka.",
+            "PR-S3",
+        )
 
 
 def only_where_somebody_leads(solution: Solution) -> None:
@@ -183,9 +190,10 @@ def only_where_somebody_leads(solution: Solution) -> None:
         left = 30 - sum(isinstance(e, Done) and isinstance(e.outcome, Ok) for e in producer.effects)
         if left:
             raise Wrong(
-                f"nobody leads partition 1, and {partitioner} gave it records without a key",
-                "0 records wait",
-                f"{left} of 30 wait",
+                f"With the {partitioner} partitioner, some records without a key were not delivered. Such "
+                "records must avoid partition 1, which has no leader.",
+                "all 30 records delivered",
+                f"{left} of 30 not delivered",
                 "PR-C2",
             )
     producer = Producer(solution, ("b1", "", "b2"))
@@ -193,7 +201,13 @@ def only_where_somebody_leads(solution: Solution) -> None:
     producer.take("a", key)
     producer.advance(300 * MS)
     if producer.batches:
-        raise Wrong(f"nobody leads partition 1, where {key} belongs", "it waits", "sent", "PR-S3")
+        raise Wrong(
+            f"The producer sent a record with key {key!r}, although that key's partition, 1, has no leader. "
+            "The record must wait for a leader.",
+            "no batch",
+            "a batch",
+            "PR-S3",
+        )
 
 
 def dealt_out(solution: Solution) -> None:
@@ -206,7 +220,12 @@ def dealt_out(solution: Solution) -> None:
     for request in producer.batches:
         counts[request.partition] += len(values(request))
     if set(counts.values()) != {4}:
-        raise Wrong("12 records in turn to 3 partitions", "4 each", counts, "PR-C2")
+        raise Wrong(
+            "The round-robin partitioner did not distribute 12 records evenly over 3 partitions.",
+            "4 records per partition",
+            counts,
+            "PR-C2",
+        )
 
 
 def newest_state(solution: Solution) -> None:
@@ -219,11 +238,17 @@ def newest_state(solution: Solution) -> None:
     producer.leaders, producer.version = ("b1", "b1", ""), 1
     producer.advance(300 * MS)
     producer.take("a", partition=0)
-    request = producer.next("PR-L1", "a record was sent")
+    request = producer.next(
+        "PR-L1", "The producer sent no batch after the application sent a record."
+    )
     to = next(e.to for e in producer.effects if isinstance(e, Sent) and e.message == request)
     if to != "b2" and 3 in producer.versions:
         raise Wrong(
-            "b2 leads in version 3; then came version 1, in which b1 led", "to b2", to, "PR-L1"
+            "The producer did not send its batch to b2, the leader in metadata version 3. It must ignore "
+            "the older version 1, which arrived later.",
+            "b2",
+            to,
+            "PR-L1",
         )
 
 
@@ -244,35 +269,64 @@ def passing_errors(solution: Solution) -> None:
     ):
         producer = Producer(solution)
         ticket = producer.take("a", partition=0)
-        first = producer.next("PR-L1", "a record was sent")
+        first = producer.next(
+            "PR-L1", "The producer sent no batch after the application sent a record."
+        )
         if error:
             producer.told(first, error)
-        what = f"the first attempt was answered {error or 'by nobody'}"
+        what = f"The producer must retry a batch whose first attempt got {error or 'no reply'}."
         second = producer.next("PR-L1", what, 600 * MS)
         if (second.partition, second.records) != (first.partition, first.records):
             raise Wrong(
-                f"{what}, and the second one is another batch", "the same bytes", code="PR-S1"
+                f"After the first attempt got {error or 'no reply'}, the producer's retry was not the "
+                "same batch for the same partition.",
+                "the same bytes",
+                code="PR-S1",
             )
         producer.told(second, NONE, 41)
         got = producer.outcome(ticket)
         if not isinstance(got, Ok) or list(got.value) != [0, 41]:
-            raise Wrong(f"{what}, the second: it is at 41", "Ok([0, 41])", got, "PR-L1")
+            raise Wrong(
+                f"The first attempt got {error or 'no reply'} and the retry was acknowledged at offset 41, "
+                "but the producer did not report that offset.",
+                "Ok([0, 41])",
+                got,
+                "PR-L1",
+            )
 
 
 def final_errors(solution: Solution) -> None:
     """What cannot pass is reported, and not tried again; the next record goes on."""
     producer = Producer(solution)
     ticket = producer.take("a", partition=0)
-    producer.told(producer.next("PR-L1", "a record was sent"), TOO_LARGE)
+    producer.told(
+        producer.next("PR-L1", "The producer sent no batch after the application sent a record."),
+        TOO_LARGE,
+    )
     producer.advance(300 * MS)
     if producer.batches or not isinstance(producer.outcome(ticket), Fail | Info):
         got = "another attempt" if producer.batches else producer.outcome(ticket)
-        raise Wrong(f"a batch was refused with {TOO_LARGE}", "Fail", got, "PR-L1")
+        raise Wrong(
+            f"After the permanent error {TOO_LARGE}, the producer must report the failure and must not retry "
+            "the batch.",
+            "Fail",
+            got,
+            "PR-L1",
+        )
     after = producer.take("b", partition=0)
-    request = producer.next("PR-L1", f"one batch was refused with {TOO_LARGE}; another was sent")
+    request = producer.next(
+        "PR-L1",
+        f"After one batch was rejected with {TOO_LARGE}, the producer did not send the next record.",
+    )
     producer.told(request, NONE, 0)
     if not isinstance(producer.outcome(after), Ok):
-        raise Wrong("the next batch is in the log", "Ok", producer.outcome(after), "PR-L1")
+        raise Wrong(
+            "The broker acknowledged the batch that followed a rejected one, but the producer did not report "
+            "Ok.",
+            "Ok",
+            producer.outcome(after),
+            "PR-L1",
+        )
 
 
 def doubt_stays(solution: Solution) -> None:
@@ -285,8 +339,9 @@ def doubt_stays(solution: Solution) -> None:
         producer.advance(2_500 * MS)
         if isinstance(producer.outcome(ticket), Fail):
             raise Wrong(
-                f"one attempt was answered {error or 'by nobody'}, the next one was refused",
-                "Info: the first may be in the log",
+                "The producer reported Fail after a retry was rejected, but the first attempt got "
+                f"{error or 'no reply'} and may have been appended.",
+                "Info",
                 producer.outcome(ticket),
                 "PR-S2",
             )
@@ -298,11 +353,15 @@ VAGUE = ("", REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND, STORAGE_ERROR)
 
 def in_doubt(producer: Producer, error: str) -> Produce:
     """The second attempt; the first was answered so."""
-    first = producer.next("PR-L1", "a record was sent")
+    first = producer.next(
+        "PR-L1", "The producer sent no batch after the application sent a record."
+    )
     if error:
         producer.told(first, error)
     return producer.next(
-        "PR-L1", f"the first attempt was answered {error or 'by nobody'}", 600 * MS
+        "PR-L1",
+        f"The producer did not retry a batch whose first attempt got {error or 'no reply'}.",
+        600 * MS,
     )
 
 
@@ -311,7 +370,9 @@ def in_doubt(producer: Producer, error: str) -> Produce:
 
 def delivered_one(producer: Producer, partition: int = 0) -> Produce:
     producer.take(f"first {partition}", partition=partition)
-    request = producer.next("PR-L1", "a record was sent")
+    request = producer.next(
+        "PR-L1", "The producer sent no batch after the application sent a record."
+    )
     producer.told(request, NONE, 0)
     return request
 
@@ -333,23 +394,35 @@ def no_epoch_is_left(solution: Solution) -> None:
 
 def _begins_anew(producer: Producer) -> None:
     ticket = producer.take("a", partition=0)
-    first = producer.next("PR-L1", "a record was sent")
+    first = producer.next(
+        "PR-L1", "The producer sent no batch after the application sent a record."
+    )
     producer.told(first, UNKNOWN_PRODUCER_ID)
-    second = producer.next("PR-L1", f"the only attempt was answered {UNKNOWN_PRODUCER_ID}")
+    second = producer.next(
+        "PR-L1",
+        f"The producer did not resend a batch whose only attempt got {UNKNOWN_PRODUCER_ID}.",
+    )
     old, new = named(first), named(second)
     is_newer = new.producer_id != old.producer_id or new.epoch > old.epoch
     if new.sequence != 0 or not is_newer:
         raise Wrong(
-            f"the only attempt, of epoch {old.epoch}, was answered {UNKNOWN_PRODUCER_ID}",
-            "sequence 0 of a newer epoch, or of another producer id",
-            f"sequence {new.sequence} of epoch {new.epoch} of the same id"
+            f"After a batch's only attempt, in epoch {old.epoch}, got {UNKNOWN_PRODUCER_ID}, the producer "
+            "did not restart its sequence numbers in a new epoch.",
+            "sequence 0 in a newer epoch, or with a new producer ID",
+            f"sequence {new.sequence} in epoch {new.epoch}, with the same producer ID"
             if new.producer_id == old.producer_id
             else f"sequence {new.sequence}",
             "PR-L1",
         )
     producer.told(second, NONE, 9)
     if not isinstance(producer.outcome(ticket), Ok):
-        raise Wrong("it is in the log", "Ok([0, 9])", producer.outcome(ticket), "PR-L1")
+        raise Wrong(
+            "The broker acknowledged a batch that was resent in a new epoch, but the producer did not report "
+            "Ok.",
+            "Ok([0, 9])",
+            producer.outcome(ticket),
+            "PR-L1",
+        )
 
 
 def forgotten_in_doubt(solution: Solution) -> None:
@@ -364,9 +437,10 @@ def forgotten_in_doubt(solution: Solution) -> None:
         for request in producer.batches:
             if values(request) == values(second) and named(request) != named(second):
                 raise Wrong(
-                    f"the first attempt was answered {error or 'by nobody'}, the second {UNKNOWN_PRODUCER_ID}; a "
-                    "broker that leads no more may say so, and the batch may be in the log",
-                    "the same number, or no attempt at all",
+                    f"The producer renumbered a batch after {UNKNOWN_PRODUCER_ID}, although an earlier "
+                    f"attempt got {error or 'no reply'} and may have been appended. This can duplicate "
+                    "the batch.",
+                    "the same epoch and sequence number, or no further attempt",
                     f"epoch {named(request).epoch}, sequence {named(request).sequence}",
                     "PR-S1",
                 )
@@ -374,34 +448,43 @@ def forgotten_in_doubt(solution: Solution) -> None:
 
 def others_stay(solution: Solution) -> None:
     """Partition 0 begins a new epoch. What is under way to partition 1 keeps its number (librdkafka #4953)."""
-    for how in ("forgotten", "given up"):
+    for how in ("rejected with UNKNOWN_PRODUCER_ID", "abandoned"):
         producer = Producer(solution, delivery_timeout=900 * MS)
         for partition in (0, 1):
             delivered_one(producer, partition)
         producer.take("a", partition=0)
-        zero = producer.next("PR-L1", "a record was sent")
-        if how == "given up":
+        zero = producer.next(
+            "PR-L1", "The producer sent no batch after the application sent a record."
+        )
+        if how == "abandoned":
             producer.advance(700 * MS)
             producer.batches.clear()
         other = producer.take("b", partition=1)
-        one = producer.next("PR-L1", "a record was sent")
+        one = producer.next(
+            "PR-L1", "The producer sent no batch after the application sent a record."
+        )
         while one.partition != "orders-1":
-            one = producer.next("PR-L1", "a record was sent to partition 1")
-        if how == "forgotten":
+            one = producer.next(
+                "PR-L1",
+                "The producer sent no batch to partition 1 after the application sent a record to it.",
+            )
+        if how == "rejected with UNKNOWN_PRODUCER_ID":
             producer.told(zero, UNKNOWN_PRODUCER_ID)
         producer.advance(600 * MS)
         for request in producer.batches:
             if request.partition == "orders-1" and request.records != one.records:
                 raise Wrong(
-                    f"a batch of partition 0 was {how}; one of partition 1 was not answered yet, and was sent again",
-                    f"the same: epoch {named(one).epoch}, sequence {named(one).sequence}",
+                    f"After a batch for partition 0 was {how}, the producer changed a batch that was in "
+                    "flight to partition 1. A retry must be identical to the original.",
+                    f"the same batch: epoch {named(one).epoch}, sequence {named(one).sequence}",
                     f"epoch {named(request).epoch}, sequence {named(request).sequence}",
                     "PR-S1",
                 )
         if producer.outcome(other) is not None:
             raise Wrong(
-                f"a batch of partition 0 was {how}; one of partition 1 has waited for 600 ms of 900",
-                "it goes on",
+                f"After a batch for partition 0 was {how}, the producer also reported an outcome for an "
+                "unacknowledged batch of partition 1, before its delivery_timeout.",
+                "no outcome yet",
                 producer.outcome(other),
                 "PR-L1",
             )
@@ -415,17 +498,30 @@ def over_a_hole(solution: Solution) -> None:
 def _leaves_a_hole(producer: Producer) -> None:
     delivered_one(producer)
     lost = producer.take("lost", partition=0)
-    old = named(producer.next("PR-L1", "a record was sent"))
+    old = named(
+        producer.next("PR-L1", "The producer sent no batch after the application sent a record.")
+    )
     producer.advance(800 * MS)
     if not isinstance(producer.outcome(lost), Info):
-        raise Wrong("nobody answered for 800 ms of 600", "Info", producer.outcome(lost), "PR-S2")
+        raise Wrong(
+            "A batch got no reply for 800 ms, with delivery_timeout=600 ms, but the producer did not report "
+            "its outcome as unknown.",
+            "Info",
+            producer.outcome(lost),
+            "PR-S2",
+        )
     producer.batches.clear()
     producer.take("next", partition=0)
-    new = named(producer.next("PR-L1", "one batch was given up, another record was sent"))
+    new = named(
+        producer.next(
+            "PR-L1", "After abandoning one batch, the producer did not send the next record."
+        )
+    )
     is_new = (new.producer_id, new.epoch) != (old.producer_id, old.epoch)
     if not is_new or new.sequence != 0:
         raise Wrong(
-            "one batch was given up, and may still be in the network",
+            "After abandoning a batch that may still be in flight, the producer did not start a new "
+            "epoch at sequence 0.",
             "sequence 0 of a new epoch",
             f"sequence {new.sequence} of epoch {new.epoch}",
             "PR-S4",
@@ -441,16 +537,32 @@ def fills_and_lingers(solution: Solution) -> None:
     producer.take("a" * 30, partition=0)
     producer.advance(80 * MS)
     if producer.batches:
-        raise Wrong("a batch with room, after 80 ms of 100", "it waits", "sent", "PR-C1")
+        raise Wrong(
+            "The producer sent a batch that was not full within 80 ms, although linger is 100 ms.",
+            "no batch yet",
+            "a batch",
+            "PR-C1",
+        )
     producer.advance(40 * MS)
     if not producer.batches:
-        raise Wrong("a batch, after 120 ms of 100", "sent", "it waits", "PR-C1")
+        raise Wrong(
+            "The producer had not sent a batch after 120 ms, although linger is 100 ms.",
+            "a batch",
+            "no batch",
+            "PR-C1",
+        )
     producer.told(producer.batches.pop(), NONE, 0)
     for _ in range(5):
         producer.take("b" * 30, partition=0)
     producer.advance(10 * MS)
     if not producer.batches:
-        raise Wrong("5 records of 51 bytes, for batches of 200", "one leaves", "they wait", "PR-C1")
+        raise Wrong(
+            "The producer did not send a full batch immediately. It had 5 records of 51 bytes, with "
+            "batch_size=200.",
+            "a batch within 10 ms",
+            "no batch",
+            "PR-C1",
+        )
     producer.advance(300 * MS)
     producer.batches.clear()
     producer = Producer(solution, linger=10_000 * MS, delivery_timeout=60_000 * MS)
@@ -460,17 +572,27 @@ def fills_and_lingers(solution: Solution) -> None:
     producer.advance(10 * MS)
     has_returned = producer.outcome(ticket) is not None
     if len(producer.batches) < 2 or has_returned:
-        got = "it has returned" if has_returned else f"{len(producer.batches)} are sent"
+        got = (
+            "a flush that had already returned"
+            if has_returned
+            else f"{len(producer.batches)} batches sent"
+        )
         raise Wrong(
-            "a flush, and records linger in two partitions",
-            "both are sent, and waited for",
+            "A flush must immediately send the lingering records of both partitions, and must not return "
+            "before they are acknowledged.",
+            "two batches sent and the flush still pending",
             got,
             "PR-L1",
         )
     while producer.batches:
         producer.told(producer.batches.pop(), NONE, 0)
     if not isinstance(producer.outcome(ticket), Ok):
-        raise Wrong("all that was flushed is in the log", "Ok", producer.outcome(ticket), "PR-L1")
+        raise Wrong(
+            "A flush did not return Ok after all earlier records had been acknowledged.",
+            "Ok",
+            producer.outcome(ticket),
+            "PR-L1",
+        )
 
 
 def lingers_once(solution: Solution) -> None:
@@ -482,5 +604,9 @@ def lingers_once(solution: Solution) -> None:
     producer.advance(10 * MS)
     if not producer.batches:
         raise Wrong(
-            "a record each 10 ms, for 130 ms of 100", "a batch is sent", "all wait", "PR-C1"
+            "With linger=100 ms and a new record every 10 ms, the producer sent no batch in 130 ms. The "
+            "linger time must count from a batch's first record.",
+            "a batch",
+            "no batch",
+            "PR-C1",
         )

@@ -16,9 +16,17 @@ def _refused(solution: Solution, times: int, seed: int = 0) -> Producer:
     producer = Producer(solution, seed=seed, delivery_timeout=60_000 * MS)
     producer.take("a", partition=0)
     for n in range(times):
-        request = producer.next("PR-L1", f"a batch was refused {n} times, 160 ms ago")
+        request = producer.next(
+            "PR-L1",
+            f"The producer did not send a batch in time after {n} rejections with a temporary error. The "
+            "backoff must not exceed retry_backoff_max (160 ms).",
+        )
         producer.told(request, NOT_ENOUGH_REPLICAS)
-    producer.next("PR-L1", f"a batch was refused {times} times, 160 ms ago")
+    producer.next(
+        "PR-L1",
+        f"The producer did not send a batch in time after {times} rejections with a temporary error. The "
+        "backoff must not exceed retry_backoff_max (160 ms).",
+    )
     return producer
 
 
@@ -34,8 +42,9 @@ def grows(solution: Solution) -> None:
     took, least = producer.sent_at[-1] - producer.sent_at[0], (times - 8) * 80 * MS
     if took < least:
         raise Wrong(
-            f"a batch was refused {times} times",
-            f"{least // MS} ms or more: at most 160 between two attempts, and in the long run half of that at least",
+            f"The producer retried a rejected batch {times} times too quickly. The backoff must grow to "
+            "at least half of retry_backoff_max (160 ms).",
+            f"at least {least // MS} ms for all retries",
             f"{took // MS} ms",
             "PR-C1",
         )
@@ -50,8 +59,9 @@ def differs(solution: Solution) -> None:
     }
     if len(waits) == 1:
         raise Wrong(
-            "two producers were refused ten times; the time that they waited for between the last attempts",
-            "never quite the same",
+            "Two producers always waited exactly the same time between their last retries. The backoff "
+            "must include random jitter.",
+            "varying waits",
             f"{waits.pop() / MS:g} ms each time",
             "PR-C1",
         )

@@ -15,10 +15,18 @@ def to_the_one_named(solution: Solution) -> None:
     for number, name in enumerate(NAMES):
         producer = Producer(solution)
         producer.take("a", "k1", number)
-        to = producer.next("PR-L1", "a record was sent").partition
+        to = producer.next(
+            "PR-L1", "The producer sent no batch after the application sent a record."
+        ).partition
         if to != name:
             home = NAMES[hashing.partition_of(b"k1", len(NAMES))]
-            raise Wrong(f"it must go to {name}, and its key belongs to {home}", name, to, "PR-S3")
+            raise Wrong(
+                f"A record addressed explicitly to {name} was sent to another partition. An explicit "
+                f"partition must override the key, which hashes to {home}.",
+                name,
+                to,
+                "PR-S3",
+            )
 
 
 def empty_is_not_none(solution: Solution) -> None:
@@ -26,12 +34,18 @@ def empty_is_not_none(solution: Solution) -> None:
     for key in (None, "", "k"):
         producer = Producer(solution)
         producer.take("", key, 0)
-        request = producer.next("PR-L1", "a record was sent")
+        request = producer.next(
+            "PR-L1", "The producer sent no batch after the application sent a record."
+        )
         record = codec.opened(request.records).records[0]
         wanted = None if key is None else key.encode()
         if (record.key, record.value) != (wanted, b""):
             raise Wrong(
-                f"key {key!r} and value ''", (wanted, b""), (record.key, record.value), "PR-S2"
+                f"The producer changed the key or value of a record with key {key!r} and value ''. An "
+                "empty string is not the same as None.",
+                (wanted, b""),
+                (record.key, record.value),
+                "PR-S2",
             )
 
 
@@ -39,22 +53,35 @@ def larger_than_a_batch(solution: Solution) -> None:
     """A batch with a single record may be larger than ``batch_size``."""
     producer = Producer(solution, batch_size=100)
     ticket = producer.take("a" * 300, partition=0)
-    producer.told(producer.next("PR-L1", "a record of 300 bytes, for batches of 100"), base=0)
+    producer.told(
+        producer.next(
+            "PR-L1",
+            "The producer did not send a 300-byte record with batch_size=100. A batch with a single record may "
+            "exceed batch_size.",
+        ),
+        base=0,
+    )
     if not isinstance(producer.outcome(ticket), Ok):
-        raise Wrong("it is in the log", "Ok([0, 0])", producer.outcome(ticket), "PR-L1")
+        raise Wrong(
+            "The broker acknowledged a record larger than batch_size, but the producer did not report Ok.",
+            "Ok([0, 0])",
+            producer.outcome(ticket),
+            "PR-L1",
+        )
 
 
 def without_answers(solution: Solution) -> None:
     """With ``acks`` of 0 no broker answers: what was sent once is settled, and nobody knows its offset."""
     producer = Producer(solution, acks=0, idempotent=False)
     ticket = producer.take("a", partition=0)
-    producer.next("PR-L1", "a record was sent")
+    producer.next("PR-L1", "The producer sent no batch after the application sent a record.")
     producer.advance(600 * MS)
     got = producer.outcome(ticket)
     if not isinstance(got, Ok) or list(got.value) != [0, -1] or producer.batches:
         raise Wrong(
-            "with acks of 0 a record was sent to partition 0, 600 ms ago",
-            "Ok([0, -1]), and no other attempt",
-            f"{got}, and {len(producer.batches)} other attempts",
+            "With acks=0, the producer must send a record once and report Ok with offset -1, because no "
+            "broker replies.",
+            "Ok([0, -1]) and no retries",
+            f"{got} and {len(producer.batches)} retries",
             "PR-L1",
         )

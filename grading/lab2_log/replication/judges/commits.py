@@ -45,7 +45,7 @@ def high_watermark(run: Run, known: Facts | None = None) -> Verdict:
         before, since = highest.get((served.life, epoch), (0, 0))
         if mark < before:
             return broken(
-                f"{served.life[0]}'s high watermark went back within epoch {epoch}",
+                f"{served.life[0]}'s high watermark decreased within leader epoch {epoch}.",
                 since,
                 event,
                 expected=f"{before} or more",
@@ -56,11 +56,11 @@ def high_watermark(run: Run, known: Facts | None = None) -> Verdict:
             lacking = found.lacking(served.life, state, mark, served.at)
             if lacking and not found.was_committed(served.life[0], mark, served.at):
                 return broken(
-                    f"{served.life[0]} says that everything before {mark} is committed, and "
-                    f"{lacking[0]}, which is in the ISR, has not fetched so far",
+                    f"{served.life[0]} reported high watermark {mark}, but {lacking[0]}, which is or may "
+                    "be in the ISR, had not fetched up to that offset.",
                     served.asked.id,
                     event,
-                    expected=f"a fetch of {lacking[0]} at {mark}, in epoch {epoch}",
+                    expected=f"a fetch by {lacking[0]} at offset {mark} in epoch {epoch}",
                     got=f"high watermark {mark}",
                 )
         announced = max(announced, mark)
@@ -68,16 +68,16 @@ def high_watermark(run: Run, known: Facts | None = None) -> Verdict:
             for blob in codec.split(answer.records):
                 if codec.is_sound(blob) and codec.opened(blob).next_offset > mark:
                     return broken(
-                        f"{served.life[0]} showed a consumer what is not committed",
+                        f"{served.life[0]} returned an uncommitted record to a consumer.",
                         event,
-                        expected=f"records before {mark}",
+                        expected=f"only records below the high watermark, {mark}",
                         got=f"offset {codec.opened(blob).last_offset}",
                     )
     for address, probe in run.probes.items():
         for replica in probe.replicas if isinstance(probe, BrokerProbe) else ():
             if replica.high_watermark > replica.end:
                 return broken(
-                    f"{address}'s high watermark is beyond its end",
+                    f"{address}'s high watermark is beyond its log end offset.",
                     expected=f"at most {replica.end}",
                     got=replica.high_watermark,
                 )
@@ -95,19 +95,21 @@ def acknowledged(run: Run) -> Verdict:
             continue
         if len(state.isr) < least:
             return broken(
-                f"{broker} acknowledged a batch with only {len(state.isr)} in sync",
+                f"{broker} acknowledged a batch with acks=all while the ISR had size {len(state.isr)}, "
+                "which is below min_insync.",
                 done.asked.id,
                 event,
-                expected=f"{least}, or NOT_ENOUGH_REPLICAS",
+                expected=f"an ISR of at least {least}, or NOT_ENOUGH_REPLICAS",
                 got=f"ISR {', '.join(state.isr)}",
             )
         lacking = found.lacking(done.life, state, end, done.at)
         return broken(
-            f"{broker} acknowledged offset {end - 1} to all, and {lacking[0]} had not fetched it",
+            f"{broker} acknowledged offset {end - 1} with acks=all before {lacking[0]}, which is or may "
+            "be in the ISR, had replicated it.",
             done.asked.id,
             event,
-            expected=f"a fetch of {lacking[0]} at {end}",
-            got="an answer without error",
+            expected=f"a fetch by {lacking[0]} at offset {end} before the acknowledgement",
+            got="a successful reply",
         )
     for look in (_on_its_own_disk, _refused_is_refused):
         if (verdict := look(run, found)).is_broken:
@@ -141,10 +143,10 @@ def _on_its_own_disk(run: Run, found: Facts) -> Verdict:
             since = wanted.get((life, event.peer, what.id), 0)
             if what.error == NONE and what.base_offset >= 0 and since > synced[life]:
                 return broken(
-                    f"{event.node} acknowledged a batch that is not on its disk",
+                    f"{event.node} acknowledged a batch with acks=all before syncing it to its own disk.",
                     since,
                     event.id,
-                    expected="a sync, between the batch and the answer",
+                    expected="a sync between the append and the reply",
                     got="none",
                 )
         elif event.kind == Kind.SEND and isinstance(what, Fetch) and what.replica:
@@ -152,10 +154,11 @@ def _on_its_own_disk(run: Run, found: Facts) -> Verdict:
             since = came.get((life, what.offset), 0)
             if since > synced[life]:
                 return broken(
-                    f"{event.node} fetches at {what.offset}, and what stands before it is not on its disk",
+                    f"{event.node} fetched at offset {what.offset} before syncing the records below it. "
+                    "The leader treats a fetch as proof that those records are on disk.",
                     since,
                     event.id,
-                    expected="a sync, between the batch and the next fetch",
+                    expected="a sync between the append and the next fetch",
                     got="none",
                 )
     return kept()
@@ -177,7 +180,8 @@ def _refused_is_refused(run: Run, found: Facts) -> Verdict:
             if crc in there and copies[crc] == 1:
                 name, offset = there[crc]
                 return broken(
-                    f"{given.life[0]} refused a batch, and {name} has it at {offset}",
+                    f"{given.life[0]} rejected a batch with an error that means it was not appended, but "
+                    f"the batch is in {name}'s log at offset {offset}.",
                     given.asked.id,
                     given.event.id,
                     expected="nothing appended",
@@ -196,10 +200,11 @@ def _committed_by_too_few(found: Facts, least: int) -> Verdict:
         before, since = first.setdefault((served.life, state.version), (mark, served.event.id))
         if mark > before and not found.was_enough(served.life, mark, least, served.at):
             return broken(
-                f"{served.life[0]} committed up to {mark} with only {len(state.isr)} in sync",
+                f"{served.life[0]} advanced its high watermark to {mark} while the ISR had size "
+                f"{len(state.isr)}, which is below min_insync.",
                 since,
                 served.event.id,
-                expected=f"no progress with fewer than {least}",
+                expected=f"no advance while the ISR has fewer than {least} members",
                 got=f"high watermark {before}, then {mark}",
             )
     return kept()
@@ -220,28 +225,35 @@ def all_in_sync(run: Run) -> Verdict:
         if (probe := run.probes.get(Address(name))) is not None
     }
     leader = views.get(state.leader)
-    when = f"{IN_TIME // MS} ms after all is well"
+    when = f"{IN_TIME // MS} ms after the last fault ended"
     if leader is None:
-        return broken(f"{when}, nobody leads", expected="a leader", got=state.leader or "none")
+        return broken(
+            f"The partition had no working leader {when}.",
+            expected="a leader",
+            got=state.leader or "none",
+        )
     if set(state.isr) != set(names):
         missing = sorted(set(names) - set(state.isr))
         return broken(
-            f"{when}, {missing[0]} is not in sync",
+            f"{missing[0]} was still not in the ISR {when}.",
             expected=", ".join(names),
             got=", ".join(state.isr),
         )
     for name, view in views.items():
         if view is None or (view.end, view.high_watermark) != (leader.end, leader.end):
             return broken(
-                f"{when}, {name} has not caught up",
-                expected=f"end and high watermark {leader.end}, as the leader {state.leader}",
-                got="nothing" if view is None else f"{view.end} and {view.high_watermark}",
+                f"{name} had not replicated and committed the leader's whole log {when}.",
+                expected=f"log end offset and high watermark {leader.end}, the end of {state.leader}'s log",
+                got="no replica of the partition"
+                if view is None
+                else f"log end offset {view.end}, high watermark {view.high_watermark}",
             )
     for entry in run.history:
         is_last = entry.began > healed + 850 * MS
         if is_last and not entry.is_ok and not _is_too_slow_to_stay_in_sync(run, entry):
             return broken(
-                f"{when}, {type(entry.operation).__name__} is not answered",
+                f"A client's {type(entry.operation).__name__} did not succeed, although it started more "
+                "than 850 ms after the last fault ended.",
                 entry.call,
                 expected="Ok",
                 got=repr(entry.outcome),
@@ -278,12 +290,13 @@ def nothing_lost(run: Run) -> Verdict:
             continue
         if there.get(base) != crc_of(done.question.records):
             return broken(
-                f"{done.life[0]} acknowledged a batch at {base}, and in the log of {state.leader}, "
-                f"which leads now, {'there is another one' if base in there else 'it is not'}",
+                f"{done.life[0]} acknowledged a batch at offset {base} with acks=all, but the current "
+                f"leader, {state.leader}, has {'a different batch' if base in there else 'no batch'} at "
+                "that offset.",
                 done.asked.id,
                 done.event.id,
                 expected=f"offsets {base} to {end - 1}",
-                got=f"a log from {view.log_start} to {view.end}"
+                got=f"a log from offset {view.log_start} to {view.end}"
                 if base not in there
                 else "another batch",
             )
@@ -330,7 +343,8 @@ def few_fetches(run: Run) -> Verdict:
         limit = 3 * (run.time // config.fetch_wait) + 4 * batches + 2 * trouble + 20
         if times > limit:
             return broken(
-                f"{follower} asked {leader} {times} times in {run.time // MS} ms for {batches} batches",
+                f"{follower} sent {times} fetches to {leader} in {run.time // MS} ms, which is too many "
+                f"for {batches} produced batches.",
                 expected=f"at most {limit}",
                 got=times,
             )
@@ -344,8 +358,8 @@ def few_fetches(run: Run) -> Verdict:
                 copies.append(served.event.id)
                 if len(copies) > 3 + trouble:
                     return broken(
-                        f"{served.life[0]} sent offset {base} to {served.question.replica} "
-                        f"{len(copies)} times",
+                        f"{served.life[0]} sent the batch at offset {base} to {served.question.replica} "
+                        f"{len(copies)} times, but a follower should need it only once.",
                         *copies[-3:],
                         expected=f"at most {3 + trouble} times",
                         got=len(copies),

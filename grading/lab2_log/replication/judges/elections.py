@@ -37,9 +37,10 @@ def replicas_agree(run: Run) -> Verdict:
         difference = disagreement(one, other)
         if difference is not None:
             return broken(
-                f"{left} and {right} have different batches at {difference}, and both call it committed",
-                expected=f"what {left} has: {_at(one, difference)}",
-                got=f"what {right} has: {_at(other, difference)}",
+                f"{left} and {right} have diverged: their logs differ at offset {difference}, which is "
+                "below both high watermarks.",
+                expected=f"the same as on {left}: {_at(one, difference)}",
+                got=f"on {right}: {_at(other, difference)}",
             )
     return kept()
 
@@ -55,7 +56,7 @@ def disagreement(one: Replica, other: Replica) -> int | None:
 
 def _at(view: Replica, offset: int) -> str:
     found = [b for b in view.batches if b.base_offset == offset]
-    return f"a batch of epoch {found[0].epoch}" if found else "nothing"
+    return f"a batch of epoch {found[0].epoch}" if found else "no batch"
 
 
 def only_in_its_epoch(run: Run) -> Verdict:
@@ -81,22 +82,27 @@ def only_in_its_epoch(run: Run) -> Verdict:
         state = states[0]
         if state is None or state.leader != broker:
             return broken(
-                f"{broker} answered a {type(question).__name__} as a leader, and does not lead",
+                f"{broker} served a request ({type(question).__name__}) although it was not the leader, "
+                "according to the latest state that it had received.",
                 given.asked.id,
                 given.event.id,
-                expected=f"{state.leader or 'nobody'} leads in epoch {state.leader_epoch}"
+                expected=(
+                    f"an error, because {state.leader or 'no broker'} is the leader in epoch "
+                    f"{state.leader_epoch}"
+                )
                 if state
-                else "nobody told it to lead",
-                got="an answer without error",
+                else "an error, because no LeaderAndIsr had made it the leader",
+                got="a successful reply",
             )
         return broken(
-            f"{broker}, in epoch {state.leader_epoch}, answered a follower that is in epoch {epoch}",
+            f"{broker}, the leader in epoch {state.leader_epoch}, served a follower's request from epoch "
+            f"{epoch} instead of rejecting it.",
             given.asked.id,
             given.event.id,
             expected="FENCED_LEADER_EPOCH"
             if epoch < state.leader_epoch
             else "UNKNOWN_LEADER_EPOCH",
-            got="an answer without error",
+            got="a successful reply",
         )
     return kept()
 
@@ -169,9 +175,10 @@ def reconciles_in_time(run: Run) -> Verdict:
     for key, times in rounds.items():
         if times > epochs + 4 + trouble:
             return broken(
-                f"{key[0]} was told {times} times, in epoch {key[2]}, where its log leaves its leader's",
+                f"{key[0]} needed {times} round trips in epoch {key[2]} to find where its log diverges "
+                "from the leader's, which is too many.",
                 last[key],
-                expected=f"at most {epochs + 4 + trouble}: each round names an earlier epoch",
+                expected=f"at most {epochs + 4 + trouble}, because each request must name an earlier epoch",
                 got=times,
             )
     return kept()

@@ -56,34 +56,37 @@ def long_poll(run: Run) -> Verdict:
             is_short = len(answer.records) < request.min_bytes
             if answer.error == NONE and is_short and waited < request.max_wait:
                 return broken(
-                    f"{event.node} answered a consumer after {waited // MS} ms with less than it waits for",
+                    f"{event.node} replied to a consumer's fetch after {waited // MS} ms with fewer than "
+                    "min_bytes, although max_wait had not expired.",
                     event.id,
                     reply.event.id,
-                    expected=f"{request.min_bytes} bytes, or an answer after {request.max_wait // MS} ms",
+                    expected=f"{request.min_bytes} bytes, or a reply after {request.max_wait // MS} ms",
                     got=f"{len(answer.records)} bytes",
                 )
         if _was_disturbed(found, event.node, event.time, ended):
             continue
         if ended > due + PROMPT:
             return broken(
-                f"{event.node} let a consumer wait for {(ended - event.time) // MS} ms",
+                f"{event.node} left a consumer's fetch without a reply for {(ended - event.time) // MS} "
+                "ms, which is longer than its max_wait.",
                 event.id,
                 *([reply.event.id] if reply else []),
-                expected=f"an answer within {request.max_wait // MS} ms, and {PROMPT // MS} more",
-                got="later" if reply else "none",
+                expected=f"a reply within {request.max_wait // MS} ms, plus a tolerance of {PROMPT // MS} ms",
+                got="a later reply" if reply else "no reply",
             )
         for done, end in acks:
             since = max(done.event.time, event.time)
             is_for_it = done.life == life and end > request.offset and request.min_bytes <= 1
             if is_for_it and since + PROMPT < ended and done.event.time < due:
                 return broken(
-                    f"{event.node} had offset {request.offset} committed, and let a consumer "
-                    f"that had asked for it wait for {(ended - since) // MS} ms more",
+                    f"{event.node} kept a consumer's fetch at offset {request.offset} waiting for "
+                    f"{(ended - since) // MS} ms, although the record at that offset was already "
+                    "committed.",
                     event.id,
                     done.event.id,
                     *([reply.event.id] if reply else []),
-                    expected=f"an answer within {PROMPT // MS} ms",
-                    got="later" if reply else "none",
+                    expected=f"a reply within {PROMPT // MS} ms",
+                    got="a later reply" if reply else "no reply",
                 )
     return kept()
 
@@ -101,11 +104,12 @@ def producers_wait(run: Run) -> Verdict:
             continue
         if ended > last + request.timeout + PROMPT:
             return broken(
-                f"{event.node} let a producer wait for {(ended - event.time) // MS} ms",
+                f"{event.node} left a produce request without a reply for {(ended - event.time) // MS} "
+                "ms, which is longer than its timeout.",
                 event.id,
                 *([reply.event.id] if reply else []),
-                expected=f"an answer within {request.timeout // MS} ms, and {PROMPT // MS} more",
-                got="later" if reply else "none",
+                expected=f"a reply within {request.timeout // MS} ms, plus a tolerance of {PROMPT // MS} ms",
+                got="a later reply" if reply else "no reply",
             )
         if reply is None or reply.answer.base_offset < 0:
             continue
@@ -113,12 +117,12 @@ def producers_wait(run: Run) -> Verdict:
         since = _could_be_committed(run, found, life, event.id, end)
         if since is not None and ended > since + PROMPT:
             return broken(
-                f"all replicas in sync had the batch at {reply.answer.base_offset}, and its producer "
-                f"waited for {(ended - since) // MS} ms more",
+                f"{event.node} did not reply to the producer until {(ended - since) // MS} ms after all "
+                f"in-sync replicas had the batch at offset {reply.answer.base_offset}.",
                 event.id,
                 reply.event.id,
-                expected=f"an answer within {PROMPT // MS} ms",
-                got=reply.answer.error or "later",
+                expected=f"a reply within {PROMPT // MS} ms",
+                got=reply.answer.error or "a later reply",
             )
     return kept()
 

@@ -36,12 +36,18 @@ def each_in_its_time(solution: Solution) -> None:
     broker.leads("b1", 0, "b1")
     late, soon = broker.poll("late", 0, 600 * MS), broker.poll("soon", 0, 200 * MS)
     broker.wait(200 * MS + PROMPT)
-    why = "two consumers wait, one for 600 ms and one for 200 ms. 350 ms have passed"
-    broker.require(broker.answer(soon) is not None, why, "the second one is answered", "it is not")
-    broker.require(broker.answer(late) is None, why, "the first one still waits", "it is answered")
+    why = (
+        "Two consumers fetched from an empty log, the first with max_wait=600 ms and the second with "
+        "max_wait=200 ms. After 350 ms, b1 must have replied to the second one only."
+    )
+    broker.require(broker.answer(soon) is not None, why, "a reply to the second fetch", "no reply")
+    broker.require(broker.answer(late) is None, why, "no reply to the first fetch yet", "a reply")
     broker.wait(250 * MS + PROMPT)
-    why = "a consumer waits for 600 ms, and another one had waited for 200 ms"
-    broker.require(broker.answer(late) is not None, why, "an answer after 600 ms", "none")
+    why = (
+        "b1 did not reply to a fetch when its max_wait of 600 ms expired. Another fetch had timed out "
+        "earlier, after 200 ms."
+    )
+    broker.require(broker.answer(late) is not None, why, "a reply after 600 ms", "none")
 
 
 def nothing_is_enough(solution: Solution) -> None:
@@ -49,10 +55,10 @@ def nothing_is_enough(solution: Solution) -> None:
     broker = Broker(solution, min_insync=1, lag_time=NEVER)
     broker.leads("b1", 0, "b1")
     request = Fetch(77, PARTITION, 0, min_bytes=0, max_wait=600 * MS)
-    broker.hears("a consumer fetches, with min_bytes 0 and max_wait 600 ms", request, "consumer")
+    broker.hears("a consumer fetches with min_bytes=0 and max_wait=600 ms", request, "consumer")
     broker.wait(PROMPT)
-    why = "the log is empty, and that is enough for min_bytes of 0"
-    broker.require(broker.answer(77) is not None, why, "an empty answer, at once", "none")
+    why = "b1 kept a fetch with min_bytes=0 waiting, although an empty reply satisfies it."
+    broker.require(broker.answer(77) is not None, why, "an immediate, empty reply", "none")
 
 
 def one_waits_twice(solution: Solution) -> None:
@@ -64,8 +70,11 @@ def one_waits_twice(solution: Solution) -> None:
     broker.wait(PROMPT)
     for number, request in enumerate(waiting, 1):
         answer = broker.answer(request)
-        got = "no answer" if answer is None else answer.error or "no record"
-        why = f"three fetches wait, two of them of one consumer, and a record is committed: fetch {number}"
+        got = "no reply" if answer is None else answer.error or "no record"
+        why = (
+            "A record was committed while three fetches were waiting, two of them from the same consumer, "
+            f"but fetch {number} did not receive it."
+        )
         broker.require(answer is not None and answer.records, why, "the record", got)
 
 
@@ -75,12 +84,20 @@ def each_has_its_own_time(solution: Solution) -> None:
     broker.leads("b1", 0, "b1", "b2")
     patient, hasty = broker.produce(ALL, 800 * MS), broker.produce(ALL, 100 * MS)
     broker.wait(100 * MS + PROMPT)
-    broker.ends(hasty, REQUEST_TIMED_OUT, "b2 has not fetched it in 100 ms")
+    broker.ends(
+        hasty, REQUEST_TIMED_OUT, "its timeout of 100 ms expired before b2 fetched the batch"
+    )
     early = broker.answer(patient)
-    broker.require(early is None, "a producer would wait for 800 ms", "no answer yet", early)
+    broker.require(
+        early is None,
+        "b1 replied to a produce request before its batch was committed or its 800 ms timeout had expired. "
+        "Only another request had timed out.",
+        "no reply yet",
+        early,
+    )
     broker.fetch("b2", 2, 0, 0)
     broker.wait(PROMPT)
-    broker.ends(patient, NONE, "b2 has it, and its time is not up")
+    broker.ends(patient, NONE, "the whole ISR replicated the batch before the timeout")
 
 
 def no_answer_is_wanted(solution: Solution) -> None:
@@ -89,10 +106,16 @@ def no_answer_is_wanted(solution: Solution) -> None:
     broker.leads("b1", 0, "b1")
     blob = codec.seal(codec.batch_of(["a"], [], 1))
     request = Produce(77, PARTITION, 0, blob[:-1] + bytes([blob[-1] ^ 1]), 400 * MS)
-    broker.hears("Produce 77, acks 0, damaged", request, "client")
+    broker.hears("Produce 77 with acks=0 and a corrupt batch", request, "client")
     broker.wait(PROMPT)
     answer = broker.answer(77)
-    broker.require(answer is None, "acks 0 was answered", "never an answer", answer)
+    broker.require(
+        answer is None,
+        "b1 replied to a produce request with acks=0. Such a request must get no reply, even if its batch is "
+        "corrupt.",
+        "no reply",
+        answer,
+    )
 
 
 def times_of_the_committed(solution: Solution) -> None:
@@ -100,7 +123,10 @@ def times_of_the_committed(solution: Solution) -> None:
     broker = Broker(solution, min_insync=1, lag_time=NEVER)
     broker.leads("b1", 0, "b1", "b2")
     broker.produce(1)
-    for story, offset in (("b2 lacks it", -1), ("b2 has it", 0)):
+    for story, offset in (
+        ("is not committed, because b2 has not replicated it", -1),
+        ("is committed, because b2 has replicated it", 0),
+    ):
         if offset == 0:
             broker.fetch("b2", 1, 0, 0)
         broker.wait(PROMPT)
@@ -108,8 +134,11 @@ def times_of_the_committed(solution: Solution) -> None:
         broker.hears("ListOffsets", ListOffsets(78, PARTITION, 0), "consumer")
         broker.wait(PROMPT)
         found = [m.offset for m in broker.said(ListedOffset)]
-        why = f"a consumer asks for the first record. There is one, and {story}"
-        broker.require(found == [offset], why, f"offset {offset}", found or "no answer")
+        why = (
+            "b1 did not reply correctly to a consumer's ListOffsets for the first record. The log's only "
+            f"record {story}."
+        )
+        broker.require(found == [offset], why, f"offset {offset}", found or "no reply")
 
 
 # -- part 2C -------------------------------------------------------------------------------------------------------
@@ -127,7 +156,8 @@ def after_a_restart(solution: Solution) -> None:
     view = broker.view()
     broker.require(
         view.end != 1 or view.high_watermark == 0,
-        "b1 has restarted, and calls a record committed that b2, which is in sync, never had",
+        "After restarting, b1 advanced its high watermark past a record that b2, an in-sync replica, "
+        "never replicated.",
         "high watermark 0",
         view.high_watermark,
     )
@@ -140,13 +170,14 @@ def told_that_it_is_over(solution: Solution) -> None:
     waits = broker.produce(ALL, 300 * MS), broker.poll("consumer", 0, 300 * MS)
     broker.leads("b2", 1, "b1", "b2")
     broker.wait(300 * MS + PROMPT)
-    for request, who in zip(waits, ("a producer", "a consumer"), strict=True):
+    for request, who in zip(waits, ("a produce request", "a consumer's fetch"), strict=True):
         answer = broker.answer(request)
-        got = "no answer" if answer is None else answer.error or "no error"
+        got = "no reply" if answer is None else answer.error or "no error"
         broker.require(
             answer is not None and answer.error != NONE,
-            f"{who} waited at b1 for 300 ms, and b1 leads no more",
-            "an error, when its time is up at the latest",
+            f"b1 lost its leadership while {who} was waiting, but did not reply with an error within the "
+            "request's 300 ms timeout.",
+            "an error, no later than the timeout",
             got,
         )
 
@@ -160,8 +191,8 @@ def only_leaders_answer(solution: Solution) -> None:
     broker.hears("ListOffsets", ListOffsets(78, PARTITION, 0), "consumer")
     broker.wait(PROMPT)
     errors = [m.error for m in broker.said(ListedOffset)]
-    why = "b1 does not lead, and a consumer asks it for the first record"
-    broker.require(errors == [NOT_LEADER], why, NOT_LEADER, errors or "no answer")
+    why = "b1 is a follower, but it did not reject a consumer's ListOffsets request."
+    broker.require(errors == [NOT_LEADER], why, NOT_LEADER, errors or "no reply")
 
 
 def _follows(solution: Solution) -> tuple[Broker, OffsetForEpoch | Fetch]:
@@ -172,7 +203,12 @@ def _follows(solution: Solution) -> tuple[Broker, OffsetForEpoch | Fetch]:
     broker.produce(1)
     broker.leads("b2", 1, "b1", "b2")
     asked = broker.said(OffsetForEpoch, Fetch)
-    broker.require(asked, "b1 has a new leader, and asks it nothing", "a question", "none")
+    broker.require(
+        asked,
+        "b1 became a follower of b2, but sent it no request.",
+        "OffsetForEpoch or Fetch",
+        "none",
+    )
     return broker, asked[-1]
 
 
@@ -184,10 +220,10 @@ def a_refusal_cuts_nothing(solution: Solution) -> None:
         if isinstance(asked, OffsetForEpoch)
         else Fetched(asked.id, PARTITION, NOT_LEADER)
     )
-    broker.hears("b2 answers that it does not lead", refusal, "b2")
+    broker.hears("b2 replies NOT_LEADER_OR_FOLLOWER", refusal, "b2")
     end = broker.view().end
-    why = "b1 asked where to cut its log, was refused an answer, and cut it"
-    broker.require(end == 2, why, "end 2", f"end {end}")
+    why = "b1 truncated its log after an error reply, which contains no truncation offset."
+    broker.require(end == 2, why, "log end offset 2", f"log end offset {end}")
 
 
 def an_old_place_to_cut(solution: Solution) -> None:
@@ -197,10 +233,13 @@ def an_old_place_to_cut(solution: Solution) -> None:
         return  # it fetches at once: another exam's story
     broker.leads("b1", 2, "b1", "b2")
     answer = EpochOffset(asked.id, PARTITION, NONE, 0, 1)
-    broker.hears("b2 answers: epoch 0 ends at 1", answer, "b2")
+    broker.hears("b2 replies that epoch 0 ends at offset 1", answer, "b2")
     end = broker.view().end
-    why = "b1 leads, and cuts its log where the leader before it says"
-    broker.require(end == 2, why, "end 2", f"end {end}")
+    why = (
+        "b1 had become the leader, but it truncated its log when a late reply from the previous leader "
+        "arrived."
+    )
+    broker.require(end == 2, why, "log end offset 2", f"log end offset {end}")
 
 
 def an_answer_to_another_life(solution: Solution) -> None:
@@ -214,10 +253,14 @@ def an_answer_to_another_life(solution: Solution) -> None:
         if isinstance(asked, OffsetForEpoch)
         else Fetched(asked.id, PARTITION, leader_epoch=1, diverging=EpochEnd(0, 1))
     )
-    broker.hears("b2's answer to b1's former life: epoch 0 ends at 1", answer, "b2")
+    broker.hears(
+        "b2's reply to a request from before the restart arrives: epoch 0 ends at offset 1",
+        answer,
+        "b2",
+    )
     end = broker.view().end
-    why = "b1 takes an answer to a question of its former life for one to a question of this one"
-    broker.require(end == 2, why, "end 2", f"end {end}")
+    why = "b1 truncated its log in response to a late reply to a request that it had sent before it restarted."
+    broker.require(end == 2, why, "log end offset 2", f"log end offset {end}")
 
 
 def further_than_the_new_leader_knows(solution: Solution) -> None:
@@ -230,12 +273,12 @@ def further_than_the_new_leader_knows(solution: Solution) -> None:
     asked = broker.poll("consumer", 2, 200 * MS)
     broker.wait(200 * MS + PROMPT)
     answer = broker.answer(asked)
-    got = "no answer" if answer is None else answer.error or "no error"
+    got = "no reply" if answer is None else answer.error or "no error"
     broker.require(
         got != OFFSET_OUT_OF_RANGE,
-        "a consumer goes on at offset 2, which a new leader has, and does not yet know to be committed: it "
-        "is told that there is no such offset, and loses its place",
-        "nothing yet, and no error",
+        "The new leader rejected a consumer's fetch at offset 2 as out of range, so the consumer would "
+        "lose its position. The offset is above the leader's high watermark but within its log.",
+        "an empty reply without an error",
         got,
     )
 
@@ -247,16 +290,20 @@ def still_committed(solution: Solution) -> None:
     broker.produce(1)
     broker.fetch("b2", 1, 0)
     broker.wait(PROMPT)
-    why = "b2, the other one in the ISR, has what b1 has"
+    why = (
+        "A consumer's fetch at offset 0 did not return a record that the whole ISR has replicated."
+    )
     for epoch in (0, 1):
         broker.leads("b1", epoch, "b1", "b2")
         asked = broker.poll("consumer", 0, 100 * MS)
         broker.wait(PROMPT)
         answer = broker.answer(asked)
-        got = "no answer" if answer is None else answer.error or f"{len(answer.records)} bytes"
+        got = "no reply" if answer is None else answer.error or f"{len(answer.records)} bytes"
         is_read = answer is not None and answer.records
-        broker.require(is_read, f"{why}; a consumer reads from the beginning", "the record", got)
-        why += "; b1 leads again, and has heard nobody since"
+        broker.require(is_read, why, "the record", got)
+        why += (
+            " b1 had been reelected, but records that it knew to be committed must stay committed."
+        )
 
 
 # -- part 2E -------------------------------------------------------------------------------------------------------
@@ -269,18 +316,19 @@ def news_of_another_epoch(solution: Solution) -> None:
     broker.fetch("b2", 0, 0)
     broker.wait(100 * MS)
     asked = [m.id for m in broker.said(AlterPartition)]
-    why = "b2 has all that b1 has, and is not asked for"
+    why = "b1 did not ask the controller to add b2 to the ISR, although b2 has caught up."
     broker.require(asked, why, "AlterPartition", "nothing")
     broker.effects.clear()
     state = PartitionState(PARTITION, ("b1", "b2", "b3"), "b2", 1, ("b1", "b2"), broker.version + 1)
     answer = PartitionAltered(asked[-1], state)
-    broker.hears("the answer: b2 leads, in epoch 1", answer, "controller")
+    broker.hears("PartitionAltered arrives: b2 is the leader in epoch 1", answer, "controller")
     broker.leads("b2", 1, "b1", "b2")
     broker.wait(200 * MS)
     broker.require(
         broker.said(Fetch, OffsetForEpoch),
-        "b1 was told twice that b2 leads, and does not begin to follow it",
-        "a question to b2",
+        "b1 did not start following b2 after both a PartitionAltered and a LeaderAndIsr had named b2 as "
+        "the leader.",
+        "a Fetch or OffsetForEpoch to b2",
         "none in 200 ms",
     )
 
@@ -289,11 +337,20 @@ def an_answer_to_a_former_life(solution: Solution) -> None:
     """b1 has just started, and knows no partition. The answer to a question of its last life comes first."""
     broker = Broker(solution, min_insync=1, lag_time=NEVER)
     state = PartitionState(PARTITION, ("b1", "b2", "b3"), "b1", 0, ("b1",), broker.version)
-    broker.hears("an answer to its last life", PartitionAltered(77, state), "controller")
+    broker.hears(
+        "a PartitionAltered for a request from before b1's restart arrives",
+        PartitionAltered(77, state),
+        "controller",
+    )
     broker.leads("b2", 1, "b1", "b2")
     broker.wait(200 * MS)
-    why = "b1 was told that b2 leads, and does not begin to follow it"
-    broker.require(broker.said(Fetch, OffsetForEpoch), why, "a question to b2", "none in 200 ms")
+    why = (
+        "b1 did not start following b2 after a LeaderAndIsr had named b2 as the leader. A stale "
+        "PartitionAltered had arrived first."
+    )
+    broker.require(
+        broker.said(Fetch, OffsetForEpoch), why, "a Fetch or OffsetForEpoch to b2", "none in 200 ms"
+    )
 
 
 def the_last_follower_leaves(solution: Solution) -> None:
@@ -304,7 +361,7 @@ def the_last_follower_leaves(solution: Solution) -> None:
     broker.leads("b1", 0, "b1")
     broker.wait(1_500 * MS)
     mark = broker.view().high_watermark
-    why = "b1 alone is in sync, min_insync is 1, and its record is not committed"
+    why = "b1 did not commit its record after the ISR shrank to b1 alone, although min_insync is 1."
     broker.require(mark == 1, why, "high watermark 1", mark)
 
 
@@ -319,9 +376,14 @@ def an_answer_that_says_nothing(solution: Solution) -> None:
         return  # another exam's story
     state = PartitionState(PARTITION, ("b1", "b2", "b3"), "b1", 0, ("b1",), broker.version)
     answer = PartitionAltered(asked[-1], state)
-    broker.hears("the answer: the state that b1 knows", answer, "controller")
+    broker.hears(
+        "PartitionAltered arrives with the state that b1 already has", answer, "controller"
+    )
     broker.produce(ALL)
     broker.wait(PROMPT)
     mark = broker.view().high_watermark
-    why = "b1's request for b2 may still be granted, and b1 commits a record without b2"
+    why = (
+        "b1 committed a record that b2 has not replicated, although b1's request to add b2 to the ISR may "
+        "still be granted."
+    )
     broker.require(mark == 0, why, "high watermark 0", mark)

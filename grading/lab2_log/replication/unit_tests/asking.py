@@ -60,13 +60,13 @@ class Broker(Bench):
         self.steps.append(step)
         for effect in effects:
             if isinstance(effect, Stopped):
-                self.require(False, f"{self.address} stopped itself: {effect.reason}")
+                self.require(False, f"{self.address} stopped itself: {effect.reason}.")
 
     def leads(self, leader: str, epoch: int, *isr: str) -> None:
         """The controller has decided."""
         self.version += 1
         state = PartitionState(PARTITION, ("b1", "b2", "b3"), leader, epoch, isr, self.version)
-        step = f"{leader} leads in epoch {epoch}, ISR {', '.join(isr)}"
+        step = f"{leader} is the leader in epoch {epoch} with ISR {', '.join(isr)}"
         self.hears(step, LeaderAndIsr(1, state), "controller")
 
     def produce(self, acks: int, timeout: int = 400 * MS) -> int:
@@ -74,7 +74,7 @@ class Broker(Bench):
         self.requests += 1
         blob = codec.seal(codec.batch_of([f"value {self.requests}"], [], self.requests))
         request = Produce(self.requests, PARTITION, acks, blob, timeout)
-        step = f"Produce {self.requests}, acks {'ALL' if acks == ALL else acks}"
+        step = f"Produce {self.requests} with acks={'all' if acks == ALL else acks}"
         self.hears(step, request, "client")
         return self.requests
 
@@ -90,7 +90,7 @@ class Broker(Bench):
             leader_epoch=epoch,
             last_epoch=last_epoch,
         )
-        step = f"{follower} fetches at {offset}, its last epoch is {last_epoch}"
+        step = f"{follower} fetches at offset {offset} with last_epoch={last_epoch}"
         self.hears(step, request, follower)
         return self.requests
 
@@ -98,7 +98,7 @@ class Broker(Bench):
         """A consumer waits for so long until there is something."""
         self.requests += 1
         request = Fetch(self.requests, PARTITION, offset, min_bytes=1, max_wait=max_wait)
-        step = f"{consumer} fetches at {offset}, and waits for {max_wait // MS} ms"
+        step = f"a consumer ({consumer!r}) fetches at offset {offset} with max_wait={max_wait // MS} ms"
         self.hears(step, request, consumer)
         return self.requests
 
@@ -125,9 +125,14 @@ class Broker(Bench):
     def ends(self, request: int, error: str, why: str) -> None:
         """That produce has been answered so."""
         given = self.answer(request)
-        got = "no answer" if given is None else given.error or "no error"
+        got = "no reply" if given is None else given.error or "no error"
         is_so = given is not None and given.error == error
-        self.require(is_so, f"Produce {request}: {why}", error or "no error", got)
+        self.require(
+            is_so,
+            f"Produce request {request} must get {error or 'a successful reply'}, because {why}.",
+            error or "no error",
+            got,
+        )
 
 
 def the_table_of_acks(solution: Solution) -> None:
@@ -136,38 +141,57 @@ def the_table_of_acks(solution: Solution) -> None:
     broker.leads("b1", 0, "b1")
     refused = broker.produce(ALL)
     broker.wait(PROMPT)
-    broker.ends(refused, NOT_ENOUGH_REPLICAS, "the ISR is too small to begin with")
+    broker.ends(refused, NOT_ENOUGH_REPLICAS, "the ISR was smaller than min_insync when it arrived")
     broker.require(
-        broker.view().end == 0, "a batch was refused, and appended", "end 0", broker.view().end
+        broker.view().end == 0,
+        "b1 rejected a batch with NOT_ENOUGH_REPLICAS, but appended it anyway.",
+        "log end offset 0",
+        broker.view().end,
     )
     one = broker.produce(1)
     broker.wait(PROMPT)
-    broker.ends(one, NONE, "the leader has appended it, and who wants 1 wants no more")
+    broker.ends(one, NONE, "acks=1 requires only that the leader append the batch")
     none = broker.produce(0)
     broker.wait(PROMPT)
     broker.require(
-        broker.answer(none) is None, "acks 0 was answered", "no answer", broker.answer(none)
+        broker.answer(none) is None,
+        "b1 replied to a produce request with acks=0, which must get no reply.",
+        "no reply",
+        broker.answer(none),
     )
     end = broker.view().end
     broker.require(
-        end == 2, "acks of 0 and 1 are appended, whoever is in sync", "end 2", f"end {end}"
+        end == 2,
+        "b1 must append one batch with acks=1 and one with acks=0 whatever the size of the ISR, but its "
+        "log ends at the wrong offset.",
+        "log end offset 2",
+        f"log end offset {end}",
     )
     broker.leads("b1", 0, "b1", "b2")
     waits = broker.produce(ALL)
     broker.require(
-        broker.answer(waits) is None, "acks ALL was answered before b2 had it", "no answer"
+        broker.answer(waits) is None,
+        "b1 replied to a produce request with acks=all before b2, an in-sync replica, had replicated the "
+        "batch.",
+        "no reply yet",
     )
     broker.leads("b1", 0, "b1")
     broker.wait(PROMPT)
-    broker.ends(waits, NOT_ENOUGH_REPLICAS_AFTER_APPEND, "the ISR has become too small")
+    broker.ends(
+        waits,
+        NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+        "the ISR shrank below min_insync while it was waiting",
+    )
     broker.leads("b1", 0, "b1", "b2")
     late = broker.produce(ALL, 100 * MS)
     broker.wait(100 * MS + PROMPT)
-    broker.ends(late, REQUEST_TIMED_OUT, "b2 has not fetched it in 100 ms")
+    broker.ends(
+        late, REQUEST_TIMED_OUT, "its timeout of 100 ms expired before b2 fetched the batch"
+    )
     good = broker.produce(ALL)
     broker.fetch("b2", broker.view().end, 0, 0)
     broker.wait(PROMPT)
-    broker.ends(good, NONE, "b2 has it, and two are enough")
+    broker.ends(good, NONE, "both in-sync replicas have the batch and min_insync is 2")
 
 
 def asked_for_is_not_in(solution: Solution) -> None:
@@ -180,8 +204,16 @@ def asked_for_is_not_in(solution: Solution) -> None:
         return  # it has not asked yet
     refused = broker.produce(ALL)
     broker.wait(PROMPT)
-    broker.ends(refused, NOT_ENOUGH_REPLICAS, "b2 was asked for, and nobody has said that it is in")
-    broker.require(broker.view().end == 0, "a batch was refused, and appended", "end 0")
+    broker.ends(
+        refused,
+        NOT_ENOUGH_REPLICAS,
+        "b2 has only been proposed for the ISR and does not yet count toward min_insync",
+    )
+    broker.require(
+        broker.view().end == 0,
+        "b1 rejected a batch with NOT_ENOUGH_REPLICAS, but appended it anyway.",
+        "log end offset 0",
+    )
 
 
 def has_time(solution: Solution) -> None:
@@ -193,7 +225,8 @@ def has_time(solution: Solution) -> None:
     asked = [m.isr for m in broker.said(AlterPartition)]
     broker.require(
         all(len(isr) == 3 for isr in asked),
-        "b1 has led for less than lag_time, and takes out followers that it has not heard yet",
+        "b1 tried to remove followers from the ISR less than lag_time after it became the leader. Each "
+        "follower must get lag_time to send its first fetch.",
         "an ISR of three",
         asked,
     )
@@ -212,9 +245,10 @@ def where_the_epoch_began(solution: Solution) -> None:
         asked = any("b3" in m.isr for m in broker.said(AlterPartition))
         broker.require(
             asked == may_come,
-            f"b1's epoch began at offset 3, and b3 has come to {offset}",
-            "it is asked for" if may_come else "it is not asked for",
-            "it is" if asked else "it is not",
+            f"b1's leader epoch began at offset 3, and b3 has replicated up to offset {offset}. b1 must "
+            "propose b3 for the ISR when it reaches the start of the epoch, and not before.",
+            "an AlterPartition that adds b3" if may_come else "no AlterPartition that adds b3",
+            "an AlterPartition that adds b3" if asked else "none",
         )
 
 
@@ -223,14 +257,19 @@ def answer_of_yesterday(solution: Solution) -> None:
     broker = Broker(solution, "b2", min_insync=1, lag_time=NEVER)
     broker.leads("b1", 0, "b1", "b2")
     asked = broker.said(Fetch)
-    why = "b2 has an empty log and a leader, and does not fetch"
+    why = "b2 became a follower with an empty log, but sent no fetch to its leader."
     broker.require(asked, why, "Fetch", "nothing")
     broker.leads("b2", 1, "b1", "b2")
     blob = codec.place(codec.seal(codec.batch_of(["a"], [], 1)), 0, 0)
     answer = Fetched(asked[0].id, PARTITION, high_watermark=0, leader_epoch=0, records=blob)
-    broker.hears("b1's answer to b2's fetch arrives", answer, "b1")
+    broker.hears("b1's reply to b2's earlier fetch arrives", answer, "b1")
     end = broker.view().end
-    broker.require(end == 0, "b2 leads, and takes records from the leader before it", "end 0", end)
+    broker.require(
+        end == 0,
+        "b2 had become the leader, but it appended records from a late fetch reply of the previous leader.",
+        "log end offset 0",
+        end,
+    )
 
 
 def behind_and_ahead(solution: Solution) -> None:
@@ -241,8 +280,11 @@ def behind_and_ahead(solution: Solution) -> None:
         for asked in (broker.fetch("b2", 0, epoch), broker.ask("b2", epoch, 0)):
             broker.wait(PROMPT)
             answer = broker.answer(asked)
-            got = "no answer" if answer is None else answer.error or "no error"
-            why = f"b1 leads in epoch 2, and is asked by a follower in epoch {epoch}"
+            got = "no reply" if answer is None else answer.error or "no error"
+            why = (
+                f"b1, the leader in epoch 2, did not reject a follower's request from epoch {epoch} with the "
+                "correct error."
+            )
             broker.require(got == error, why, error, got)
 
 
@@ -260,8 +302,8 @@ def keeps_up(solution: Solution) -> None:
         for message in broker.said(AlterPartition):
             broker.require(
                 "b2" in message.isr,
-                "b2 has at each fetch all that there was at the fetch before, 20 ms ago, and falls "
-                "out of the ISR",
+                "b1 tried to remove b2 from the ISR, although b2 is caught up: at each fetch, it had "
+                "every record that b1 had at its previous fetch, 20 ms earlier.",
                 "an ISR with b2",
                 ", ".join(message.isr),
             )
@@ -269,7 +311,7 @@ def keeps_up(solution: Solution) -> None:
 
 def falls_behind(solution: Solution) -> None:
     """A follower that asks again and again for the same is not caught up; nor is one that creeps on, far behind."""
-    for offsets, had in (([0] * 60, "nothing"), ([n // 4 for n in range(60)], "only a part")):
+    for offsets, had in (([0] * 60, "none"), ([n // 4 for n in range(60)], "only some")):
         broker = Broker(solution, min_insync=1)
         broker.leads("b1", 0, "b1", "b2")
         for _ in range(offsets[-1] + 1):
@@ -280,7 +322,8 @@ def falls_behind(solution: Solution) -> None:
         asked = [m.isr for m in broker.said(AlterPartition)]
         broker.require(
             any("b2" not in isr for isr in asked),
-            f"b2 fetches, and has had {had} of what there is for 1.2 s: it is not taken out of the ISR",
+            f"b1 did not try to remove b2 from the ISR, although b2 has had {had} of b1's records for 1.2 "
+            "s. A follower that keeps fetching is not necessarily caught up.",
             "AlterPartition without b2, after lag_time",
             "none",
         )
@@ -291,15 +334,15 @@ def no_further_than_its_end(solution: Solution) -> None:
     broker = Broker(solution, "b2")
     broker.leads("b1", 0, "b1", "b2")
     asked = broker.said(Fetch)
-    why = "b2 has an empty log and a leader, and does not fetch"
+    why = "b2 became a follower with an empty log, but sent no fetch to its leader."
     broker.require(asked, why, "Fetch", "nothing")
     blob = codec.place(codec.seal(codec.batch_of(["a"], [], 1)), 0, 0)
     answer = Fetched(asked[0].id, PARTITION, high_watermark=5, leader_epoch=0, records=blob)
-    broker.hears("b1 answers: offset 0, high watermark 5", answer, "b1")
+    broker.hears("b1 replies with offset 0 and high watermark 5", answer, "b1")
     view = broker.view()
     broker.require(
         view.high_watermark <= view.end,
-        "a follower's high watermark is beyond the end of its log",
+        "Follower b2 set its high watermark beyond its own log end offset.",
         f"at most {view.end}",
         view.high_watermark,
     )
@@ -310,16 +353,19 @@ def no_further_than_it_heard(solution: Solution) -> None:
     broker = Broker(solution, "b2")
     broker.leads("b1", 0, "b1", "b2")
     asked = broker.said(Fetch)
-    why = "b2 has an empty log and a leader, and does not fetch"
+    why = "b2 became a follower with an empty log, but sent no fetch to its leader."
     broker.require(asked, why, "Fetch", "nothing")
     blobs = [codec.place(codec.seal(codec.batch_of([v], [], 1)), n, 0) for n, v in enumerate("ab")]
     answer = Fetched(
         asked[0].id, PARTITION, high_watermark=1, leader_epoch=0, records=b"".join(blobs)
     )
-    broker.hears("b1 answers: offsets 0 and 1, high watermark 1", answer, "b1")
+    broker.hears("b1 replies with offsets 0 and 1 and high watermark 1", answer, "b1")
     mark = broker.view().high_watermark
     broker.require(
-        mark <= 1, "a follower calls committed what its leader does not call so", "at most 1", mark
+        mark <= 1,
+        "Follower b2 set its high watermark above the one in the leader's reply.",
+        "at most 1",
+        mark,
     )
 
 
@@ -328,16 +374,18 @@ def has_what_it_says(solution: Solution) -> None:
     broker = Broker(solution, "b2")
     broker.leads("b1", 0, "b1", "b2")
     asked = broker.said(Fetch)
-    why = "b2 has an empty log and a leader, and does not fetch"
+    why = "b2 became a follower with an empty log, but sent no fetch to its leader."
     broker.require(asked, why, "Fetch", "nothing")
     blobs = [codec.place(codec.seal(codec.batch_of([v], [], 1)), n, 0) for n, v in enumerate("abc")]
     answer = Fetched(
         asked[0].id, PARTITION, high_watermark=0, leader_epoch=0, records=b"".join(blobs)
     )
-    broker.hears("b1 answers: offsets 0 to 2", answer, "b1")
+    broker.hears("b1 replies with offsets 0 to 2", answer, "b1")
     for question in broker.said(OffsetForEpoch):
         broker.hears(
-            "b1 answers: epoch 0 ends at 3", EpochOffset(question.id, PARTITION, NONE, 0, 3), "b1"
+            "b1 replies that epoch 0 ends at offset 3",
+            EpochOffset(question.id, PARTITION, NONE, 0, 3),
+            "b1",
         )
     said = max(fetch.offset for fetch in broker.said(Fetch))
     broker.crash()
@@ -345,8 +393,11 @@ def has_what_it_says(solution: Solution) -> None:
     broker.leads("b1", 0, "b1", "b2")
     broker.wait(PROMPT)
     end = broker.view().end
-    why = f"b2 has fetched at {said}, and what is before that was not on its disk"
-    broker.require(end >= said, why, f"end {said}", f"end {end}")
+    why = (
+        f"b2 fetched at offset {said}, but lost records below that offset in a power failure. A follower must "
+        "sync records before it fetches past them."
+    )
+    broker.require(end >= said, why, f"log end offset {said}", f"log end offset {end}")
 
 
 def only_fetches(solution: Solution) -> None:
@@ -369,18 +420,20 @@ def only_fetches(solution: Solution) -> None:
         asked = broker.fetch("b3", offset, 2, last)
         broker.wait(PROMPT)
         answer = broker.answer(asked)
-        got = "no answer" if answer is None else answer.error or answer.diverging or "records"
+        got = "no reply" if answer is None else answer.error or answer.diverging or "records"
         if parting:
             broker.require(
                 answer is not None and answer.diverging == EpochEnd(0, 3) and not answer.records,
-                "b1's epoch 0 ends at 3, and its next one is 2: b3's log goes on differently",
-                "diverging: epoch 0 ends at 3",
+                f"b3 fetched at offset {offset} with last_epoch={last}, but b1 did not report the "
+                "divergence correctly. In b1's log, epoch 0 ends at offset 3 and the next epoch is 2.",
+                "diverging=EpochEnd(0, 3) and no records",
                 got,
             )
         else:
             broker.require(
                 answer is not None and answer.diverging is None and bool(answer.records),
-                "b3's log is a prefix of b1's",
+                f"b1 did not return records for b3's fetch at offset {offset}, although b3's log is a "
+                "prefix of b1's.",
                 "records",
                 got,
             )

@@ -66,7 +66,8 @@ class Brokers:
             self.resting.discard(name)
             self._hand(name, LeaderAndIsr(1, state), "controller")
         self.check(
-            f"{' and '.join(brokers)} told that {state.leader} leads in {state.leader_epoch}"
+            f"LeaderAndIsr to {' and '.join(brokers)}: {state.leader} is the leader in epoch "
+            f"{state.leader_epoch}"
         )
 
     def write(self, leader: str, value: str, acks: int = 1) -> None:
@@ -74,7 +75,7 @@ class Brokers:
         blob = codec.seal(codec.batch_of([value], [], self.requests))
         self.written[crc_of(blob)] = value
         self._hand(leader, Produce(self.requests, PARTITION, acks, blob), "client")
-        self.check(f"{leader} appends {value}")
+        self.check(f"{leader} appends {value!r}")
 
     def talk(self, one: str, other: str, duration: int = 260 * MS, limit: int = 10_000) -> None:
         """The two can talk for so long, and for so many messages; what they send to others waits."""
@@ -88,16 +89,16 @@ class Brokers:
                     break
                 source, to, message = self.pending.pop(found)
                 self._hand(to, message, source)
-                self.check(f"{to} hears {type(message).__name__} from {source}", is_small=True)
+                self.check(f"{to} receives {type(message).__name__} from {source}", is_small=True)
                 limit -= 1
             for name in (one, other):
                 self._collect(name, self.solos[name].advance(STEP))
-        self.check(f"{one} and {other} talked")
+        self.check(f"{one} and {other} exchange messages")
 
     def lose(self) -> None:
         """What is under way is lost."""
         self.pending.clear()
-        self.steps.append("what is under way is lost")
+        self.steps.append("all messages in flight are lost")
 
     def restart(self, name: str) -> None:
         self.pending = [(a, b, m) for a, b, m in self.pending if name not in (a, b)]
@@ -117,7 +118,7 @@ class Brokers:
     def _collect(self, name: str, effects: list[Any]) -> None:
         for effect in effects:
             if isinstance(effect, Stopped):
-                raise self.wrong(f"{name} stopped itself: {effect.reason}")
+                raise self.wrong(f"{name} stopped itself: {effect.reason}.")
             if isinstance(effect, Sent) and effect.to in NAMES:
                 self.pending.append((name, effect.to, effect.message))
 
@@ -129,7 +130,7 @@ class Brokers:
     def values(self, name: str) -> list[str]:
         """Each batch: its offset, its value, its epoch."""
         return [
-            f"{b.base_offset}: {self.written.get(b.crc, 'something else')} (epoch {b.epoch})"
+            f"offset {b.base_offset}: {self.written.get(b.crc, 'an unknown batch')!r} (epoch {b.epoch})"
             for b in self.view(name).batches
         ]
 
@@ -156,9 +157,10 @@ class Brokers:
                 if missing := [batch for batch in committed if batch not in there]:
                     self.steps = [*before, step]
                     raise self.wrong(
-                        f"{leader} leads in epoch {view.leader_epoch} and calls "
-                        f"{missing[0].partition(' (')[0]} committed; {member} is in the ISR without it",
-                        f"{member} has {missing[0]}",
+                        f"{leader}, the leader in epoch {view.leader_epoch}, has committed a batch "
+                        f"({missing[0].partition(' (')[0]}) that {member}, an in-sync replica, does not "
+                        "have.",
+                        f"in {member}'s log, {missing[0]}",
                         ", ".join(there) or "an empty log",
                     )
 
@@ -168,7 +170,8 @@ class Brokers:
         for name in names[1:]:
             if self.values(name) != first:
                 raise self.wrong(
-                    f"in the end {name} has not the same log as {names[0]}",
+                    f"{name}'s log still differs from {names[0]}'s after the two brokers had time to "
+                    "reconcile and replicate.",
                     ", ".join(first),
                     ", ".join(self.values(name)),
                 )
@@ -209,7 +212,10 @@ def kip_101_restart(solution: Solution) -> None:
         brokers.tell(brokers.elect("b2", "b1", "b2"), "b2", "b1")
         brokers.talk("b1", "b2")
         if is_committed and brokers.values("b2")[:1] != had[:1]:
-            why = "b2 was in sync, restarted, and leads without what was committed"
+            why = (
+                "b2, an in-sync replica, restarted and became the leader, but its log no longer has a "
+                "committed record."
+            )
             raise brokers.wrong(why, ", ".join(had))
         brokers.same("b1", "b2")
 
@@ -424,17 +430,17 @@ def many_epochs(solution: Solution) -> None:
 
 
 STORIES = {
-    "KIP-101: committed, and not known to be": kip_101,
-    "KIP-101: restarted, and elected": kip_101_restart,
-    "KIP-101: two records at one offset": kip_101_divergence,
+    "KIP-101: a follower's high watermark is out of date": kip_101,
+    "KIP-101: a follower restarts and is elected": kip_101_restart,
+    "KIP-101: two leaders append at the same offset": kip_101_divergence,
     "KIP-279: an epoch that the leader never had": kip_279,
-    "KIP-279: several rounds": kip_279_rounds,
-    "KIP-320: two epochs behind": kip_320,
-    "KIP-320: cut by a former leader": kip_320_stale_truncation,
-    "the first try at KIP-320": first_try,
-    "KAFKA-6857: an epoch before all that there are": unknown_epoch,
-    "KAFKA-15510: a fetch that brings nothing": empty_fetch,
+    "KIP-279: reconciling takes several rounds": kip_279_rounds,
+    "KIP-320: a follower is two epochs behind": kip_320,
+    "KIP-320: a former leader causes a truncation": kip_320_stale_truncation,
+    "KIP-320: a diverged follower fetches at a valid offset": first_try,
+    "KAFKA-6857: an epoch older than any in the leader's log": unknown_epoch,
+    "KAFKA-15510: an empty fetch reply": empty_fetch,
     "KAFKA-10706: epochs without records": empty_epochs,
-    "what was known in a former epoch": former_progress,
-    "a dozen epochs in one cut": many_epochs,
+    "a reelected leader discards its followers' old progress": former_progress,
+    "one truncation removes a dozen epochs": many_epochs,
 }

@@ -98,7 +98,7 @@ class Client(Node):
 
     def on_poll(self, op: Poll, ticket: Ticket) -> None:
         if any(isinstance(other.operation, Poll) for other in self.asking.values()):
-            self.finish(ticket, Fail("a poll is under way"))
+            self.finish(ticket, Fail("another poll is in flight"))
             return
         self.ask(Asking(ticket, op, self.position))
 

@@ -32,8 +32,8 @@ from labs.lab2_log.brokers import (
 PARTITION = "orders-0"
 
 _LEFT = {
-    "nothing": "what is not synced is lost",
-    "torn": "what is written last is torn",
+    "nothing": "unsynced writes are lost",
+    "torn": "the last unsynced write is torn",
     "some": "each unsynced write is kept, lost or torn",
 }
 
@@ -57,13 +57,13 @@ class CheckedStorage:
         self.steps.append(what)
         for effect in effects:
             if isinstance(effect, Stopped):
-                reason = f"the broker stopped itself: {effect.reason}"
+                reason = f"The broker stopped itself: {effect.reason}."
                 raise Wrong(reason, code="LOG-S3", steps=self.steps)
             if isinstance(effect, Sent):
                 answers.append(effect.message)
                 answer: Any = effect.message
                 if isinstance(answer, Produced) and answer.error == NONE:
-                    self.steps[-1] += f" (at {answer.base_offset})"
+                    self.steps[-1] += f" (at offset {answer.base_offset})"
                 try:
                     self.oracle.answered(effect.to, answer, self.solo.time)
                 except Wrong as wrong:
@@ -90,17 +90,17 @@ class CheckedStorage:
             blob[bit // 8] ^= 1 << bit % 8
         self.requests += 1
         count = f"{len(values)} record{'s' if len(values) > 1 else ''}"
-        what = f"produce {count}, acks {'ALL' if acks == ALL else acks}"
-        what += ", damaged" if flip >= 0 else ""
+        what = f"produce {count} with acks={'all' if acks == ALL else acks}"
+        what += " and a flipped bit" if flip >= 0 else ""
         self.ask(what, Produce(self.requests, PARTITION, acks, bytes(blob)))
 
     def fetch(self, offset: int, max_bytes: int = 1000) -> bytes:
         self.requests += 1
         request = Fetch(self.requests, PARTITION, offset, max_bytes)
-        answers = self.ask(f"fetch at {offset}", request)
+        answers = self.ask(f"fetch at offset {offset}", request)
         found = [a for a in answers if isinstance(a, Fetched)]
         if not found:
-            raise Wrong(f"a read at {offset} was not answered", code="LOG-S7")
+            raise Wrong(f"The broker did not reply to a read at offset {offset}.", code="LOG-S7")
         return found[0].records
 
     def read_all(self, start: int = 0, max_bytes: int = 700) -> list[Any]:
@@ -118,14 +118,14 @@ class CheckedStorage:
     def look_up(self, timestamp: int) -> None:
         self.requests += 1
         request = ListOffsets(self.requests, PARTITION, timestamp)
-        self.ask(f"look up time {timestamp}", request)
+        self.ask(f"look up timestamp {timestamp}", request)
 
     def advance(self, duration: int) -> None:
         self.step(f"{duration // MS} ms pass", self.solo.advance(duration))
 
     def crash(self, how: str = "nothing") -> None:
         """The machine loses power: of what was not synced nothing is kept, or some, or each piece by chance."""
-        self.steps.append(f"power fails ({_LEFT[how]})")
+        self.steps.append(f"the power fails ({_LEFT[how]})")
         self.oracle.crash()
         random = self.random
         if how == "nothing":
@@ -145,7 +145,7 @@ class CheckedStorage:
 
     def comes_back(self, keep: Keep) -> bool:
         """Crash, keep of each unsynced write what ``keep`` says, and start; False if the broker refuses to."""
-        self.steps.append("power fails")
+        self.steps.append("the power fails")
         self.oracle.crash()
         self.solo.files.crash(keep, lambda count: count)
         self.solo.timers.clear()
@@ -157,7 +157,7 @@ class CheckedStorage:
             raise
         if any(isinstance(effect, Stopped) for effect in effects):
             return False
-        self.step("start", effects)
+        self.step("the broker starts", effects)
         return True
 
     def kill(self) -> None:
@@ -169,7 +169,7 @@ class CheckedStorage:
 
     def restart(self) -> None:
         """Start the broker again, and look what is left: that is where the next batch goes."""
-        self.step("start", self.solo.start())
+        self.step("the broker starts", self.solo.start())
         self.produce(["back again"], ["back"])
 
     def rot(self, batch: int) -> None:
@@ -179,7 +179,9 @@ class CheckedStorage:
             at = self.solo.files.read(name).find(body)
             if at >= 0:
                 self.oracle.rotten = True
-                self.steps.append(f"a bit rots in the batch at {self.oracle.batches[batch].base}")
+                self.steps.append(
+                    f"a bit flips on disk in the batch at offset {self.oracle.batches[batch].base}"
+                )
                 bit = 8 * (at + self.random.randrange(len(body))) + self.random.randrange(8)
                 self.solo.files.flip(name, bit)
 

@@ -41,7 +41,12 @@ def crc_values(solution: Solution) -> None:
     crc32c = solution.module("checksum").crc32c
     for data, checksum in RFC_3720.items():
         got = crc32c(data)
-        require(got == checksum, f"crc32c({data!r})", f"{checksum:#010x}", f"{got:#010x}")
+        require(
+            got == checksum,
+            f"crc32c({data!r}) returned the wrong checksum.",
+            f"{checksum:#010x}",
+            f"{got:#010x}",
+        )
 
 
 def draw_batch(random: Random) -> Batch:
@@ -73,8 +78,17 @@ def layout(solution: Solution) -> None:
         drawn = draw_batch(random)
         expected = codec.seal(drawn)
         got = batch.seal(drawn)
-        require(got == expected, f"seal({drawn})", expected.hex(" "), got.hex(" "))
-        expect(batch.unseal(expected), drawn, "unseal(seal(batch))")
+        require(
+            got == expected,
+            f"seal() returned bytes that do not follow Kafka's batch format, for {drawn}.",
+            expected.hex(" "),
+            got.hex(" "),
+        )
+        expect(
+            batch.unseal(expected),
+            drawn,
+            "unseal() was given a correctly encoded batch and did not return the original batch.",
+        )
 
 
 def damage(solution: Solution) -> None:
@@ -86,15 +100,16 @@ def damage(solution: Solution) -> None:
             bit = 8 * 16 + random.randrange(8 * (len(blob) - 16))
             flipped = bytearray(blob)
             flipped[bit // 8] ^= 1 << bit % 8
-            _refuses(batch, bytes(flipped), f"bit {bit} of {len(blob)} bytes flipped")
+            _refuses(batch, bytes(flipped), f"bit {bit} of its {len(blob)} bytes was flipped")
         for cut in (random.randrange(len(blob)), len(blob) - 1, 11, 60):
-            _refuses(batch, blob[:cut], f"{cut} of {len(blob)} bytes")
+            _refuses(batch, blob[:cut], f"it was truncated to {cut} of its {len(blob)} bytes")
         base, epoch = random.randrange(1 << 50), random.randrange(1 << 30)
         moved = batch.stamped(blob, base, epoch)
         expected = codec.place(blob, base, epoch)
         require(
             moved == expected,
-            f"stamped(blob, {base}, {epoch}): two fields change, and nothing else",
+            f"stamped(blob, {base}, {epoch}) returned the wrong bytes. It must set the base offset and "
+            "the leader epoch, and change nothing else.",
             expected[:21].hex(" "),
             moved[:21].hex(" "),
         )
@@ -107,7 +122,7 @@ def _refuses(batch: Any, blob: bytes, what: str) -> None:
         if type(refusal).__name__ == Corrupt.__name__:
             return
         raise
-    raise Wrong(f"unseal took a damaged batch: {what}", "Corrupt", "a batch")
+    raise Wrong(f"unseal() accepted a batch although {what}.", "Corrupt", "a batch")
 
 
 # -- laws -------------------------------------------------------------------------------------------------------------
@@ -166,8 +181,8 @@ def retention_works(solution: Solution) -> None:
     left = sum(len(k.blob) for k in storage.oracle.batches if k.base >= storage.oracle.start)
     require(
         left <= 1200 + 2 * 400 + 200,
-        f"with retention_bytes=1200 and segments of 400, {left} bytes are kept",
-        "at most 2200",
+        f"With retention_bytes=1200 and segment_bytes=400, retention kept {left} bytes, which is too many.",
+        "at most 2200 bytes",
         left,
     )
     storage.advance(5 * SECOND)
@@ -175,8 +190,9 @@ def retention_works(solution: Solution) -> None:
     holders = [path for path in disk.files() if b"value 0x" in disk.read(path)]
     require(
         not holders,
-        "the log begins behind its first record, which still takes room",
-        "its file is deleted",
+        "Retention removed the first record from the log, but a file that contains it was still on disk "
+        "5 s later.",
+        "no file with that record",
         holders,
     )
     storage = CheckedStorage(solution, LogConfig(segment_bytes=400, retention_time=500 * MS), 1)
@@ -184,20 +200,27 @@ def retention_works(solution: Solution) -> None:
         storage.produce([f"value {n}" + "x" * 60])
     storage.advance(2 * SECOND)
     storage.fetch(storage.oracle.end)
-    require(storage.oracle.start > 0, "all is older than retention_time, and nothing goes")
-    require(storage.read_all(), "the active segment went with the old ones", "some records")
+    require(
+        storage.oracle.start > 0,
+        "Retention deleted no segment, although every record is older than retention_time.",
+    )
+    require(
+        storage.read_all(),
+        "Retention deleted the active segment along with the old segments.",
+        "some records",
+    )
 
 
 def one_reason_is_enough(solution: Solution) -> None:
     """Segments go because they are too many, or because they are old; also in a log that is cleaned."""
     for why, config in {
-        "with retention_bytes=1200, and a retention_time of an hour": LogConfig(
+        "With retention_bytes=1200 and a retention_time of one hour": LogConfig(
             segment_bytes=400, retention_bytes=1200, retention_time=3600 * SECOND
         ),
-        "with retention_time=500 ms, and retention_bytes of a megabyte": LogConfig(
+        "With retention_time=500 ms and a retention_bytes of one megabyte": LogConfig(
             segment_bytes=400, retention_bytes=1_000_000, retention_time=500 * MS
         ),
-        "with retention_bytes=1200, in a log that is cleaned": LogConfig(
+        "With retention_bytes=1200 in a compacted log": LogConfig(
             segment_bytes=400, retention_bytes=1200, compact=True
         ),
     }.items():
@@ -206,7 +229,10 @@ def one_reason_is_enough(solution: Solution) -> None:
             storage.produce([f"value {n}" + "x" * 60], [f"k{n}"])
         storage.advance(1 * SECOND)
         storage.fetch(storage.oracle.end)
-        require(storage.oracle.start > 0, f"{why}, nothing goes")
+        require(
+            storage.oracle.start > 0,
+            f"{why}, retention deleted no segment, although the log exceeds a limit.",
+        )
 
 
 def cleaned_bytes_do_not_count(solution: Solution) -> None:
@@ -222,7 +248,8 @@ def cleaned_bytes_do_not_count(solution: Solution) -> None:
             return
         require(
             any(record.key == b"first" for record in storage.read_all()),
-            f"with retention_bytes=6000, a segment went when cleaning had left {there} bytes of values",
+            "With retention_bytes=6000, retention deleted a segment although compaction had left only "
+            f"{there} bytes of values.",
             steps=storage.steps,
         )
 
@@ -246,7 +273,8 @@ def small_and_old(solution: Solution) -> None:
     storage.fetch(storage.oracle.end)
     require(
         storage.oracle.start > 0,
-        "with segment_age=200 ms and retention_time=500 ms, records of 2 s ago are kept",
+        "With segment_age=200 ms and retention_time=500 ms, 2-second-old records were not deleted. An "
+        "old active segment must be rolled so that retention can delete it.",
     )
 
 
@@ -261,8 +289,9 @@ def no_more_than_promised(solution: Solution) -> None:
         left = sum(len(k.blob) for k in storage.oracle.batches if k.base >= storage.oracle.start)
         require(
             left < 690 + 500,
-            f"with retention_bytes=690 and segments of 500, {left} bytes are kept",
-            "less than 1190: one segment more than has to be kept",
+            f"With retention_bytes=690 and segment_bytes=500, retention kept {left} bytes, which is too "
+            "many.",
+            "fewer than 1190 bytes (retention_bytes plus one segment)",
             left,
         )
 
@@ -278,7 +307,8 @@ def old_records_in_new_files(solution: Solution) -> None:
     storage.fetch(storage.oracle.end)
     require(
         storage.oracle.start > 0,
-        "records of 20 s ago, written a moment ago, are kept: they are older than retention_time",
+        "With retention_time=500 ms, newly appended records with 20-second-old timestamps were not "
+        "deleted. A segment's age depends on its records' timestamps, not on when it was written.",
     )
 
 
@@ -303,7 +333,8 @@ def old_though_restarted(solution: Solution) -> None:
     storage.fetch(storage.oracle.end)
     require(
         storage.oracle.start > 0,
-        "with segment_age=400 ms, retention_time=500 ms and a restart every 200 ms, records of 2 s ago are kept",
+        "With segment_age=400 ms, retention_time=500 ms and a restart every 200 ms, 2-second-old records "
+        "were not deleted. A restart must not reset a segment's age.",
     )
     config = LogConfig(segment_bytes=700, index_interval=100, retention_time=5 * SECOND)
     storage = CheckedStorage(solution, config, 1)
@@ -336,7 +367,11 @@ def compaction_works(solution: Solution) -> None:
     records = storage.read_all()
     tail = storage.oracle.end - 12  # about what fits into two segments
     keys = [r.key for r in records if r.offset < tail]
-    require(len(keys) == len(set(keys)), "an old value of a key is still there", got=keys)
+    require(
+        len(keys) == len(set(keys)),
+        "Compaction left more than one record with the same key in the closed segments.",
+        got=keys,
+    )
 
 
 def without_a_key(solution: Solution) -> None:
@@ -364,7 +399,7 @@ def early_tombstones(solution: Solution) -> None:
     records = storage.read_all()
     require(
         any(r.key == b"k" and r.value is None for r in records),
-        "a tombstone went before its retention was over",
+        "Compaction removed a tombstone that was younger than delete_retention.",
     )
 
 
@@ -400,11 +435,14 @@ def deleted_for_good(solution: Solution) -> None:
         disk.syncs = syncs
         storage.advance(150 * MS)
         disk.syncs = math.inf
-        storage.steps.append(f"the disk has done {syncs} of the syncs of that time")
+        storage.steps.append(f"only the first {syncs} syncs of that period take effect")
         storage.crash()
         if not any(r.key == b"k" and r.value is None for r in storage.read_all()):
             back = [r.value for r in storage.read_all() if r.key == b"k"]
-            why = "a key was deleted; its tombstone is gone, and its old value is still there"
+            why = (
+                "A deleted key reappeared after a power failure during compaction: its tombstone is gone, "
+                "but its old value is still in the log."
+            )
             require(not back, why, "no record of the key", back, steps=storage.steps)
 
 
@@ -440,7 +478,9 @@ def _watched(solution: Solution, config: LogConfig) -> tuple[CheckedStorage, Wat
 def _back_to(storage: CheckedStorage, left: Files) -> None:
     vars(storage.solo.files).update(vars(left))
     storage.solo.timers.clear()
-    storage.steps[-1] = "time passes, until files have come or gone, and a sync is about to begin"
+    storage.steps[-1] = (
+        "time passes until files have been created, renamed or deleted and a sync is about to start"
+    )
 
 
 def gone_twice(solution: Solution) -> None:
@@ -455,7 +495,7 @@ def gone_twice(solution: Solution) -> None:
         return
     _back_to(storage, disk.left[0])
     storage.oracle.kill()
-    storage.step("the process is killed, and starts", storage.solo.start())
+    storage.step("the process is killed and restarts", storage.solo.start())
     storage.fetch(storage.oracle.end)
     storage.crash()
     storage.fetch(storage.oracle.end)
@@ -472,7 +512,9 @@ def half_renamed(solution: Solution) -> None:
         if moment >= len(disk.left):
             return
         _back_to(storage, disk.left[moment])
-        storage.steps.append(f"power fails (at most {names} unsynced changes of names are kept)")
+        storage.steps.append(
+            f"the power fails (at most {names} unsynced directory changes survive)"
+        )
         storage.oracle.crash()
         storage.solo.files.crash(lambda size, last: size, partial(min, names))
         storage.restart()
@@ -502,7 +544,10 @@ def empty_values(solution: Solution) -> None:
         storage.produce([f"value {n}" + "x" * 60], [f"z{n}"])
     storage.advance(500 * MS)
     kept = [r for r in storage.read_all() if r.key == b"k"]
-    require(kept, "the newest value of a key is empty, and went as a tombstone goes")
+    require(
+        kept,
+        "Compaction removed a key's newest record, whose value is empty. An empty value is not a tombstone.",
+    )
 
 
 def cleaned_at_its_end(solution: Solution) -> None:
@@ -530,7 +575,8 @@ def rot(solution: Solution) -> None:
         for batch in storage.oracle.batches[12:]:
             require(
                 storage.fetch(batch.base),
-                f"one bit rotted before offset 9, and nothing is left at {batch.base}",
+                "After a bit flipped on disk below offset 9, a read of the intact batch at offset "
+                f"{batch.base} returned nothing.",
                 code="LOG-S3",
             )
         for batch in storage.oracle.batches[:12]:
@@ -557,8 +603,9 @@ def rot_where_it_grows(solution: Solution) -> None:
                 found = b""
             require(
                 found,
-                f"one bit rotted before offset 5, and the batch at {batch.base} is gone",
-                "all that was promised; or a broker that does not start (DamagedFile)",
+                "After a bit flipped on disk below offset 5 and the broker restarted, the intact, "
+                f"durable batch at offset {batch.base} was lost.",
+                "all durable batches, or DamagedFile at startup",
                 code="LOG-S3",
             )
 
@@ -594,7 +641,7 @@ def torn_beside_the_batches(solution: Solution) -> None:
         for n in range(2):
             storage.produce([f"value {n}"], acks=1)
         has_started = storage.comes_back(_small_ones_torn(kept))
-        why = "the power has failed, no bit has rotted, and the broker refuses to start"
+        why = "The broker refused to start after a power failure, although only unsynced writes were torn."
         require(has_started, why, code="LOG-S3", steps=storage.steps)
         storage.produce(["after"])
         storage.read_all()
@@ -736,7 +783,10 @@ def cut_in_a_gap(solution: Solution) -> None:
     log.truncate(solo.disk, 2)
     for offset in range(log.end + 1):
         found = log.read(solo.disk, offset, 400)
-        why = f"a cleaned log was cut, ends at {log.end}, and is read at {offset}"
+        why = (
+            f"After a compacted log was truncated to end at offset {log.end}, read() returned None for offset "
+            f"{offset}, which is within the log."
+        )
         require(found is not None, why, 'batches, or b""', found)
 
 
@@ -748,7 +798,12 @@ def copies_do_not_overlap(solution: Solution) -> None:
     for copy in copies:
         log.append_copy(solo.disk, copy)
     for offset, copy in enumerate(copies):
-        _refuses_copy(solo, log, copy, f"the log ends at 3, and a copy of offset {offset} came")
+        _refuses_copy(
+            solo,
+            log,
+            copy,
+            f"append_copy() accepted a batch at offset {offset}, although the log already ends at offset 3.",
+        )
 
 
 def copies_are_checked(solution: Solution) -> None:
@@ -756,7 +811,7 @@ def copies_are_checked(solution: Solution) -> None:
     solo = Bench(Node)
     log = solution.module("commitlog").open_log(solo.disk, PARTITION, LogConfig())
     copy = codec.seal(codec.batch_of(["sound"], [], 1)).replace(b"sound", b"round")
-    _refuses_copy(solo, log, copy, "append_copy got a batch that does not fit its CRC")
+    _refuses_copy(solo, log, copy, "append_copy() accepted a batch that does not match its CRC.")
 
 
 def _refuses_copy(solo: Bench, log: Any, copy: bytes, why: str) -> None:
@@ -766,7 +821,7 @@ def _refuses_copy(solo: Bench, log: Any, copy: bytes, why: str) -> None:
         if type(refusal).__name__ == Corrupt.__name__:
             return
         raise
-    raise Wrong(why, "Corrupt", "taken")
+    raise Wrong(why, "Corrupt", "no exception")
 
 
 def _same_log(solo: Bench, log: Any, expected: list[bytes], start: int, kind: str) -> None:
@@ -778,7 +833,8 @@ def _same_log(solo: Bench, log: Any, expected: list[bytes], start: int, kind: st
         at = codec.opened(found[-1]).next_offset
     require(
         found == expected and (log.end == end or not expected),
-        f"after {kind!r} the log is not what was appended and not cut",
+        f"After a step of kind {kind!r}, the log's batches or end offset do not match what was appended "
+        "and not truncated.",
         [(codec.opened(b).base_offset, codec.opened(b).next_offset) for b in expected],
         [(codec.opened(b).base_offset, codec.opened(b).next_offset) for b in found],
         "LOG-S3",
@@ -826,8 +882,8 @@ def _price(storage: CheckedStorage, meter: Metered) -> None:
     size = sum(len(kept.blob) for kept in storage.oracle.batches)
     costs = {}
     for what, act in (
-        ("a read by offset", lambda: storage.fetch(storage.random.randrange(400), 500)),
-        ("a look-up by time", lambda: storage.look_up(storage.random.randrange(400 * MS))),
+        ("A read by offset", lambda: storage.fetch(storage.random.randrange(400), 500)),
+        ("A lookup by timestamp", lambda: storage.look_up(storage.random.randrange(400 * MS))),
     ):
         before = meter.bytes
         for _ in range(20):
@@ -837,10 +893,15 @@ def _price(storage: CheckedStorage, meter: Metered) -> None:
     storage.oracle.kill()
     before = meter.bytes
     storage.solo.start()
-    costs["a start after all had been synced"] = meter.bytes - before
+    costs["A restart with all data synced"] = meter.bytes - before
     for what, cost in costs.items():
-        limit = 20_000 if what.startswith("a start") else 4_000
-        require(cost <= limit, f"{what} took {cost:,} of {size:,} bytes", f"{limit:,}", cost)
+        limit = 20_000 if what.startswith("A restart") else 4_000
+        require(
+            cost <= limit,
+            f"{what} read {cost:,} bytes from disk, which is too many. The whole log has {size:,} bytes.",
+            f"{limit:,}",
+            cost,
+        )
 
 
 def price_of_many_segments(solution: Solution) -> None:
@@ -849,10 +910,15 @@ def price_of_many_segments(solution: Solution) -> None:
     for n in range(320):
         storage.produce(["v"], time=n + 1)
     for what, act in (
-        ("a read by offset", lambda: storage.fetch(storage.oracle.end - 1, 500)),
-        ("a look-up by time", lambda: storage.look_up(320)),
+        ("A read by offset", lambda: storage.fetch(storage.oracle.end - 1, 500)),
+        ("A lookup by timestamp", lambda: storage.look_up(320)),
     ):
         before = meter.bytes
         act()
         cost = meter.bytes - before
-        require(cost <= 10_000, f"{what} in 40 small segments took {cost:,} bytes", "10,000", cost)
+        require(
+            cost <= 10_000,
+            f"{what} in a log of 40 small segments read {cost:,} bytes from disk, which is too many.",
+            "10,000",
+            cost,
+        )

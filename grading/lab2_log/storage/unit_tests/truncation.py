@@ -90,19 +90,22 @@ def _recover(solution: Solution, bench: Bench, config: LogConfig, crash: str) ->
             type(error).__name__ != DamagedFile.__name__
         ):  # a sandboxed program raises a copy of the class
             raise
-        why = f"{crash}. open_log raised DamagedFile, although no data was corrupted"
+        why = f"{crash}. open_log raised DamagedFile, although no data was corrupted."
         raise Wrong(why, "a prefix of the log", error) from None
 
 
 def _check_contents(bench: Bench, log: Any, batches: list[bytes], crash: str) -> None:
     require(
-        log.end == len(batches), f"{crash}. The log ends at the wrong offset", len(batches), log.end
+        log.end == len(batches),
+        f"{crash}. After recovery, the log ends at the wrong offset.",
+        len(batches),
+        log.end,
     )
     for offset, batch in enumerate(batches):
         found = log.read(bench.disk, offset, len(batch)) if offset >= log.start else b""
         require(
             found == batch,
-            f"{crash}. A read at offset {offset} does not return the batch that was appended there",
+            f"{crash}. A read at offset {offset} does not return the batch that was appended there.",
             f"that batch of {len(batch)} bytes",
             f"{len(found)} other bytes" if found else "nothing",
         )
