@@ -20,7 +20,9 @@ _wanted_isr = insync.wanted_isr
 def counts_records(
     state: PartitionState, progress: dict[str, Progress], needed: int, now: int, lag_time: int
 ) -> tuple[str, ...]:
-    """Who lacks more than ten records is out of sync: a burst, and everybody is (replica.lag.max.messages, KIP-16)."""
+    """The leader removes any follower that is more than ten records behind, so a burst empties the ISR of followers
+    (replica.lag.max.messages, KIP-16).
+    """
     end = max([needed, *(known.leader_end for known in progress.values())])
     wanted = _wanted_isr(state, progress, needed, now, lag_time)
     return tuple(b for b in wanted if b not in progress or progress[b].end >= end - 10)
@@ -30,13 +32,15 @@ def counts_records(
 def anybody_comes(
     state: PartitionState, progress: dict[str, Progress], needed: int, now: int, lag_time: int
 ) -> tuple[str, ...]:
-    """A follower that fetches is in sync, however much it lacks."""
+    """The leader proposes any follower that fetches for the ISR, however far behind it is."""
     return _wanted_isr(state, progress, 0, now, lag_time)
 
 
 @mutant("RL-S9")
 class UpToTheWatermark(InSync):
-    """Asks for whoever has reached its high watermark. A new leader's is old: more may be committed than it says."""
+    """The leader proposes a follower that has reached the high watermark but not the start of the epoch. A new
+    leader's high watermark may be stale.
+    """
 
     def wanted_isr(self, partition: Partition, state: PartitionState) -> tuple[str, ...]:
         began, partition.epoch_start = partition.epoch_start, 0
@@ -49,7 +53,7 @@ class UpToTheWatermark(InSync):
 def nobody_goes(
     state: PartitionState, progress: dict[str, Progress], needed: int, now: int, lag_time: int
 ) -> tuple[str, ...]:
-    """Never takes anybody out: one slow follower, and nothing is committed while the controller hears it."""
+    """The leader never removes a follower from the ISR, so one slow follower blocks all commits."""
     wanted = _wanted_isr(state, progress, needed, now, lag_time)
     return tuple(b for b in state.replicas if b in (*wanted, *state.isr))
 
@@ -58,7 +62,7 @@ def nobody_goes(
 def nobody_comes(
     state: PartitionState, progress: dict[str, Progress], needed: int, now: int, lag_time: int
 ) -> tuple[str, ...]:
-    """Takes followers out, and never in again."""
+    """The leader removes followers from the ISR but never adds them back."""
     wanted = _wanted_isr(state, progress, needed, now, lag_time)
     return tuple(b for b in wanted if b in state.isr)
 
@@ -67,7 +71,7 @@ def nobody_comes(
 def changes_its_mind(
     state: PartitionState, proposal: tuple[str, ...] | None, wanted: tuple[str, ...]
 ) -> tuple[str, ...] | None:
-    """Asks for something else while it waits, and forgets whom it asked for before: that may have been granted."""
+    """The leader replaces a pending ISR proposal with a new one, although the first may already have been granted."""
     return wanted if wanted != state.isr else None
 
 
@@ -75,13 +79,15 @@ def changes_its_mind(
 def any_answer_settles(
     proposal: tuple[str, ...] | None, before: PartitionState, heard: PartitionState
 ) -> tuple[str, ...] | None:
-    """Whatever is heard settles the question, what it knew already, too; and what counts is still to come."""
+    """The leader drops its pending ISR proposal on any reply, even one without a newer version, although the
+    proposal may still be granted.
+    """
     return None
 
 
 @mutant("RL-S10")
 class TakesAnyNews(InSync):
-    """Takes the ISR of whatever state arrives, also of one that is older than what it knows."""
+    """The leader adopts the ISR of every state that arrives, even one with an older version."""
 
     def take_isr(self, partition: Partition, state: PartitionState) -> None:
         super().take_isr(partition, state)
@@ -92,7 +98,7 @@ class TakesAnyNews(InSync):
 
 @mutant("RL-L1")
 class AsksTheControllerOnce(InSync):
-    """Asks the controllers once. The question is lost, and until the end of the epoch it waits for the answer."""
+    """The leader never retries AlterPartition, so a lost request blocks ISR changes for the rest of the epoch."""
 
     def review(self, partition: Partition, *, again: bool = False) -> None:
         if partition.proposal is None:
@@ -101,7 +107,7 @@ class AsksTheControllerOnce(InSync):
 
 @mutant("RL-S4", source="KIP-966")
 class SaysFarewellAtOnce(InSync):
-    """Says farewell when it starts, so as not to forget it: whoever is killed says that it ended cleanly."""
+    """The broker writes its clean-shutdown marker at startup, so it reports a clean shutdown after a crash."""
 
     def read_farewell(self) -> int:
         before = super().read_farewell()
@@ -112,7 +118,7 @@ class SaysFarewellAtOnce(InSync):
 
 @mutant("RL-L4")
 class TellsTheFirst(InSync):
-    """Speaks to the first controller of its list. It is one of three."""
+    """The broker sends only to the first controller in its list, which may not be the active one."""
 
     def tell_controllers(self, message: Alive | AlterPartition) -> None:
         self.send(Address(self.config.controllers[0]), message)
@@ -120,8 +126,9 @@ class TellsTheFirst(InSync):
 
 @mutant("RL-L1")
 class TakesOfficeByTheWay(InSync):
-    """Reads in an answer that another epoch has begun, and notes it. When it is told so it is no news, and it never
-    begins to follow."""
+    """The broker adopts a newer epoch's state from PartitionAltered without changing its role. It then ignores the
+    matching LeaderAndIsr and never follows the new leader.
+    """
 
     def on_partition_altered(self, answer: PartitionAltered, sender: Address) -> None:
         partition = self.partitions.get(answer.state.partition)
@@ -131,7 +138,9 @@ class TakesOfficeByTheWay(InSync):
 
 @mutant("RL-S4", source="KIP-966")
 class LingersOn(InSync):
-    """Says farewell, and goes on until somebody kills it. Then it is back, and says that it ended cleanly."""
+    """The broker keeps running after writing its clean-shutdown marker, so it reports a clean shutdown after a
+    later crash.
+    """
 
     def on_shut_down(self, _: ShutDown, ticket: Ticket) -> None:
         self.finish(ticket, Ok())
@@ -141,7 +150,9 @@ class LingersOn(InSync):
 
 @mutant("RL-S4", source="KIP-966")
 class KeepsItsFarewell(InSync):
-    """Reads its farewell, and leaves it there: it ended cleanly once, and says so after every crash."""
+    """The broker does not delete its clean-shutdown marker at startup, so it reports a clean shutdown after every
+    later crash.
+    """
 
     def read_farewell(self) -> int:
         found = self.disk.recover(FAREWELL, Farewell) if self.disk.exists(FAREWELL) else []
@@ -150,7 +161,9 @@ class KeepsItsFarewell(InSync):
 
 @mutant("RL-L4", source="KIP-966")
 class LeavesWithoutAWord(InSync):
-    """Shuts down and leaves no farewell: the last replica in sync ends cleanly, and nobody may ever know."""
+    """The broker writes no clean-shutdown marker, so the last in-sync replica cannot be elected after a clean
+    shutdown.
+    """
 
     def on_shut_down(self, _: ShutDown, ticket: Ticket) -> None:
         self.finish(ticket, Ok())
@@ -159,7 +172,9 @@ class LeavesWithoutAWord(InSync):
 
 @mutant("RL-S4")
 class FarewellInMemory(InSync):
-    """Writes its farewell, and does not sync it: when the power fails behind a clean end, it was killed."""
+    """The broker does not sync its clean-shutdown marker, so a power failure makes a clean shutdown look like a
+    crash.
+    """
 
     def on_shut_down(self, _: ShutDown, ticket: Ticket) -> None:
         self.finish(ticket, Ok())
@@ -169,7 +184,7 @@ class FarewellInMemory(InSync):
 
 @mutant("RL-L1")
 class KnowsWhatItAsked(InSync):
-    """Counts on knowing the partition of each answer. After a restart it does not, and a late answer ends it."""
+    """The broker crashes on a late PartitionAltered for a partition that it has not yet loaded after a restart."""
 
     def on_partition_altered(self, answer: PartitionAltered, sender: Address) -> None:
         if self.partitions[answer.state.partition].leads:
@@ -178,7 +193,9 @@ class KnowsWhatItAsked(InSync):
 
 @mutant("RL-L1")
 class TakesTheIsrInSilence(InSync):
-    """Takes another ISR, and does not call ``isr_changed``: nothing is committed until somebody fetches or produces."""
+    """The leader does not call ``isr_changed`` when it adopts a new ISR, so nothing is committed until the next
+    fetch or produce request.
+    """
 
     def take_isr(self, partition: Partition, state: PartitionState) -> None:
         known = partition.state

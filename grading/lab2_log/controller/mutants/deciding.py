@@ -16,7 +16,9 @@ mutant = Mutants("E")
 
 @mutant("RL-S7", code="2E-m23", source="controller epochs: a zombie controller's older command")
 class SaysFirst(Controller):
-    """Says what it decides before the quorum has it. It is deposed meanwhile, and another one decides otherwise."""
+    """The controller announces a decision before the quorum has committed it. If it is deposed, its successor may
+    decide differently for the same version.
+    """
 
     def decide(self) -> None:
         super().decide()
@@ -35,7 +37,7 @@ class SaysFirst(Controller):
 
 @mutant("RL-S7")
 class StartsFromNothing(Controller):
-    """A controller that takes over begins with the cluster as it was in the beginning."""
+    """A newly active controller starts from the initial cluster state instead of the committed one."""
 
     def become_active(self) -> None:
         if self.text is not None:
@@ -47,7 +49,9 @@ class StartsFromNothing(Controller):
 
 @mutant("RL-S7")
 class AnswersBeforeItIsDecided(Controller):
-    """Tells the leader that asks what it is going to decide. It is deposed, and the leader has an ISR of its own."""
+    """The controller replies to AlterPartition before the quorum has committed the change. If it is deposed, the
+    leader uses an ISR that was never committed.
+    """
 
     def decide(self) -> None:
         super().decide()
@@ -59,7 +63,7 @@ class AnswersBeforeItIsDecided(Controller):
 
 @mutant("RL-L2")
 class HasHeardNobody(Controller):
-    """Takes office, has heard nobody so far, and fences everybody: another controller, and all leaders change."""
+    """A newly active controller fences every broker, because it has not yet received their heartbeats."""
 
     def become_active(self) -> None:
         super().become_active()
@@ -68,7 +72,7 @@ class HasHeardNobody(Controller):
 
 @mutant("RL-L4")
 class NeverFences(Controller):
-    """Waits for a broker that will not come back. A dead leader leads for ever."""
+    """The controller never fences a broker, so a failed leader is never replaced."""
 
     def wish(self, command: Command) -> None:
         if not isinstance(command, Fence):
@@ -77,7 +81,9 @@ class NeverFences(Controller):
 
 @mutant("RL-L4")
 class TellsOnce(Controller):
-    """Takes what it has sent for heard. A message is lost, and a broker never learns that it leads."""
+    """The controller never resends LeaderAndIsr, so after a lost message a broker never learns that it is the
+    leader.
+    """
 
     def tell(self) -> None:
         super().tell()
@@ -88,7 +94,7 @@ class TellsOnce(Controller):
 
 @mutant("RL-C2")
 class TellsForEver(Controller):
-    """Does not note who has heard."""
+    """The controller ignores ``Heard`` acknowledgements, so it resends LeaderAndIsr forever."""
 
     def on_heard(self, word: Heard, sender: Address) -> None:
         pass
@@ -96,7 +102,9 @@ class TellsForEver(Controller):
 
 @mutant("RL-L1")
 class HasHeardInAnotherLife(Controller):
-    """What a broker heard in a former life it has heard: it comes back, and nobody tells it anything."""
+    """The controller counts acknowledgements from a broker's earlier incarnation, so a restarted broker never
+    receives the partition state.
+    """
 
     def on_heard(self, word: Heard, sender: Address) -> None:
         known = self.cluster.brokers.get(sender)
@@ -113,7 +121,7 @@ class HasHeardInAnotherLife(Controller):
 
 @mutant("RL-C2")
 class WritesHeartbeats(Controller):
-    """Each word of each broker goes into the quorum's log."""
+    """The controller writes every broker heartbeat to the quorum's log."""
 
     def on_alive(self, word: Alive, sender: Address) -> None:
         super().on_alive(word, sender)
@@ -123,7 +131,9 @@ class WritesHeartbeats(Controller):
 
 @mutant("RL-S7")
 class KeepsItToItself(Controller):
-    """Keeps what is decided in memory, and writes the first of it only: the next controller knows no better."""
+    """The controller writes only its first decision to the quorum and keeps the rest in memory, so a failover loses
+    them.
+    """
 
     def decide(self) -> None:
         if self.text is None or not self.wishes:
@@ -147,7 +157,7 @@ class KeepsItToItself(Controller):
 
 @mutant("RL-L4")
 class WaitsForItsLastWord(Controller):
-    """What it has written when it loses the office it takes for under way when it is back, and waits for it."""
+    """A deposed controller keeps its pending write, and waits for it forever when it becomes active again."""
 
     def leave_office(self) -> None:
         written = getattr(self, "written", None)
@@ -157,8 +167,9 @@ class WaitsForItsLastWord(Controller):
 
 @mutant("RL-L4")
 class HeardOfOne(Controller):
-    """One version for all partitions of a broker: who has heard of the third version of one hears nothing of the
-    second version of another."""
+    """The controller tracks one acknowledged version per broker instead of one per partition, so it skips updates
+    for partitions with lower versions.
+    """
 
     def on_heard(self, word: Heard, sender: Address) -> None:
         for name in self.cluster.partitions:
@@ -167,7 +178,7 @@ class HeardOfOne(Controller):
 
 @mutant("RL-L4")
 class NeverTellsTheOperator(Controller):
-    """Elects whom the operator prefers, and does not say so: the tool that asked waits until it gives up."""
+    """The controller carries out ElectPreferred but never replies to the operator."""
 
     def answer(self) -> None:
         self.electing = []
@@ -176,8 +187,7 @@ class NeverTellsTheOperator(Controller):
 
 @mutant("RL-L4", kind="safety", source="kafka-leader-election, KIP-460")
 class TellsTheOperatorAtOnce(Controller):
-    """Says who leads when it is asked for another leader, and elects one afterwards: the operator hears of the old
-    one."""
+    """The controller replies to ElectPreferred before holding the election, so the operator gets the old leader."""
 
     def on_elect_preferred(self, wanted: ElectPreferred, ticket: Ticket) -> None:
         if self.is_active and wanted.partition in self.cluster.partitions:
@@ -189,7 +199,9 @@ class TellsTheOperatorAtOnce(Controller):
 
 @mutant("RL-L4", kind="safety")
 class AnyDecisionWillDo(Controller):
-    """Answers the operator when the decision that was under way is written: the election is still to come."""
+    """The controller replies to ElectPreferred when an earlier decision commits, before the election itself has
+    been committed.
+    """
 
     has_written: bool
 
@@ -206,7 +218,7 @@ class AnyDecisionWillDo(Controller):
 
 @mutant("RL-L2")
 class BlamesTheBrokers(Controller):
-    """Stands still for a moment, has heard nobody in that time, and fences everybody."""
+    """After a pause, the controller treats the paused time as missed heartbeats and fences every broker."""
 
     def on_tend(self, timer: Tend) -> None:
         self.tended = self.monotonic()
@@ -215,7 +227,7 @@ class BlamesTheBrokers(Controller):
 
 @mutant("RL-L2")
 class HasNoPatience(Controller):
-    """Fences a broker whose second word is late: a short trouble of the network, and leaders change."""
+    """The controller fences a broker after half the session timeout, so a brief network delay changes leaders."""
 
     def on_tend(self, timer: Tend) -> None:
         super().on_tend(timer)
@@ -229,7 +241,7 @@ class HasNoPatience(Controller):
 
 @mutant("RL-L4")
 class LeavesThemWaiting(Controller):
-    """Leaves office, and forgets the operator who has asked for an election: nobody will ever answer."""
+    """A deposed controller drops pending ElectPreferred requests without replying."""
 
     def leave_office(self) -> None:
         self.electing = []
@@ -238,7 +250,7 @@ class LeavesThemWaiting(Controller):
 
 @mutant("RL-S7")
 class StandbyAnswers(Controller):
-    """Answers leaders whether it is active or not: it knows how things are. Or were."""
+    """An inactive controller replies to AlterPartition with its own, possibly stale, state."""
 
     def on_alter_partition(self, request: AlterPartition, sender: Address) -> None:
         super().on_alter_partition(request, sender)
@@ -249,7 +261,9 @@ class StandbyAnswers(Controller):
 
 @mutant("RL-L2")
 class RemembersItsFormerOffice(Controller):
-    """Active for the second time, it counts each broker's silence from when it last heard it in its first office."""
+    """A controller that becomes active again uses heartbeat times from its previous term, so it fences healthy
+    brokers.
+    """
 
     def leave_office(self) -> None:
         last = getattr(self, "last", {})
@@ -264,7 +278,7 @@ class RemembersItsFormerOffice(Controller):
 
 @mutant("RL-S9")
 class AnswersNoLeader(Controller):
-    """Decides what leaders ask for, and never answers them."""
+    """The controller processes AlterPartition but never replies to it."""
 
     def answer(self) -> None:
         self.alterations = {}
@@ -273,7 +287,9 @@ class AnswersNoLeader(Controller):
 
 @mutant("RL-L4")
 class HearsEchoes(Controller):
-    """Takes a word of a former life for a sign of life: a leader that is dead is not deposed while such words come."""
+    """The controller counts late heartbeats from a broker's earlier incarnation, so it does not replace a failed
+    leader while they arrive.
+    """
 
     def on_alive(self, word: Alive, sender: Address) -> None:
         super().on_alive(word, sender)
@@ -282,7 +298,9 @@ class HearsEchoes(Controller):
 
 @mutant("RL-L4")
 class EndsItTwice(Controller):
-    """Tells an operator that its office is over, and keeps the ticket: to end it again later is an error."""
+    """A deposed controller fails a pending ElectPreferred but keeps its ticket, and later finishes it a second
+    time.
+    """
 
     def leave_office(self) -> None:
         electing = self.electing
@@ -292,7 +310,7 @@ class EndsItTwice(Controller):
 
 @mutant("RL-C2", kind="cost")
 class HearsTheFirstVersions(Controller):
-    """Notes what a broker has heard until a leader is replaced: later decisions it tells for ever."""
+    """The controller stops recording ``Heard`` once the leader has changed, so it resends later decisions forever."""
 
     def on_heard(self, word: Heard, sender: Address) -> None:
         if self.cluster.partitions[word.partition].leader_epoch < 2:

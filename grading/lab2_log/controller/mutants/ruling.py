@@ -25,15 +25,18 @@ _first_live = decisions.first_live
     source="the notes, strategy 2; unclean.leader.election.enable",
 )
 def elects_anybody(state: PartitionState, cluster: Cluster, rules: Rules) -> PartitionState:
-    """Whoever lives may lead where nobody in sync does, and nothing says so: what was committed is gone in silence. (It
-    was Kafka's default until 0.11.)"""
+    """If no in-sync replica is alive, the controller elects any live replica without marking the election unclean,
+    so committed records are silently lost. Kafka allowed such elections by default until 0.11.
+    """
     found = _with_leader(state, cluster, structs.replace(rules, unclean=True))
     return structs.replace(found, unclean=state.unclean)
 
 
 @mutant("RL-S1", replaces="decisions:with_leader")
 def refills_an_empty_isr(state: PartitionState, cluster: Cluster, rules: Rules) -> PartitionState:
-    """Where nobody in sync lives, calls every replica in sync: the next leader lacks what was acknowledged."""
+    """If no in-sync replica is alive, the controller puts every replica in the ISR, so the next leader may lack
+    acknowledged records.
+    """
     if not state.leader and not decisions.first_live(state.isr, state, cluster.brokers):
         state = structs.replace(state, isr=state.replicas)
     return _with_leader(state, cluster, rules)
@@ -41,13 +44,15 @@ def refills_an_empty_isr(state: PartitionState, cluster: Cluster, rules: Rules) 
 
 @mutant("RL-S4", replaces="decisions:with_leader", source="KIP-704")
 def elects_in_silence(state: PartitionState, cluster: Cluster, rules: Rules) -> PartitionState:
-    """Elects uncleanly where that is allowed, and does not say that it did: nobody knows that records may be gone."""
+    """The controller holds a permitted unclean election but does not set ``unclean``, so the possible data loss
+    goes unreported.
+    """
     return structs.replace(_with_leader(state, cluster, rules), unclean=state.unclean)
 
 
 @mutant("RL-L4", replaces="decisions:with_leader", source="KIP-966")
 def waits_for_the_isr(state: PartitionState, cluster: Cluster, rules: Rules) -> PartitionState:
-    """Elects from the ISR only: the last replica that was in sync is in the ELR, and comes back, and is not asked."""
+    """The controller elects only from the ISR, so the partition stays offline when an ELR member returns."""
     if state.leader or not decisions.first_live(state.isr, state, cluster.brokers):
         return state
     return _with_leader(state, cluster, rules)
@@ -59,7 +64,9 @@ def waits_for_the_isr(state: PartitionState, cluster: Cluster, rules: Rules) -> 
 def trusts_the_killed(
     cluster: Cluster, broker: str, life: int, previous: int, rules: Rules
 ) -> Cluster:
-    """The last replica standing loses power, forgets the end of its log, comes back, and is still the one in sync."""
+    """The controller treats every restart as clean, so the last in-sync replica stays electable after a crash that
+    may have lost the end of its log.
+    """
     known = cluster.brokers.get(broker)
     return _registered(cluster, broker, life, known.life if known else previous, rules)
 
@@ -68,7 +75,7 @@ def trusts_the_killed(
 def believes_the_newcomer(
     cluster: Cluster, broker: str, life: int, previous: int, rules: Rules
 ) -> Cluster:
-    """Any former life will do as the one that ended cleanly: the one that was killed since is passed over."""
+    """The controller accepts the clean shutdown of any earlier incarnation, so it overlooks a more recent crash."""
     known = cluster.brokers.get(broker)
     was_clean = known is not None and previous in (*known.former, known.life)
     return _registered(
@@ -80,7 +87,7 @@ def believes_the_newcomer(
 def believes_echoes(
     cluster: Cluster, broker: str, life: int, previous: int, rules: Rules
 ) -> Cluster:
-    """A word of a former life arrives late, and is taken for another restart."""
+    """The controller mistakes a late heartbeat from an earlier incarnation for another restart."""
     known = cluster.brokers.get(broker)
     if known is not None:
         bare = {**cluster.brokers, broker: structs.replace(known, former=())}
@@ -92,7 +99,9 @@ def believes_echoes(
 def remembers_one_life(
     cluster: Cluster, broker: str, life: int, previous: int, rules: Rules
 ) -> Cluster:
-    """Knows the life before this one, and takes an echo of the one before that for another restart."""
+    """The controller remembers only one earlier incarnation, so it mistakes a late heartbeat from an older one for
+    a restart.
+    """
     after = _registered(cluster, broker, life, previous, rules)
     known = after.brokers[broker]
     bare = {**after.brokers, broker: structs.replace(known, former=known.former[-1:])}
@@ -103,7 +112,9 @@ def remembers_one_life(
 def keeps_the_leader(
     cluster: Cluster, broker: str, life: int, previous: int, rules: Rules
 ) -> Cluster:
-    """A leader that is back before anybody noticed goes on in its old epoch, and knows nothing of its followers."""
+    """The controller does not start a new epoch when the leader restarts before it is fenced, although the leader
+    has lost its followers' progress.
+    """
     after = _registered(cluster, broker, life, previous, rules)
     led = {
         name: structs.replace(state, leader=old.leader, leader_epoch=old.leader_epoch)
@@ -118,7 +129,7 @@ def keeps_the_leader(
 
 @mutant("RL-S9", replaces="decisions:altered", code="2E-m11", source="KIP-497, AsyncIsr.tla")
 def no_compare(cluster: Cluster, broker: str, request: AlterPartition, rules: Rules) -> Cluster:
-    """Sets, and does not compare: a request that is late undoes what was decided since."""
+    """The controller does not check the version in AlterPartition, so a delayed request overwrites a newer ISR."""
     state = cluster.partitions.get(request.partition)
     if state is not None:
         request = structs.replace(request, version=state.version)
@@ -129,7 +140,9 @@ def no_compare(cluster: Cluster, broker: str, request: AlterPartition, rules: Ru
 def any_leader_will_do(
     cluster: Cluster, broker: str, request: AlterPartition, rules: Rules
 ) -> Cluster:
-    """A leader of yesterday may change the ISR, if it happens to know the version."""
+    """The controller does not check the sender or the leader epoch of AlterPartition, so a former leader can change
+    the ISR.
+    """
     state = cluster.partitions.get(request.partition)
     if state is not None and state.leader:
         request = structs.replace(request, leader_epoch=state.leader_epoch)
@@ -141,7 +154,7 @@ def any_leader_will_do(
 def lets_the_silent_in(
     cluster: Cluster, broker: str, request: AlterPartition, rules: Rules
 ) -> Cluster:
-    """Somebody who is fenced comes into the ISR: a leader asked for it before it fell silent (KIP-841)."""
+    """The controller adds a fenced broker to the ISR if the leader requests it (KIP-841)."""
     all_live = {
         name: structs.replace(known, is_fenced=False) for name, known in cluster.brokers.items()
     }
@@ -153,7 +166,7 @@ def lets_the_silent_in(
 def nobody_is_eligible(
     state: PartitionState, isr: tuple[str, ...], rules: Rules, leaving: tuple[str, ...]
 ) -> PartitionState:
-    """Keeps no ELR: when the last one in sync is silent for a moment, nobody may lead ever again."""
+    """The controller keeps no ELR, so once the last in-sync replica is fenced, no broker can ever be elected."""
     return structs.replace(state, isr=isr, elr=())
 
 
@@ -161,7 +174,9 @@ def nobody_is_eligible(
 def eligible_for_ever(
     state: PartitionState, isr: tuple[str, ...], rules: Rules, leaving: tuple[str, ...]
 ) -> PartitionState:
-    """Whoever was in sync once stays eligible, though others have committed without it since."""
+    """The controller never clears the ELR, so a replica stays eligible after records have been committed without
+    it.
+    """
     elr = tuple(b for b in state.replicas if b not in isr and b in (*state.elr, *leaving))
     return structs.replace(state, isr=isr, elr=elr)
 
@@ -170,14 +185,16 @@ def eligible_for_ever(
 def the_last_first(
     eligible: tuple[str, ...], state: PartitionState, brokers: dict[str, BrokerState]
 ) -> str:
-    """Any replica in the ISR is as good as another, but the order of the assignment spreads leaders over brokers."""
+    """The controller elects the last live ISR member in the assignment instead of the first, which defeats the
+    intended spread of leaders.
+    """
     backwards = structs.replace(state, replicas=state.replicas[::-1])
     return _first_live(eligible, backwards, brokers)
 
 
 @mutant("RL-L4", replaces="decisions:fenced")
 def deposed_once(cluster: Cluster, broker: str, life: int, rules: Rules) -> Cluster:
-    """A broker that led two partitions falls silent, and only the first of them gets another leader."""
+    """When a broker that leads two partitions is fenced, the controller elects a new leader for only the first."""
     after = _fenced(cluster, broker, life, rules)
     led = [name for name, state in cluster.partitions.items() if state.leader == broker]
     kept = {name: cluster.partitions[name] for name in led[1:]}
@@ -188,7 +205,7 @@ def deposed_once(cluster: Cluster, broker: str, life: int, rules: Rules) -> Clus
 def suspected_once(
     cluster: Cluster, broker: str, life: int, previous: int, rules: Rules
 ) -> Cluster:
-    """A broker was killed, and is back: one partition takes it out of those in sync, and the others trust it."""
+    """After a broker's unclean shutdown, the controller removes it from the ISR of only one partition."""
     after = _registered(cluster, broker, life, previous, rules)
     known = cluster.brokers.get(broker)
     if known is None or len(after.partitions) < 2:

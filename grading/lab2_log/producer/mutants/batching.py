@@ -25,25 +25,29 @@ _murmur2 = partitioner.murmur2
 
 @mutant("PR-S3", replaces="partitioner:partition_for", code="2F-m1")
 def abs_for_mask(key: bytes, count: int) -> int:
-    """Takes the absolute value where the sign is to be masked away: negative hashes go elsewhere."""
+    """The partitioner takes the hash's absolute value instead of masking its sign bit, so keys with negative hashes
+    go to the wrong partition.
+    """
     return abs(_murmur2(key)) % count
 
 
 @mutant("PR-S3", replaces="partitioner:partition_for", code="2F-m2")
 def salted(key: bytes, count: int) -> int:
-    """Python's own hash: another one in every process."""
+    """The partitioner uses Python's ``hash``, which differs between processes."""
     return hash(key) % count
 
 
 @mutant("PR-S3", replaces="partitioner:murmur2")
 def forgets_the_tail(data: bytes) -> int:
-    """Hashes four bytes at a time, and leaves out what is left over."""
+    """``murmur2`` ignores the trailing bytes when a key's length is not a multiple of four."""
     return _murmur2(data[: len(data) // 4 * 4])
 
 
 @mutant("PR-S3")
 class KeysOverTheLiving(Producer):
-    """Deals keys out over the partitions that have a leader just now: when a broker dies, its keys move."""
+    """The producer hashes keys over only the partitions that currently have a leader, so keys move when a broker
+    fails.
+    """
 
     def on_send(self, op: Send, ticket: Ticket) -> None:
         led = self.available()
@@ -55,7 +59,7 @@ class KeysOverTheLiving(Producer):
 
 @mutant("PR-S3")
 class EmptyIsNone(Producer):
-    """Takes the empty key for none: ``if key`` is not ``if key is not None``."""
+    """The producer treats an empty key as no key, because it tests ``if key`` instead of ``if key is not None``."""
 
     def on_send(self, op: Send, ticket: Ticket) -> None:
         super().on_send(Send(op.value, op.key or None, op.partition), ticket)
@@ -63,7 +67,9 @@ class EmptyIsNone(Producer):
 
 @mutant("PR-S3")
 class KeysKnowBetter(Producer):
-    """Sends a record with a key to the key's partition, also where it was told another one."""
+    """The producer sends a record with a key to the key's partition even if the application named another
+    partition.
+    """
 
     def on_send(self, op: Send, ticket: Ticket) -> None:
         super().on_send(op if op.key is None else Send(op.value, op.key), ticket)
@@ -71,15 +77,16 @@ class KeysKnowBetter(Producer):
 
 @mutant("PR-S2", replaces="accumulator:name")
 def empties_are_none(queue: Queue, draft: Draft, config: ProducerConfig) -> None:
-    """Writes no value where it was given an empty one: a tombstone."""
+    """The producer encodes an empty value as None, which turns the record into a tombstone."""
     draft.records = [replace(record, value=record.value or None) for record in draft.records]
     _name(queue, draft, config)
 
 
 @mutant("PR-S3")
 class ChoosesAgain(Producer):
-    """Chooses the partition at each attempt: where the first one is in the log and its answer is lost, the record is
-    there twice."""
+    """The producer chooses a new partition for each retry, so a lost acknowledgement duplicates the record in
+    another partition.
+    """
 
     def take_back(self, draft: Draft) -> None:
         super().take_back(draft)
@@ -93,7 +100,9 @@ class ChoosesAgain(Producer):
 
 @mutant("PR-C2", kind="liveness")
 class OverAll(Sticky):
-    """Deals out over all partitions, also those that nobody leads: what goes there waits, and need not have."""
+    """The partitioner also assigns records without a key to partitions that have no leader, where they wait
+    needlessly.
+    """
 
     def choose(self, available: Sequence[int], count: int, size: int, draw: int) -> int:
         return super().choose(range(count), count, size, draw)
@@ -101,8 +110,9 @@ class OverAll(Sticky):
 
 @mutant("PR-C2", code="2F-m11", source="KIP-794")
 class SticksUntilItLeaves(Producer):
-    """Goes on to the next partition when a batch has left (KIP-480): those for a slow broker leave late, and are
-    fuller."""
+    """The sticky partitioner switches partitions when a batch is sent (KIP-480), so a slow broker's partition
+    receives more records.
+    """
 
     def on_send(self, op: Send, ticket: Ticket) -> None:
         if op.key is None and op.partition < 0 and isinstance(self.chooser, Sticky):
@@ -120,20 +130,22 @@ class SticksUntilItLeaves(Producer):
 
 @mutant("PR-C1", replaces="accumulator:due_at")
 def no_time_to_lose(draft: Draft, config: ProducerConfig) -> int:
-    """Sends every record at once: a request for each."""
+    """The producer ignores linger and sends each record immediately in its own request."""
     return draft.due if draft.blob else draft.created
 
 
 @mutant("PR-C1", replaces="accumulator:add", kind="liveness")
 def lingers_again(queue: Queue, record: Waiting, now: int, config: ProducerConfig) -> None:
-    """Each record makes its batch linger anew: where they come one after the other, none leaves before it is full."""
+    """Each new record restarts the batch's linger timer, so a steady stream of records delays the batch until it is
+    full.
+    """
     _add(queue, record, now, config)
     queue.batches[-1].created = now
 
 
 @mutant("PR-C1", replaces="accumulator:add")
 def no_limit(queue: Queue, record: Waiting, now: int, config: ProducerConfig) -> None:
-    """Looks whether the batch is full before it adds a record, and not whether the record fits."""
+    """The producer adds a record to a batch without checking that it fits, so batches exceed batch_size."""
     last = queue.batches[-1] if queue.batches else None
     if last is not None and not last.is_closed:
         last.records.append(record)
@@ -145,7 +157,7 @@ def no_limit(queue: Queue, record: Waiting, now: int, config: ProducerConfig) ->
 
 @mutant("PR-L1")
 class FlushLingers(Producer):
-    """Waits at a flush, and does not hurry."""
+    """A flush waits for lingering batches instead of sending them immediately."""
 
     def on_flush(self, _: Flush, ticket: Ticket) -> None:
         tickets = {r.ticket for queue in self.queues for d in queue.batches for r in d.records}
@@ -157,7 +169,7 @@ class FlushLingers(Producer):
 
 @mutant("PR-L1", replaces="producer:Producer")
 class HurriesOne(FlushLingers):
-    """Hurries the first partition at a flush, and waits for all: with one of them it is right."""
+    """A flush immediately sends only the first partition's batch, and waits for the others to finish lingering."""
 
     def on_flush(self, op: Flush, ticket: Ticket) -> None:
         super().on_flush(op, ticket)
@@ -167,7 +179,7 @@ class HurriesOne(FlushLingers):
 
 @mutant("PR-L1", kind="safety")
 class FlushOnlyHurries(Producer):
-    """Sends what waits at a flush, and says that it is done."""
+    """A flush sends the waiting batches but returns before their outcomes are known."""
 
     def on_flush(self, _: Flush, ticket: Ticket) -> None:
         for queue in self.queues:
@@ -178,7 +190,7 @@ class FlushOnlyHurries(Producer):
 
 @mutant("PR-L1")
 class FlushWantsSuccess(Producer):
-    """Waits at a flush until all is delivered. What is given up never is."""
+    """A flush counts only delivered records, so it never returns if a record is abandoned."""
 
     def settle(self, record: Waiting, outcome: Ok | Fail | Info) -> None:
         if isinstance(outcome, Ok):
@@ -189,7 +201,7 @@ class FlushWantsSuccess(Producer):
 
 @mutant("PR-C1")
 class AnswersMoveShortQueues(Producer):
-    """Sends on after an answer only if few batches wait: behind a burst they wait for a time-out."""
+    """The producer sends more batches after a reply only if its queue is short, so a burst stalls until a timeout."""
 
     def on_produced(self, answer: Produced) -> None:
         for number, queue in enumerate(self.queues):

@@ -33,7 +33,7 @@ _note = producers.note
 
 @mutant("PR-S1", replaces="producers:examine", code="2F-m4")
 def remembers_one(known: Producers, origin: Origin) -> tuple[str, int]:
-    """Knows a repeat only if it is of the newest batch. Five may be under way, and any of them may come again."""
+    """The broker recognizes a duplicate of only the newest batch, although any of the last five may be retried."""
     error, offset = _examine(known, origin)
     if offset >= 0 and offset != known[origin.producer_id].batches[-1].offset:
         return OUT_OF_ORDER_SEQUENCE, -1
@@ -47,8 +47,9 @@ def remembers_one(known: Producers, origin: Origin) -> tuple[str, int]:
     source="Kafka 2.8 does so (ProducerAppendInfo.checkSequence)",
 )
 def takes_strangers(known: Producers, origin: Origin) -> tuple[str, int]:
-    """Takes whatever comes from a producer that it does not know: a late copy of what it has and has forgotten is
-    appended again."""
+    """The broker accepts any sequence number from an unknown producer, so a late duplicate from an expired producer
+    is appended again.
+    """
     if origin.producer_id not in known:
         return NONE, -1
     return _examine(known, origin)
@@ -56,7 +57,7 @@ def takes_strangers(known: Producers, origin: Origin) -> tuple[str, int]:
 
 @mutant("PR-S1", replaces="producers:examine")
 def new_epochs_anywhere(known: Producers, origin: Origin) -> tuple[str, int]:
-    """A new epoch may begin with any number: what should stand before it is lost, and nobody notices."""
+    """The broker lets a new producer epoch start at any sequence number, so it does not notice missing batches."""
     seen = known.get(origin.producer_id)
     if seen is not None and origin.epoch > seen.epoch:
         return NONE, -1
@@ -65,46 +66,50 @@ def new_epochs_anywhere(known: Producers, origin: Origin) -> tuple[str, int]:
 
 @mutant("PR-S1", replaces="producers:examine")
 def old_epochs_too(known: Producers, origin: Origin) -> tuple[str, int]:
-    """Looks at numbers only: a batch that was given up, and comes late, lands behind what replaced it."""
+    """The broker accepts batches from an old producer epoch, so an abandoned batch that arrives late is appended
+    after newer ones.
+    """
     error, offset = _examine(known, origin)
     return (NONE, -1) if error == INVALID_PRODUCER_EPOCH else (error, offset)
 
 
 @mutant("PR-S1", replaces="producers:examine")
 def takes_gaps(known: Producers, origin: Origin) -> tuple[str, int]:
-    """Refuses what it has, and takes the rest: of five that overtake each other, the first becomes the last."""
+    """The broker detects duplicates but accepts sequence gaps, so reordered batches are appended out of order."""
     error, offset = _examine(known, origin)
     return (NONE, -1) if error == OUT_OF_ORDER_SEQUENCE else (error, offset)
 
 
 @mutant("PR-S1", replaces="producers:examine", kind="liveness")
 def repeats_are_errors(known: Producers, origin: Origin) -> tuple[str, int]:
-    """Knows a repeat, and calls it an error. The producer never hears that its batch is in the log."""
+    """The broker replies to a duplicate with an error, so the producer never learns that its batch is in the log."""
     error, offset = _examine(known, origin)
     return (OUT_OF_ORDER_SEQUENCE, -1) if offset >= 0 else (error, offset)
 
 
 @mutant("PR-S2", replaces="producers:examine")
 def answers_with_the_newest(known: Producers, origin: Origin) -> tuple[str, int]:
-    """Answers a repeat with the offset of the newest batch: whoever seeks there finds another record."""
+    """The broker replies to a duplicate with the newest batch's offset instead of the original's."""
     error, offset = _examine(known, origin)
     return error, known[origin.producer_id].batches[-1].offset if offset >= 0 else offset
 
 
 @mutant("PR-S1", replaces="producers:sequence_after", kind="liveness", code="2F-m9")
 def numbers_without_end(sequence: int, count: int) -> int:
-    """Goes on behind 2^31 - 1: after two billion records a producer is stuck."""
+    """Sequence numbers do not wrap around after 2^31 - 1, so a producer is stuck after two billion records."""
     return sequence + count
 
 
 @mutant("PR-S1", replaces="producers:expire", kind="cost")
 def never_forgets(known: Producers, horizon: int) -> None:
-    """Keeps every producer that there ever was."""
+    """The broker never expires idle producers, so its producer table grows forever."""
 
 
 @mutant("PR-S1", replaces="producers:note", kind="liveness")
 def counts_from_the_first(known: Producers, origin: Origin, offset: int) -> None:
-    """Takes the time of a producer's first batch: the busiest ones are forgotten while they send."""
+    """The broker measures expiry from a producer's first batch instead of its latest, so it expires active
+    producers.
+    """
     before = known.get(origin.producer_id)
     since = before.timestamp if before is not None else origin.timestamp
     _note(known, origin, offset)
@@ -113,7 +118,7 @@ def counts_from_the_first(known: Producers, origin: Origin, offset: int) -> None
 
 @mutant("PR-S1", replaces="producers:note")
 def keeps_the_first_five(known: Producers, origin: Origin, offset: int) -> None:
-    """Keeps the oldest five batches in place of the newest."""
+    """The broker keeps a producer's first four batches and its newest one, instead of the newest five."""
     before = known.get(origin.producer_id)
     rows = list(before.batches) if before is not None and before.epoch == origin.epoch else []
     _note(known, origin, offset)
@@ -123,7 +128,7 @@ def keeps_the_first_five(known: Producers, origin: Origin, offset: int) -> None:
 
 @mutant("PR-C1", replaces="producers:note")
 def remembers_all(known: Producers, origin: Origin, offset: int) -> None:
-    """Keeps each batch that there ever was in memory."""
+    """The broker keeps an entry for every batch in its producer table, so memory grows without bound."""
     before = known.get(origin.producer_id)
     rows = list(before.batches) if before is not None and before.epoch == origin.epoch else []
     _note(known, origin, offset)
@@ -133,7 +138,9 @@ def remembers_all(known: Producers, origin: Origin, offset: int) -> None:
 
 @mutant("PR-S1", replaces="producers:examine")
 def repeats_by_number(producers: Producers, origin: Origin) -> tuple[str, int]:
-    """Knows a repeat by its number alone: one that has more records in it is said to be there, and some are not."""
+    """The broker detects duplicates by sequence number alone, so it acknowledges a longer batch without appending
+    the extra records.
+    """
     known = producers.get(origin.producer_id)
     if known is not None and known.epoch == origin.epoch:
         for batch in known.batches:
@@ -144,7 +151,7 @@ def repeats_by_number(producers: Producers, origin: Origin) -> tuple[str, int]:
 
 @mutant("PR-S1", code="2F-m5")
 class OnlyInMemory(Broker):
-    """Keeps what it knows of producers in memory: a restart knows nobody."""
+    """The broker does not rebuild its producer table from the log, so it forgets all producers when it restarts."""
 
     def derive_producers(self, partition: Partition) -> None:
         partition.producers.clear()
@@ -152,8 +159,9 @@ class OnlyInMemory(Broker):
 
 @mutant("PR-S1", code="2F-m5b")
 class FollowersDoNotListen(Broker):
-    """Learns of producers as a leader only. A follower copies batches and does not look: when it leads, it has the log
-    and not what the log says."""
+    """A follower does not add replicated batches to its producer table, so it cannot detect duplicates after
+    becoming the leader.
+    """
 
     def note_producers(self, partition: Partition, records: bytes, end: int) -> None:
         return
@@ -161,7 +169,7 @@ class FollowersDoNotListen(Broker):
 
 @mutant("PR-S1")
 class NewLeadersBeginAnew(Broker):
-    """Begins each epoch of its own with an empty table, as with everything else."""
+    """The broker clears its producer table whenever it becomes the leader."""
 
     def on_leader_and_isr(self, news: LeaderAndIsr, sender: Address) -> None:
         known = self.partitions.get(news.state.partition)
@@ -174,7 +182,9 @@ class NewLeadersBeginAnew(Broker):
 
 @mutant("PR-S2")
 class RemembersWhatWasCut(Broker):
-    """Cuts its log and not its memory: asked again for a batch that it has lost, it says that it has it."""
+    """The broker does not update its producer table after a truncation, so it acknowledges a retry of a batch that
+    is no longer in the log.
+    """
 
     def derive_producers(self, partition: Partition) -> None:
         if partition.name not in self.partitions:
@@ -183,7 +193,7 @@ class RemembersWhatWasCut(Broker):
 
 @mutant("PR-S2")
 class AcksRepeatsAtOnce(Broker):
-    """A repeat is in the log, so it answers at once. It is in *its* log, and may not be committed."""
+    """The leader acknowledges a duplicate immediately, although the original batch may not be committed yet."""
 
     def on_produce(self, request: Produce, sender: Address) -> None:
         partition = self.partitions.get(request.partition)
@@ -198,7 +208,7 @@ class AcksRepeatsAtOnce(Broker):
 
 @mutant("PR-L1")
 class QuietAboutRepeats(Broker):
-    """A repeat was answered when it came first. That this answer was lost is why it comes again."""
+    """The leader does not reply to duplicates, so a producer whose first acknowledgement was lost never gets one."""
 
     def on_produce(self, request: Produce, sender: Address) -> None:
         partition = self.partitions.get(request.partition)
@@ -212,7 +222,9 @@ class QuietAboutRepeats(Broker):
 
 @mutant("PR-S1", source="ours; the answer is UNKNOWN_PRODUCER_ID or OUT_OF_ORDER_SEQUENCE_NUMBER")
 class BelievesBeforeItChecks(Broker):
-    """Looks at the number of a batch before it looks at its CRC: damage on the way is a final error."""
+    """The broker checks a batch's sequence number before its CRC, so a batch corrupted in transit gets the wrong
+    error.
+    """
 
     def on_produce(self, request: Produce, sender: Address) -> None:
         try:

@@ -25,14 +25,15 @@ _name = accumulator.name
 
 @mutant("PR-S1", replaces="accumulator:foremost")
 def counts_those_under_way(queue: Queue, config: ProducerConfig) -> list[Draft]:
-    """Counts what is not settled, not how far it is from the oldest: one whose answer is lost is left behind, and the
-    broker forgets it."""
+    """The producer limits the number of unacknowledged batches, but not their distance from the oldest one. The
+    broker can then forget a batch whose reply was lost.
+    """
     return queue.batches[: accumulator.window(config)]
 
 
 @mutant("PR-S1")
 class NumbersAnew(Producer):
-    """Numbers a batch when it is sent, also when it is sent again: no broker can know it."""
+    """The producer gives a retried batch a new sequence number, so the broker cannot detect the duplicate."""
 
     def attempt(self, queue: Queue, draft: Draft) -> None:
         if draft is queue.batches[-1]:
@@ -42,19 +43,21 @@ class NumbersAnew(Producer):
 
 @mutant("PR-C1", replaces="accumulator:window")
 def one_by_one(config: ProducerConfig) -> int:
-    """Waits for each answer before it sends the next batch, as if batches had no numbers."""
+    """The idempotent producer waits for each reply before sending the next batch, instead of pipelining."""
     return 1
 
 
 @mutant("PR-S4", replaces="accumulator:window")
 def five_without_numbers(config: ProducerConfig) -> int:
-    """Five under way without numbers: the first is lost and comes again, behind the others."""
+    """The producer keeps five batches in flight even without idempotence, so a retry is appended after later
+    batches.
+    """
     return config.in_flight
 
 
 @mutant("PR-S1")
 class FillsWhatHasLeft(Producer):
-    """Adds to a batch that is to be sent again, since there is room: a repeat with more in it is no repeat."""
+    """The producer adds records to a batch that it is going to retry, so the retry no longer matches the original."""
 
     def take_back(self, draft: Draft) -> None:
         super().take_back(draft)
@@ -73,7 +76,7 @@ class FillsWhatHasLeft(Producer):
 
 @mutant("PR-L1")
 class FirstErrorIsFinal(Producer):
-    """Reports the first error there is: retries are the application's business."""
+    """The producer gives up at the first error, even a temporary one."""
 
     def answered(self, queue: Queue, draft: Draft, answer: Produced) -> None:
         if answer.error == NONE:
@@ -86,7 +89,9 @@ class FirstErrorIsFinal(Producer):
 
 @mutant("PR-L1")
 class OutOfOrderIsFinal(Producer):
-    """Takes OUT_OF_ORDER_SEQUENCE_NUMBER for the end. It only says that another one must come first."""
+    """The producer treats OUT_OF_ORDER_SEQUENCE_NUMBER as permanent, although it only means that an earlier batch
+    has not arrived yet.
+    """
 
     def answered(self, queue: Queue, draft: Draft, answer: Produced) -> None:
         if answer.error == OUT_OF_ORDER_SEQUENCE:
@@ -97,7 +102,7 @@ class OutOfOrderIsFinal(Producer):
 
 @mutant("PR-L1")
 class AsksOnceWhoLeads(Producer):
-    """Asks for metadata at its start. Leaders change."""
+    """The producer requests metadata only at startup, so it never learns of a new leader."""
 
     def look(self) -> None:
         if not self.states:
@@ -106,7 +111,7 @@ class AsksOnceWhoLeads(Producer):
 
 @mutant("PR-L1")
 class HearsThatNobodyLeads(Producer):
-    """Stops asking when it has heard who leads, and hears then, in an answer that was late, that nobody does."""
+    """The producer does not resume its metadata requests when a late reply reports that a partition has no leader."""
 
     def on_metadata_is(self, answer: MetadataIs) -> None:
         self.wants_news = True
@@ -115,7 +120,9 @@ class HearsThatNobodyLeads(Producer):
 
 @mutant("PR-L1")
 class BelievesOldNews(Producer):
-    """Takes the last answer for the newest: a broker that is behind names the leader of yesterday."""
+    """The producer uses the last metadata reply to arrive instead of the newest version, so it sends to a former
+    leader.
+    """
 
     def on_metadata_is(self, answer: MetadataIs) -> None:
         self.states = {}
@@ -124,7 +131,7 @@ class BelievesOldNews(Producer):
 
 @mutant("PR-C1")
 class Hammers(Producer):
-    """Tries again at once."""
+    """The producer retries immediately, without backoff."""
 
     def take_back(self, draft: Draft) -> None:
         super().take_back(draft)
@@ -133,7 +140,7 @@ class Hammers(Producer):
 
 @mutant("PR-C1")
 class ComesBackWithAllOthers(Producer):
-    """Waits exactly as long as it was told: producers that failed together come back together."""
+    """The producer's backoff has no jitter, so producers that failed together retry together."""
 
     def take_back(self, draft: Draft) -> None:
         super().take_back(draft)
@@ -143,7 +150,7 @@ class ComesBackWithAllOthers(Producer):
 
 @mutant("PR-C1")
 class NeverWaitsLonger(Producer):
-    """Waits equally long before each attempt, however many there were."""
+    """The producer's backoff stays constant instead of growing with each attempt."""
 
     def take_back(self, draft: Draft) -> None:
         attempts, draft.attempts = draft.attempts, 1
@@ -153,7 +160,7 @@ class NeverWaitsLonger(Producer):
 
 @mutant("PR-L1")
 class NeverGivesUp(Producer):
-    """Tries for ever, and never says so."""
+    """The producer ignores delivery_timeout and retries forever without reporting an outcome."""
 
     def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
         if refused is not None:
@@ -167,7 +174,9 @@ class NeverGivesUp(Producer):
 
 @mutant("PR-L1", source="after KIP-91")
 class WaitsForALeader(Producer):
-    """Counts a batch's time from when it has left. Where nobody leads none leaves, and nobody hears of it."""
+    """The producer applies delivery_timeout only to batches that it has sent, so records for a partition without a
+    leader never get an outcome.
+    """
 
     def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
         if queue.batches[0].attempts:
@@ -176,7 +185,7 @@ class WaitsForALeader(Producer):
 
 @mutant("PR-L1")
 class DoublesForEver(Producer):
-    """Waits twice as long each time, without end: when all is well again, it has just begun to wait."""
+    """The producer doubles its backoff without a limit, so it is still waiting long after the faults have ended."""
 
     def take_back(self, draft: Draft) -> None:
         super().take_back(draft)
@@ -188,8 +197,9 @@ class DoublesForEver(Producer):
 
 @mutant("PR-S4", code="2F-m12")
 class GoesOnOverTheHole(Producer):
-    """Gives up the oldest batch and sends the rest under new numbers: in the log there is a hole, and what stands
-    behind it was sent when nobody had heard of it."""
+    """The producer abandons the oldest batch but renumbers and sends the later ones, which leaves an unreported gap
+    in the log.
+    """
 
     def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
         lost = refused if refused is not None else queue.batches[0]
@@ -204,8 +214,9 @@ class GoesOnOverTheHole(Producer):
 
 @mutant("PR-L1")
 class CountsOn(Producer):
-    """Goes on counting after a hole, in the same epoch: what the broker waits for never comes, and all else is
-    refused."""
+    """After abandoning a batch, the producer continues its sequence numbers in the same epoch, so the broker
+    rejects all later batches.
+    """
 
     def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
         epoch, sequence = queue.epoch, queue.sequence
@@ -215,8 +226,9 @@ class CountsOn(Producer):
 
 @mutant("PR-S2")
 class SameEpochFromZero(Producer):
-    """Begins at 0 again after a hole, in the same epoch: the broker takes new records for old ones, and says that it
-    has them."""
+    """After abandoning a batch, the producer restarts at sequence 0 in the same epoch, so the broker acknowledges
+    new batches as duplicates without appending them.
+    """
 
     def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
         epoch = queue.epoch
@@ -226,8 +238,9 @@ class SameEpochFromZero(Producer):
 
 @mutant("PR-S1", code="2F-m7", source="librdkafka #4953")
 class AllBeginAnew(Producer):
-    """One epoch for all partitions: a hole in one makes the batches of the others be numbered anew, those too that are
-    under way."""
+    """When one partition starts a new producer epoch, the producer also renumbers the other partitions' in-flight
+    batches, which duplicates them.
+    """
 
     def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
         before = queue.epoch
@@ -248,7 +261,7 @@ class AllBeginAnew(Producer):
 
 @mutant("PR-L1", code="2F-m8b", source="KIP-360; redpanda #22670")
 class ForgottenForGood(Producer):
-    """Sends the same batch again and again to a broker that does not know the producer, and never will."""
+    """After UNKNOWN_PRODUCER_ID, the producer keeps resending the same batch instead of starting a new epoch."""
 
     def is_missing(self, queue: Queue, draft: Draft) -> bool:
         return False
@@ -256,8 +269,9 @@ class ForgottenForGood(Producer):
 
 @mutant("PR-S1")
 class TakesItsWord(Producer):
-    """Begins anew whenever a broker says that it does not know the producer. It may be one that leads no more, and an
-    attempt of before may be in the log."""
+    """The producer renumbers a batch after every UNKNOWN_PRODUCER_ID, even if an earlier attempt may have been
+    appended.
+    """
 
     def is_missing(self, queue: Queue, draft: Draft) -> bool:
         return draft is queue.batches[0]
@@ -265,7 +279,9 @@ class TakesItsWord(Producer):
 
 @mutant("PR-S1")
 class TrustsEveryRefusal(Producer):
-    """Takes each refusal for certain. One copy of the batch came too early, and another one in time."""
+    """The producer trusts the rejection of an attempt sent while an older batch was pending, although a network
+    duplicate of that attempt may have been appended.
+    """
 
     def attempt(self, queue: Queue, draft: Draft) -> None:
         super().attempt(queue, draft)
@@ -274,7 +290,7 @@ class TrustsEveryRefusal(Producer):
 
 @mutant("PR-S2")
 class SilenceIsFailure(Producer):
-    """Nobody answered: it did not happen."""
+    """The producer reports Fail for a batch that got no reply, although it may be in the log."""
 
     def settle(self, record: Waiting, outcome: Ok | Fail | Info) -> None:
         super().settle(record, Fail(outcome.reason) if isinstance(outcome, Info) else outcome)
@@ -292,7 +308,9 @@ class RejectedMeansFailed(Producer):
 
 @mutant("PR-S2")
 class LastWordCounts(Producer):
-    """Judges by the last attempt: it was refused, so the record is not in the log. One of before was not answered."""
+    """The producer reports Fail when the last attempt is rejected, although an earlier attempt got no reply and may
+    have been appended.
+    """
 
     def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
         if refused is not None:
@@ -302,7 +320,7 @@ class LastWordCounts(Producer):
 
 @mutant("PR-S2")
 class OneOffsetForAll(Producer):
-    """Reports where the batch begins, for each record of it."""
+    """The producer reports the batch's base offset for every record in the batch."""
 
     def deliver(self, queue: Queue, draft: Draft, base: int) -> None:
         queue.batches.remove(draft)
@@ -312,7 +330,7 @@ class OneOffsetForAll(Producer):
 
 @mutant("PR-L1")
 class AsksOnlyWhenTold(Producer):
-    """Asks who leads when a broker says that it does not. A dead one says nothing."""
+    """The producer refreshes its metadata only after an error reply, so it keeps sending to a crashed leader."""
 
     def pump(self, number: int) -> None:
         asking, self.wants_news = self.wants_news, True
@@ -322,7 +340,7 @@ class AsksOnlyWhenTold(Producer):
 
 @mutant("PR-L1")
 class AsksOnceForItsId(Producer):
-    """Asks once for a producer id. The question may be lost, and so may the answer."""
+    """The producer never retries InitProducerId, so it is stuck if the request or the reply is lost."""
 
     def on_introduce(self, _: Introduce) -> None:
         return
@@ -330,8 +348,9 @@ class AsksOnceForItsId(Producer):
 
 @mutant("PR-L1", replaces="accumulator:begin_epoch")
 def numbers_the_first_anew(queue: Queue) -> None:
-    """Numbers the oldest batch anew when the broker has forgotten the producer, and leaves those behind it in the old
-    epoch."""
+    """After UNKNOWN_PRODUCER_ID, the producer renumbers only the oldest batch and leaves the later ones in the old
+    epoch.
+    """
     rest = queue.batches[1:]
     del queue.batches[1:]
     begin_epoch(queue)
@@ -340,7 +359,9 @@ def numbers_the_first_anew(queue: Queue) -> None:
 
 @mutant("PR-L1", replaces="accumulator:begin_epoch")
 def begins_with_epoch_0_again(queue: Queue) -> None:
-    """Goes on with epoch 0 behind the last one, under the same id: it is refused for ever."""
+    """After the maximum epoch, the producer wraps to epoch 0 with the same ID, so the broker rejects all its
+    batches.
+    """
     if queue.epoch == MAX_EPOCH:
         queue.epoch = -1
     begin_epoch(queue)
@@ -348,7 +369,7 @@ def begins_with_epoch_0_again(queue: Queue) -> None:
 
 @mutant("PR-L1")
 class WaitsForNobody(Producer):
-    """Waits for an answer with ``acks`` of 0, too, and sends again what nobody will ever answer."""
+    """With acks=0, the producer still waits for a reply, and keeps retrying because none comes."""
 
     def deliver(self, queue: Queue, draft: Draft, base: int) -> None:
         if base >= 0:
@@ -357,7 +378,9 @@ class WaitsForNobody(Producer):
 
 @mutant("PR-L1")
 class AsksForNoOtherId(Producer):
-    """Gives up a batch of its last epoch, and asks for no other id: it never sends again."""
+    """After abandoning a batch in the maximum epoch, the producer does not request a new ID, so it never sends
+    again.
+    """
 
     is_giving_up: bool = False
 
@@ -373,7 +396,7 @@ class AsksForNoOtherId(Producer):
 
 @mutant("PR-L1")
 class AllAreGivenUp(Producer):
-    """Gives up what waits for all partitions when it gives up one batch."""
+    """When the producer abandons a batch, it also abandons the batches of all other partitions."""
 
     def give_up(self, queue: Queue, why: str, refused: Draft | None = None) -> None:
         super().give_up(queue, why, refused)
@@ -384,7 +407,9 @@ class AllAreGivenUp(Producer):
 
 @mutant("PR-S2")
 class NumbersBeginAgain(Producer):
-    """Counts its requests from 1 in each life: an answer to the life before is taken for one to this one."""
+    """The producer restarts its request IDs at 1 after a crash, so it mistakes replies to its previous incarnation
+    for current ones.
+    """
 
     def on_start(self) -> None:
         super().on_start()

@@ -26,8 +26,9 @@ mutant = Mutants("C")
 
 @mutant("LOG-L1", part="B")
 class SetsNoSecondAlarm(Broker):
-    """Wakes up for the consumer whose time is up first, and sets no alarm for the next one: it waits until something
-    else happens."""
+    """After one waiting fetch times out, the leader sets no timer for the next one, which then waits past its
+    max_wait.
+    """
 
     def on_due(self, timer: Due) -> None:
         partition = self.partitions[timer.partition]
@@ -36,7 +37,7 @@ class SetsNoSecondAlarm(Broker):
 
 @mutant("LOG-L1", part="B")
 class OneFetchForEachSender(Broker):
-    """Keeps only the newest fetch of each consumer, as it does for followers: the one before is never answered."""
+    """The leader keeps only each consumer's newest waiting fetch and never replies to the earlier ones."""
 
     def wait(self, partition: Partition) -> None:
         partition.fetches = list({w.sender: w for w in partition.fetches}.values())
@@ -45,7 +46,7 @@ class OneFetchForEachSender(Broker):
 
 @mutant("RL-S10", part="B", kind="liveness")
 class AnybodysTimeIsUp(Broker):
-    """One producer's time is up, and the one that has waited longest is told so."""
+    """When a produce request times out, the leader fails the oldest waiting request instead."""
 
     def on_expire(self, timer: Expire) -> None:
         partition = self.partitions[timer.partition]
@@ -55,7 +56,7 @@ class AnybodysTimeIsUp(Broker):
 
 @mutant("RL-S10", part="B")
 class RefusesWhoDoesNotListen(Broker):
-    """A producer that wants no answers gets one when its batch is refused, and takes it for the answer to another."""
+    """The leader sends an error reply to a produce request with acks=0, which must get no reply."""
 
     def on_produce(self, request: Produce, sender: Address) -> None:
         before = self.partitions[request.partition].log.end if request.acks == 0 else 0
@@ -66,8 +67,7 @@ class RefusesWhoDoesNotListen(Broker):
 
 @mutant("RL-S5", part="B")
 class ListsWhatMayGo(Broker):
-    """Tells a consumer the offset of a record that is not committed: it begins to read behind the one that will stand
-    there."""
+    """ListOffsets returns the offset of an uncommitted record, which may later be truncated."""
 
     def on_list_offsets(self, request: ListOffsets, sender: Address) -> None:
         partition = self.partitions.get(request.partition)
@@ -81,7 +81,9 @@ class ListsWhatMayGo(Broker):
 
 @mutant("RL-S2")
 class OnDiskIsCommitted(Broker):
-    """A broker restarts, and takes all that it finds on its disk for committed. The others may never have had it."""
+    """After a restart, the broker sets its high watermark to its log end offset, although other replicas may lack
+    those records.
+    """
 
     def partition_of(self, name: str) -> Partition:
         is_new = name not in self.partitions
@@ -93,7 +95,7 @@ class OnDiskIsCommitted(Broker):
 
 @mutant("RL-S7")
 class ListsWithoutLeading(Broker):
-    """Whoever has the log can say where a record stands in it. A follower's log may be cut there tomorrow."""
+    """A follower serves ListOffsets instead of rejecting it, although its log may later be truncated."""
 
     def on_list_offsets(self, request: ListOffsets, sender: Address) -> None:
         partition = self.partitions[request.partition]
@@ -104,7 +106,9 @@ class ListsWithoutLeading(Broker):
 
 @mutant("RL-S2")
 class TakesNoForAnAnswer(Broker):
-    """Asks where to cut, and does not look whether it was told: a refusal names no epoch, so all of the log goes."""
+    """A follower ignores the error in an EpochOffset reply. An error reply names no epoch, so the follower
+    truncates its whole log.
+    """
 
     def on_epoch_offset(self, answer: EpochOffset, sender: Address) -> None:
         super().on_epoch_offset(structs.replace(answer, error=NONE), sender)
@@ -112,7 +116,9 @@ class TakesNoForAnAnswer(Broker):
 
 @mutant("RL-S2")
 class CutsWhenItIsTold(Broker):
-    """Cuts its log wherever it is told to, whenever that comes: it leads by now, and what goes was committed."""
+    """A broker truncates its log on a late EpochOffset reply, even if it has since become the leader, and so loses
+    committed records.
+    """
 
     def on_epoch_offset(self, answer: EpochOffset, sender: Address) -> None:
         partition = self.partitions.get(answer.partition)
@@ -122,7 +128,9 @@ class CutsWhenItIsTold(Broker):
 
 @mutant("RL-S2")
 class CountsFromOneAgain(Broker):
-    """Numbers its questions from one on, in each life: what was answered to the one before it takes for its own."""
+    """A broker restarts its request IDs at 1 after a crash, so it mistakes replies to its previous incarnation for
+    current ones.
+    """
 
     def next_id(self) -> int:
         self.questions += 1
@@ -131,7 +139,7 @@ class CountsFromOneAgain(Broker):
 
 @mutant("RL-S7", kind="liveness")
 class DismissesInSilence(Broker):
-    """Leads no more, and forgets who waits there: producers and consumers never hear anything."""
+    """A deposed leader drops its waiting produce and fetch requests without replying."""
 
     def give_up_waiting(self, partition: Partition) -> None:
         partition.produces, partition.fetches = [], []
@@ -139,8 +147,9 @@ class DismissesInSilence(Broker):
 
 @mutant("RL-S8")
 class AheadIsOutOfRange(Broker):
-    """Refuses a consumer that has read further than the high watermark. That of a new leader is old news, and the
-    consumer begins anew, at the beginning or at the end."""
+    """The leader rejects a fetch above its high watermark as out of range. A new leader's high watermark may lag,
+    so consumers lose their positions.
+    """
 
     def try_fetch(self, partition: Partition, waiting: WaitingFetch) -> bool:
         request = waiting.request
@@ -152,7 +161,7 @@ class AheadIsOutOfRange(Broker):
 
 @mutant("LOG-L1", part="B")
 class SaysNothingOfDamage(Broker):
-    """Drops a batch that does not fit its CRC, and does not say so."""
+    """The leader drops a batch with a bad CRC without replying to the producer."""
 
     def on_produce(self, request: Produce, sender: Address) -> None:
         try:
@@ -164,7 +173,7 @@ class SaysNothingOfDamage(Broker):
 
 @mutant("RL-C1", part="B")
 class LooksEachMillisecond(Broker):
-    """While somebody waits, looks each millisecond whether there is something."""
+    """While a fetch is waiting, the leader polls for new records every millisecond."""
 
     def wait(self, partition: Partition) -> None:
         if partition.fetches:

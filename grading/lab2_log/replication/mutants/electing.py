@@ -34,8 +34,9 @@ _next_fetch = follower.next_fetch
 
 @mutant("RL-S2", code="2C-m1", source="KIP-101, KAFKA-1211")
 class CutsToTheWatermark(Broker):
-    """Kafka before 0.11: whoever follows a new leader cuts its log to its own high watermark, which is behind that of
-    the leader it had."""
+    """A follower truncates its log to its own high watermark when the leader changes, as Kafka did before 0.11.
+    That value may be stale, so committed records are lost.
+    """
 
     def on_leader_and_isr(self, news: LeaderAndIsr, sender: Address) -> None:
         partition = self.partition_of(news.state.partition)
@@ -48,14 +49,16 @@ class CutsToTheWatermark(Broker):
 
 @mutant("RL-S2", replaces="reconcile:cut_point", code="2C-m2", source="KIP-279, KAFKA-6361")
 def one_round(partition: Partition, answer: EpochEnd) -> tuple[int, bool]:
-    """KIP-101 as it was: one question, one answer. Cuts to what the leader said, and takes the logs to agree."""
+    """A follower truncates after a single OffsetForEpoch round, as in the original KIP-101, even if it does not
+    have the epoch in the reply.
+    """
     end = partition.log.start if answer.epoch == NO_EPOCH else answer.end_offset
     return min(end, partition.log.end), True
 
 
 @mutant("RL-S2", replaces="reconcile:cut_point", source="KIP-279")
 def own_end_forgotten(partition: Partition, answer: EpochEnd) -> tuple[int, bool]:
-    """Cuts to where the leader's epoch ends, and not to where our own records of that epoch end."""
+    """A follower truncates to where the epoch ends in the leader's log, even if it ends earlier in its own."""
     if answer.epoch == NO_EPOCH:
         return partition.log.start, True
     mine = _end_of(partition.epochs, partition.log.end, answer.epoch)
@@ -64,7 +67,7 @@ def own_end_forgotten(partition: Partition, answer: EpochEnd) -> tuple[int, bool
 
 @mutant("RL-S2", replaces="reconcile:cut_point")
 def own_word(partition: Partition, answer: EpochEnd) -> tuple[int, bool]:
-    """Takes what it has of that epoch for good: a leader that has less of it is not asked."""
+    """A follower truncates to where the epoch ends in its own log, even if it ends earlier in the leader's."""
     if answer.epoch == NO_EPOCH:
         return partition.log.start, True
     mine = _end_of(partition.epochs, partition.log.end, answer.epoch)
@@ -73,34 +76,39 @@ def own_word(partition: Partition, answer: EpochEnd) -> tuple[int, bool]:
 
 @mutant("RL-L3", replaces="reconcile:cut_point")
 def asks_for_ever(partition: Partition, answer: EpochEnd) -> tuple[int, bool]:
-    """Is never sure: asks the same question again as long as the leader's epoch ends elsewhere."""
+    """A follower repeats the same OffsetForEpoch request forever if the epoch ends later in the leader's log than
+    in its own.
+    """
     end, agreed = _cut_point(partition, answer)
     return end, agreed and end == answer.end_offset
 
 
 @mutant("RL-S2", replaces="reconcile:divergence", source="KIP-595")
 def never_diverges(partition: Partition, offset: int, epoch: int) -> EpochEnd | None:
-    """A leader that answers OffsetForEpoch, and sends records to whoever fetches: followers that never ask, and say
-    with their fetches where they are, are never told that they are elsewhere."""
+    """The leader ignores ``last_epoch`` in fetches, so a follower that does not use OffsetForEpoch never learns
+    that its log has diverged.
+    """
     return None
 
 
 @mutant("RL-S2", replaces="reconcile:divergence", source="KIP-595")
 def epochs_are_enough(partition: Partition, offset: int, epoch: int) -> EpochEnd | None:
-    """A follower whose last epoch is one of ours goes the same way, however far it went in that epoch."""
+    """The leader's divergence check compares only epochs, so it misses a follower whose log extends past the end of
+    that epoch.
+    """
     mine = _end_of(partition.epochs, partition.log.end, epoch)
     return None if epoch == NO_EPOCH or mine.epoch == epoch else mine
 
 
 @mutant("RL-S7", replaces="epochs:fence", code="2C-m3", source="KIP-320")
 def unfenced(mine: int, theirs: int) -> str:
-    """KIP-279 without epochs in requests: whoever asks is answered, in whatever epoch it is."""
+    """The leader does not check the leader epoch of requests, so it serves followers from any epoch."""
     return NONE
 
 
 @mutant("RL-S7", replaces="epochs:fence")
 def fences_the_old_only(mine: int, theirs: int) -> str:
-    """Lets those pass who are ahead: a leader of yesterday answers the followers of today's."""
+    """The leader accepts requests from newer epochs, so a deposed leader serves the new leader's followers."""
     return epochs_fence(mine, theirs) if theirs < mine else NONE
 
 
@@ -109,15 +117,15 @@ epochs_fence = epochs.fence
 
 @mutant("RL-S7", replaces="epochs:fence")
 def one_error_for_both(mine: int, theirs: int) -> str:
-    """Whoever is in another epoch hears that the broker does not know it: a follower of yesterday waits for its leader
-    to hear of an epoch that is over."""
+    """The leader replies UNKNOWN_LEADER_EPOCH to requests from older epochs too, instead of FENCED_LEADER_EPOCH."""
     return NONE if mine == theirs else UNKNOWN_LEADER_EPOCH
 
 
 @mutant("RL-S6", code="2C-m4", source="KIP-320, Kip320FirstTry.tla")
 class FirstTry(Broker):
-    """The first try at KIP-320: nothing is cut when an epoch begins, only when a fetch fails. A fetch at an offset that
-    both have does not fail."""
+    """A follower truncates only when a fetch fails, as in the first draft of KIP-320. A diverged follower's fetch
+    at a valid offset does not fail.
+    """
 
     def ask(self, partition: Partition) -> None:
         partition.is_reconciled = True
@@ -129,7 +137,7 @@ class FirstTry(Broker):
 
 @mutant("RL-S2", code="2C-m15", source="KAFKA-15510")
 class EmptyFetchForgets(Broker):
-    """A fetch that brings nothing wipes the epoch of the last batch: the next divergence is not seen."""
+    """A follower clears its epoch cache on an empty fetch reply, so it misses the next divergence."""
 
     def on_fetched(self, answer: Fetched, sender: Address) -> None:
         partition = self.partitions.get(answer.partition)
@@ -142,42 +150,51 @@ class EmptyFetchForgets(Broker):
 
 @mutant("RL-S2", replaces="epochs:end_of", code="2C-m16", source="KAFKA-6857")
 def unknown_is_the_end(known: list[tuple[int, int]], log_end: int, epoch: int) -> EpochEnd:
-    """Asked for an epoch before all that it knows, answers with the end of its log: nothing is cut."""
+    """For an epoch older than any in its log, the leader replies with its log end offset, so the follower truncates
+    nothing.
+    """
     found = _end_of(known, log_end, epoch)
     return EpochEnd(epoch, log_end) if found.epoch == NO_EPOCH else found
 
 
 @mutant("RL-S2", replaces="epochs:end_of")
 def end_of_the_log(known: list[tuple[int, int]], log_end: int, epoch: int) -> EpochEnd:
-    """Answers with the end of the log for the epoch before the last, too: a follower keeps what it must lose."""
+    """The leader reports its log end offset as the end of every epoch, so a follower keeps diverged records."""
     found = _end_of(known, log_end, epoch)
     return EpochEnd(found.epoch, log_end) if found.epoch != NO_EPOCH else found
 
 
 @mutant("RL-S2", replaces="epochs:end_of")
 def exact_epoch_only(known: list[tuple[int, int]], log_end: int, epoch: int) -> EpochEnd:
-    """Knows an epoch or does not: for one that it never had, a follower loses everything, the committed records too."""
+    """For an epoch that it never had, the leader reports no epoch instead of the next older one, so the follower
+    truncates even committed records.
+    """
     found = _end_of(known, log_end, epoch)
     return found if found.epoch == epoch else EpochEnd(NO_EPOCH, -1)
 
 
 @mutant("RL-S2", replaces="epochs:learn")
 def remembers_eight_epochs(known: list[tuple[int, int]], epoch: int, offset: int) -> None:
-    """Keeps its cache small. Where two logs parted before all that it remembers, the committed records are cut, too."""
+    """The epoch cache keeps only the last eight epochs. If two logs diverged before those, the follower truncates
+    committed records too.
+    """
     _learn(known, epoch, offset)
     del known[:-8]
 
 
 @mutant("RL-S2", replaces="epochs:forget")
 def forgets_two_epochs(known: list[tuple[int, int]], end: int) -> None:
-    """Looks at the last two epochs only. After a deeper cut it leads, and names ends that its log does not have."""
+    """Truncation removes at most two epochs from the cache. After a deeper truncation, the broker reports epoch
+    ends that are not in its log.
+    """
     known[-2:] = [entry for entry in known[-2:] if entry[1] < end]
 
 
 @mutant("RL-L3", code="2C-m5", source="KAFKA-10706")
 class NotesEmptyEpochs(Broker):
-    """A leader notes its epoch when it is elected; as a follower it has nothing of it, does not forget it, and asks
-    about it for ever."""
+    """A leader caches its epoch when it is elected, before it appends anything. As a follower it never drops that
+    empty epoch, and asks about it forever.
+    """
 
     def on_leader_and_isr(self, news: LeaderAndIsr, sender: Address) -> None:
         super().on_leader_and_isr(news, sender)
@@ -197,7 +214,9 @@ class NotesEmptyEpochs(Broker):
 
 @mutant("RL-S2", replaces="roles:begin_epoch", code="2C-m6", source="KIP-320, rule 3")
 def progress_kept(partition: Partition, state: PartitionState, now: int) -> None:
-    """A leader that leads again counts what its followers had in its former epoch. They may have lost it since."""
+    """A reelected leader reuses its followers' progress from an earlier epoch, although they may have truncated
+    their logs since.
+    """
     before = dict(partition.progress)
     _begin_epoch(partition, state, now)
     for broker, progress in before.items():
@@ -206,8 +225,9 @@ def progress_kept(partition: Partition, state: PartitionState, now: int) -> None
 
 @mutant("RL-S1", replaces="roles:begin_epoch")
 def proposal_kept(partition: Partition, state: PartitionState, now: int) -> None:
-    """What a leader asked the controller for in its former epoch it asks for again, under its new one: the follower was
-    in sync then."""
+    """A reelected leader resends an ISR proposal from its earlier epoch, although the proposed follower may no
+    longer be in sync.
+    """
     before = partition.proposal
     _begin_epoch(partition, state, now)
     partition.proposal = before
@@ -215,15 +235,18 @@ def proposal_kept(partition: Partition, state: PartitionState, now: int) -> None
 
 @mutant("RL-S1", replaces="roles:begin_epoch")
 def begins_at_nothing(partition: Partition, state: PartitionState, now: int) -> None:
-    """Does not note where its log ended when it became the leader: whoever reaches its old high watermark is in sync.
-    More may be committed than it has heard of."""
+    """A new leader does not record ``epoch_start``, so a follower can join the ISR at a stale high watermark,
+    without all committed records.
+    """
     _begin_epoch(partition, state, now)
     partition.epoch_start = 0
 
 
 @mutant("RL-L1", replaces="roles:begin_epoch")
 def gives_no_time(partition: Partition, state: PartitionState, now: int) -> None:
-    """A new leader has heard nobody yet, and takes out all the others: each election, and nothing can be written."""
+    """A new leader does not give its followers lag_time to fetch, so it removes them all from the ISR after every
+    election.
+    """
     _begin_epoch(partition, state, now)
     for broker in partition.progress:
         partition.progress[broker] = Progress()
@@ -231,7 +254,9 @@ def gives_no_time(partition: Partition, state: PartitionState, now: int) -> None
 
 @mutant("RL-S7", replaces="roles:begin_epoch")
 def still_asking(partition: Partition, state: PartitionState, now: int) -> None:
-    """Waits for the answer of the leader that it had, also when it leads itself; and takes what comes."""
+    """A broker keeps its outstanding fetch when a new epoch begins, so it appends records from the previous leader
+    even after becoming the leader.
+    """
     asked = partition.asked
     _begin_epoch(partition, state, now)
     partition.asked = asked
@@ -239,7 +264,9 @@ def still_asking(partition: Partition, state: PartitionState, now: int) -> None:
 
 @mutant("RL-S7")
 class GoesBack(Broker):
-    """The word that came last counts, not the newest: an echo makes a leader of yesterday lead again."""
+    """A broker applies the last LeaderAndIsr to arrive instead of the newest, so a delayed duplicate makes a former
+    leader lead again.
+    """
 
     def on_leader_and_isr(self, news: LeaderAndIsr, sender: Address) -> None:
         partition = self.partition_of(news.state.partition)
@@ -253,7 +280,9 @@ class GoesBack(Broker):
 
 @mutant("RL-S7")
 class LeadsOn(Broker):
-    """A leader that hears of another one finishes what it has begun: it goes on answering until it is asked twice."""
+    """A leader ignores a LeaderAndIsr that deposes it while produce requests are waiting, and keeps serving
+    requests.
+    """
 
     def on_leader_and_isr(self, news: LeaderAndIsr, sender: Address) -> None:
         partition = self.partition_of(news.state.partition)
@@ -264,7 +293,7 @@ class LeadsOn(Broker):
 
 @mutant("RL-L1")
 class FollowsOn(Broker):
-    """A follower goes on with the leader that it has, as long as that answers: it hears of a new epoch, and stays."""
+    """A follower keeps fetching from its old leader after a LeaderAndIsr names a new one."""
 
     def on_leader_and_isr(self, news: LeaderAndIsr, sender: Address) -> None:
         partition = self.partition_of(news.state.partition)
@@ -276,7 +305,9 @@ class FollowsOn(Broker):
 
 @mutant("RL-S7", code="2C-m8", source="KIP-320, rule 2")
 class AnswersAnyEpoch(Broker):
-    """Tells whoever asks where an epoch ends, in whatever epoch they are: a follower of yesterday cuts today's log."""
+    """The leader serves OffsetForEpoch without checking the sender's epoch, so a follower in another epoch may
+    truncate at the wrong offset.
+    """
 
     def on_offset_for_epoch(self, request: OffsetForEpoch, sender: Address) -> None:
         partition = self.partitions.get(request.partition)
@@ -286,7 +317,7 @@ class AnswersAnyEpoch(Broker):
 
 @mutant("RL-S7")
 class AnswersWithoutLeading(Broker):
-    """Answers what it knows of epochs, whether it leads or not."""
+    """A broker serves OffsetForEpoch even when it is not the leader."""
 
     def on_offset_for_epoch(self, request: OffsetForEpoch, sender: Address) -> None:
         partition = self.partitions.get(request.partition)
@@ -301,7 +332,7 @@ class AnswersWithoutLeading(Broker):
 
 @mutant("RL-S8", replaces="roles:begin_epoch")
 def all_is_committed(partition: Partition, state: PartitionState, now: int) -> None:
-    """A new leader takes all that it has for committed: it was in the ISR, so it has everything. And more than that."""
+    """A new leader sets its high watermark to its log end offset, which exposes uncommitted records to consumers."""
     _begin_epoch(partition, state, now)
     if partition.leads:
         partition.high_watermark = partition.log.end
@@ -309,8 +340,9 @@ def all_is_committed(partition: Partition, state: PartitionState, now: int) -> N
 
 @mutant("RL-S1")
 class SyncsNowAndThen(Broker):
-    """Leaves syncs to housekeeping, and answers for what it has in memory: the power fails everywhere, and what was
-    acknowledged is gone."""
+    """Brokers acknowledge records before syncing them, so a power failure on all brokers loses acknowledged
+    records.
+    """
 
     def partition_of(self, name: str) -> Partition:
         partition = super().partition_of(name)
@@ -320,7 +352,7 @@ class SyncsNowAndThen(Broker):
 
 @mutant("RL-L1")
 class NeverAsksAgain(Broker):
-    """The question where an epoch ends is asked once; if it is lost, the follower waits for ever."""
+    """A follower never retries OffsetForEpoch, so it waits forever if the request or the reply is lost."""
 
     def on_ask(self, timer: Ask) -> None:
         partition = self.partitions[timer.partition]
@@ -330,7 +362,9 @@ class NeverAsksAgain(Broker):
 
 @mutant("RL-S1")
 class KeepsProducersWaiting(Broker):
-    """Who waits in an epoch that is over is told nothing, and answered from the next one's high watermark."""
+    """A deposed leader keeps its waiting produce requests and acknowledges them as a follower, although the new
+    leader may have other records at those offsets.
+    """
 
     def give_up_waiting(self, partition: Partition) -> None:
         partition.fetches = []
@@ -350,7 +384,9 @@ class KeepsProducersWaiting(Broker):
 
 @mutant("RL-L1")
 class NeverStartsOver(Broker):
-    """A follower whose log ends before the leader's begins asks for what is gone, again and again."""
+    """A follower whose log ends before the leader's log start offset keeps fetching the deleted records instead of
+    restarting its log.
+    """
 
     def start_over(self, partition: Partition, answer: Fetched) -> None:
         pass
@@ -358,8 +394,9 @@ class NeverStartsOver(Broker):
 
 @mutant("RL-S1")
 class StartsOverAtTheWatermark(Broker):
-    """A follower whose log ends before the leader's begins starts over at the leader's high watermark: of what is left
-    it has nothing, and is in sync."""
+    """A follower whose log ends before the leader's log start offset restarts at the high watermark, so it joins
+    the ISR without the committed records below it.
+    """
 
     def start_over(self, partition: Partition, answer: Fetched) -> None:
         super().start_over(partition, structs.replace(answer, log_start=answer.high_watermark))
@@ -367,7 +404,9 @@ class StartsOverAtTheWatermark(Broker):
 
 @mutant("RL-L1")
 class StartsOverWithOldEpochs(Broker):
-    """Starts over, and remembers the epochs of the log that is gone: its leader says where they end, for ever."""
+    """A follower keeps its old epoch cache when it restarts its log, so it never finishes reconciling with the
+    leader.
+    """
 
     def start_over(self, partition: Partition, answer: Fetched) -> None:
         before = list(partition.epochs)
@@ -383,6 +422,8 @@ class StartsOverWithOldEpochs(Broker):
 
 @mutant("RL-S8", replaces="roles:begin_epoch")
 def nothing_is_committed(partition: Partition, state: PartitionState, now: int) -> None:
-    """Forgets in each epoch what it knew to be committed: nobody reads it until all in sync have fetched again."""
+    """A broker resets its high watermark in every new epoch, so committed records are unreadable until the whole
+    ISR has fetched again.
+    """
     _begin_epoch(partition, state, now)
     partition.high_watermark = partition.log.start

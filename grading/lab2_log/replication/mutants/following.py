@@ -33,13 +33,15 @@ _take = follower.take
 
 @mutant("RL-S5", replaces="leader:committed")
 def the_end_is_committed(partition: Partition, min_insync: int) -> int:
-    """The high watermark is the end of the leader's log: what nobody else has is shown."""
+    """The leader uses its own log end offset as the high watermark, which exposes unreplicated records."""
     return partition.log.end
 
 
 @mutant("RL-S5", replaces="leader:committed")
 def majority_of_the_isr(partition: Partition, min_insync: int) -> int:
-    """A majority of the ISR will do. But the next leader may be any member of it, the slowest too."""
+    """The leader commits a record once a majority of the ISR has it, although any ISR member may become the next
+    leader.
+    """
     ends = [partition.log.end]
     ends += [
         partition.progress.get(member, Progress()).end
@@ -51,7 +53,7 @@ def majority_of_the_isr(partition: Partition, min_insync: int) -> int:
 
 @mutant("RL-S5", replaces="leader:committed")
 def whoever_has_fetched(partition: Partition, min_insync: int) -> int:
-    """The least end of those followers that have fetched; a member of the ISR that has not is left out."""
+    """The leader leaves ISR members that have not yet fetched out of the high watermark calculation."""
     if len(partition.isr) < min_insync:
         return partition.high_watermark
     ends = [p.end for b, p in partition.progress.items() if b in partition.isr and p.end >= 0]
@@ -60,8 +62,9 @@ def whoever_has_fetched(partition: Partition, min_insync: int) -> int:
 
 @mutant("RL-S5", replaces="leader:committed", code="2B-m9", source="KIP-497, AsyncIsr.tla")
 def committed_isr_only(partition: Partition, min_insync: int) -> int:
-    """The minimum over the ISR as it was last heard of. Somebody who has been asked for may be in it by now, and lead
-    next."""
+    """The leader computes the high watermark without the replicas that it has proposed for the ISR, although the
+    controller may already have added them.
+    """
     proposal, partition.proposal = partition.proposal, None
     try:
         return _committed(partition, min_insync)
@@ -71,7 +74,7 @@ def committed_isr_only(partition: Partition, min_insync: int) -> int:
 
 @mutant("LOG-L1", replaces="leader:committed")
 def all_replicas(partition: Partition, min_insync: int) -> int:
-    """Waits for all replicas, those outside of the ISR too: one dead broker, and nothing is ever committed."""
+    """The leader waits for all replicas, including those outside the ISR, so one failed broker blocks all commits."""
     if len(partition.isr) < min_insync:
         return partition.high_watermark
     ends = [partition.progress.get(b, Progress()).end for b in sorted(partition.progress)]
@@ -80,40 +83,41 @@ def all_replicas(partition: Partition, min_insync: int) -> int:
 
 @mutant("RL-S10", replaces="leader:committed", code="2B-m20")
 def min_insync_of_old(partition: Partition, min_insync: int) -> int:
-    """min.insync counts when a batch is appended. When it is committed, one replica is enough."""
+    """The leader checks min_insync when it appends a batch, but not when it commits the batch."""
     return _committed(partition, 1)
 
 
 @mutant("RL-S10", replaces="leader:outcome")
 def acks_despite(waiting: WaitingProduce, partition: Partition, min_insync: int) -> str | None:
-    """A producer that waits hears nothing of an ISR that has become too small: its batch is answered when the ISR is
-    down to the leader alone."""
+    """The leader acknowledges a waiting batch when the ISR shrinks below min_insync, instead of returning an error."""
     return NONE if len(partition.isr) < min_insync else _outcome(waiting, partition, min_insync)
 
 
 @mutant("RL-S10", replaces="leader:outcome")
 def acks_at_once(waiting: WaitingProduce, partition: Partition, min_insync: int) -> str | None:
-    """All is as good as one: the producer is answered as soon as one follower has asked for the batch."""
+    """The leader acknowledges a batch with acks=all as soon as one follower has it."""
     ends = [progress.end for progress in partition.progress.values()]
     return NONE if max(ends, default=0) >= waiting.end else _outcome(waiting, partition, min_insync)
 
 
 @mutant("RL-S10", replaces="leader:may_append")
 def counts_those_asked_for(partition: Partition, acks: int, min_insync: int) -> str:
-    """Counts those whom it has asked for among those in sync, though nobody has granted it."""
+    """The leader counts replicas that it has only proposed for the ISR toward min_insync."""
     too_few = acks == ALL and len(partition.maximal_isr) < min_insync
     return NOT_ENOUGH_REPLICAS if too_few else NONE
 
 
 @mutant("RL-S10", replaces="leader:may_append")
 def appends_regardless(partition: Partition, acks: int, min_insync: int) -> str:
-    """Appends what wants all, whoever is in sync: the producer hears of it afterwards, and sends it again."""
+    """The leader appends a batch with acks=all even if the ISR is smaller than min_insync, instead of rejecting it
+    first.
+    """
     return NONE
 
 
 @mutant("RL-S10", replaces="leader:may_append", kind="liveness")
 def refuses_acks_1(partition: Partition, acks: int, min_insync: int) -> str:
-    """Refuses whoever wants an answer while too few are in sync, those who want the leader's only, too."""
+    """The leader also rejects batches with acks=1 while the ISR is smaller than min_insync."""
     return NOT_ENOUGH_REPLICAS if acks and len(partition.isr) < min_insync else NONE
 
 
@@ -121,13 +125,17 @@ def refuses_acks_1(partition: Partition, acks: int, min_insync: int) -> str:
 def waits_for_the_time(
     waiting: WaitingProduce, partition: Partition, min_insync: int
 ) -> str | None:
-    """An ISR that has become too small is nobody's business: the producer waits until its time is up."""
+    """When the ISR shrinks below min_insync, the leader lets waiting produce requests time out instead of failing
+    them immediately.
+    """
     return NONE if waiting.end <= partition.high_watermark else None
 
 
 @mutant("RL-L1", replaces="leader:note_fetch", source="KIP-16")
 def all_or_nothing(partition: Partition, follower: str, offset: int, now: int) -> None:
-    """Caught up is who has everything: where something is always being written, nobody is ever caught up (KIP-16)."""
+    """The leader considers a follower caught up only at the current log end offset, so under constant writes no
+    follower ever is (KIP-16).
+    """
     progress = partition.progress.setdefault(follower, Progress())
     if offset >= partition.log.end:
         progress.caught_up = now
@@ -137,14 +145,18 @@ def all_or_nothing(partition: Partition, follower: str, offset: int, now: int) -
 
 @mutant("RL-L1", replaces="leader:note_fetch")
 def fetching_is_enough(partition: Partition, follower: str, offset: int, now: int) -> None:
-    """Caught up is who fetches, wherever that is: a follower that makes no progress holds everybody up."""
+    """The leader considers a follower caught up whenever it fetches, so a stuck follower stays in the ISR and
+    blocks commits.
+    """
     _note_fetch(partition, follower, offset, now)
     partition.progress[follower].caught_up = now
 
 
 @mutant("RL-L1", replaces="leader:note_fetch")
 def moving_is_enough(partition: Partition, follower: str, offset: int, now: int) -> None:
-    """Caught up is who has come further since its last fetch: a slow follower sets the pace for ever."""
+    """The leader considers a follower caught up whenever it makes any progress, so a slow follower stays in the ISR
+    and delays every commit.
+    """
     has_moved = offset > partition.progress.get(follower, Progress()).end
     _note_fetch(partition, follower, offset, now)
     if has_moved:
@@ -153,34 +165,36 @@ def moving_is_enough(partition: Partition, follower: str, offset: int, now: int)
 
 @mutant("RL-S5", replaces="follower:take")
 def the_leaders_watermark(disk: Disk, partition: Partition, answer: Fetched) -> None:
-    """A follower takes its leader's high watermark for its own, also where its log does not go so far."""
+    """A follower adopts the leader's high watermark even if its own log is shorter."""
     _take(disk, partition, answer)
     partition.high_watermark = answer.high_watermark
 
 
 @mutant("RL-S5", replaces="follower:take")
 def its_end_is_committed(disk: Disk, partition: Partition, answer: Fetched) -> None:
-    """A follower calls committed whatever it has got. Its leader was not so sure, and one day the follower leads."""
+    """A follower sets its high watermark to its own log end offset, which may include uncommitted records."""
     _take(disk, partition, answer)
     partition.high_watermark = partition.log.end
 
 
 @mutant("LOG-L1", replaces="leader:is_enough", kind="cost")
 def anything_will_do(records: bytes, min_bytes: int, now: int, due: int) -> bool:
-    """Answers as soon as there is anything: a consumer that wants much at a time gets little, often."""
+    """The leader replies to a fetch as soon as any record is available, ignoring min_bytes."""
     return len(records) >= min(min_bytes, 1) or now >= due
 
 
 @mutant("RL-S5", replaces="leader:note_fetch")
 def counts_what_it_sends(partition: Partition, follower: str, offset: int, now: int) -> None:
-    """Takes what it is about to send for received."""
+    """The leader counts records as replicated when it sends them, before the follower's next fetch confirms them."""
     _note_fetch(partition, follower, offset, now)
     partition.progress[follower].end = partition.log.end
 
 
 @mutant("RL-S5", replaces="leader:note_fetch")
 def counts_one_more(partition: Partition, follower: str, offset: int, now: int) -> None:
-    """Takes the fetch offset for the last offset that the follower has; it is the first that it has not."""
+    """The leader treats a fetch offset as the follower's last record, but it is the first record that the follower
+    lacks.
+    """
     _note_fetch(partition, follower, offset, now)
     if offset > 0:
         progress = partition.progress[follower]
@@ -189,20 +203,24 @@ def counts_one_more(partition: Partition, follower: str, offset: int, now: int) 
 
 @mutant("RL-L1", replaces="leader:note_fetch")
 def never_caught_up(partition: Partition, follower: str, offset: int, now: int) -> None:
-    """Never notes that a follower is caught up: healthy ones fall out of the ISR, and come back, and fall out."""
+    """The leader never records that a follower is caught up, so healthy followers repeatedly leave and rejoin the
+    ISR.
+    """
     progress = partition.progress.setdefault(follower, Progress(caught_up=now))
     progress.end = max(progress.end, offset)
 
 
 @mutant("RL-S5", replaces="leader:visible")
 def all_visible(records: bytes, end: int) -> bytes:
-    """Consumers see what is not committed. They act upon it; then the leader dies, and it never was."""
+    """The leader returns uncommitted records to consumers, although a leader change can remove them."""
     return records
 
 
 @mutant("RL-S5", replaces="leader:visible")
 def half_visible(records: bytes, end: int) -> bytes:
-    """Consumers see the batch in which the high watermark lies, and the next one."""
+    """The leader also returns the batch that starts at the high watermark to consumers, although it is not
+    committed.
+    """
     at = 0
     while (head := head_at(records, at)) is not None and head.base_offset <= end:
         at += head.size
@@ -211,25 +229,29 @@ def half_visible(records: bytes, end: int) -> bytes:
 
 @mutant("LOG-L1", replaces="leader:is_enough")
 def one_byte_at_least(records: bytes, min_bytes: int, now: int, due: int) -> bool:
-    """Nothing is never enough: who asks for no bytes waits until its time is up."""
+    """The leader makes a fetch with min_bytes=0 wait for a record or for max_wait."""
     return len(records) >= max(min_bytes, 1) or now >= due
 
 
 @mutant("LOG-L1", replaces="leader:is_enough")
 def never_due(records: bytes, min_bytes: int, now: int, due: int) -> bool:
-    """Who waits for something waits until it comes, for ever if need be."""
+    """The leader ignores max_wait, so a fetch waits indefinitely for min_bytes."""
     return len(records) >= min_bytes
 
 
 @mutant("LOG-L1", replaces="leader:is_enough", kind="cost")
 def never_waits(records: bytes, min_bytes: int, now: int, due: int) -> bool:
-    """An empty answer, at once: all who are caught up ask again and again."""
+    """The leader replies to every fetch immediately, even with no records, so idle followers and consumers fetch in
+    a tight loop.
+    """
     return True
 
 
 @mutant("LOG-L1")
 class WakesAtTheEnd(Broker):
-    """Something has come; who waits for it is told when the time is up."""
+    """The leader does not wake waiting consumers when records are committed, so they get their replies only at
+    max_wait.
+    """
 
     def advance(self, partition: Partition) -> None:
         fetches, partition.fetches = partition.fetches, []
@@ -241,7 +263,7 @@ class WakesAtTheEnd(Broker):
 
 @mutant("LOG-L1")
 class ForgetsWhoWaits(Broker):
-    """One consumer waits at a time; a second one takes the first one's place, who is never answered."""
+    """A new fetch replaces any waiting consumer fetch, which then never gets a reply."""
 
     def on_fetch(self, request: Fetch, sender: Address) -> None:
         partition = self.partitions.get(request.partition)
@@ -252,7 +274,7 @@ class ForgetsWhoWaits(Broker):
 
 @mutant("LOG-L1")
 class NeverExpires(Broker):
-    """A producer whose batch is never committed is never answered."""
+    """The leader never times out a produce request, so a batch that is not committed gets no reply."""
 
     def on_expire(self, timer: Expire) -> None:
         pass
@@ -260,7 +282,7 @@ class NeverExpires(Broker):
 
 @mutant("RL-L1")
 class OneQuestionOnly(Broker):
-    """A follower whose question is lost waits for the answer for ever."""
+    """A follower never retries a fetch, so it waits forever if the request or the reply is lost."""
 
     def on_ask(self, timer: Ask) -> None:
         pass
@@ -268,7 +290,7 @@ class OneQuestionOnly(Broker):
 
 @mutant("RL-S10")
 class AcksFirst(Broker):
-    """Answers a producer that wants all as if it wanted one, where the leader is alone in the ISR or not."""
+    """The leader treats acks=all as acks=1 while another produce request is waiting."""
 
     def on_produce(self, request: Produce, sender: Address) -> None:
         partition = self.partitions.get(request.partition)
@@ -279,7 +301,9 @@ class AcksFirst(Broker):
 
 @mutant("RL-S10")
 class RefusesTooLate(Broker):
-    """Looks at min.insync after it has appended: the producer is told that nothing was appended, and something was."""
+    """The leader checks min_insync after appending, so it replies NOT_ENOUGH_REPLICAS for a batch that is in the
+    log.
+    """
 
     def on_produce(self, request: Produce, sender: Address) -> None:
         partition = self.partitions.get(request.partition)
@@ -294,13 +318,13 @@ class RefusesTooLate(Broker):
 
 @mutant("RL-C1", replaces="follower:next_fetch")
 def hasty(partition: Partition, number: int, config: BrokerConfig) -> Fetch:
-    """Asks the leader not to wait: a follower that is caught up asks as fast as the network carries it."""
+    """A follower fetches without long polling, so an idle follower sends fetches as fast as the network allows."""
     return structs.replace(_next_fetch(partition, number, config), min_bytes=0, max_wait=0)
 
 
 @mutant("RL-S10", replaces="follower:take")
 def takes_unsynced(disk: Disk, partition: Partition, answer: Fetched) -> None:
-    """Appends and does not sync; its next fetch tells the leader that it has what a power failure will take."""
+    """A follower does not sync before its next fetch, so the leader counts records that a power failure can lose."""
     flush, partition.log.flush = partition.log.flush, lambda disk: None
     try:
         _take(disk, partition, answer)
@@ -310,7 +334,7 @@ def takes_unsynced(disk: Disk, partition: Partition, answer: Fetched) -> None:
 
 @mutant("RL-S10", replaces="follower:take")
 def syncs_the_first(disk: Disk, partition: Partition, answer: Fetched) -> None:
-    """Syncs once for each answer, behind its first batch: the others are reported, and not on disk."""
+    """A follower syncs only the first batch of each fetch reply, but its next fetch reports all of them as stored."""
     size = head.size if (head := head_at(answer.records)) else 0
     _take(disk, partition, structs.replace(answer, records=answer.records[:size]))
     takes_unsynced(disk, partition, structs.replace(answer, records=answer.records[size:]))
@@ -318,7 +342,7 @@ def syncs_the_first(disk: Disk, partition: Partition, answer: Fetched) -> None:
 
 @mutant("RL-L1", replaces="follower:take")
 def never_learns_what_is_committed(disk: Disk, partition: Partition, answer: Fetched) -> None:
-    """Takes what comes where it can, and never learns what is committed."""
+    """A follower appends fetched batches but never updates its high watermark."""
     at = 0
     while (head := head_at(answer.records, at)) is not None:
         partition.log.append_copy(disk, answer.records[at : at + head.size])

@@ -26,7 +26,7 @@ _unseal = batch.unseal
 
 @mutant("LOG-S5")
 class AgeOfTheFirst(CommitLog):
-    """A segment's age is that of its first record: the young ones go with it."""
+    """Retention computes a segment's age from its first record, so it deletes recent records along with old ones."""
 
     def _is_outdated(self, oldest: Segment, now: int) -> bool:
         if self.config.retention_time is None or oldest.first_timestamp is None:
@@ -36,7 +36,9 @@ class AgeOfTheFirst(CommitLog):
 
 @mutant("LOG-S5", code="2A-m7")
 class AgeOfTheFile(CommitLog):
-    """A segment is as old as its file. A replica that is made anew has new files of old records, and keeps them all."""
+    """Retention computes a segment's age from its file instead of its records' timestamps, so a rebuilt replica
+    keeps expired records.
+    """
 
     def _is_outdated(self, oldest: Segment, now: int) -> bool:
         if self.config.retention_time is None:
@@ -47,7 +49,9 @@ class AgeOfTheFile(CommitLog):
 
 @mutant("LOG-S5")
 class ForBothReasons(CommitLog):
-    """A segment goes when it is old and one too many: one of the two is enough."""
+    """Retention deletes a segment only if it exceeds both retention_time and retention_bytes, although either limit
+    is enough.
+    """
 
     def _is_outdated(self, oldest: Segment, now: int) -> bool:
         config = self.config
@@ -60,7 +64,7 @@ class ForBothReasons(CommitLog):
 
 @mutant("LOG-S5")
 class CleansOrDeletes(CommitLog):
-    """A log that is cleaned keeps everything else for ever, whatever its retention says."""
+    """The broker skips retention in a compacted log."""
 
     def retain(self, disk: Disk, now: int) -> None:
         if not self.config.compact:
@@ -69,8 +73,9 @@ class CleansOrDeletes(CommitLog):
 
 @mutant("LOG-S5")
 class RollsWhatIsEmpty(CommitLog):
-    """Begins another segment for a batch that is too large for one, though the last is empty: both have one file, and
-    the first takes it with it when it goes."""
+    """The log rolls an empty active segment for an oversized batch. Two segments then share one file, which
+    retention deletes with the first.
+    """
 
     def _is_full(self, head: Head) -> bool:
         return self.active.size + head.size > self.config.segment_bytes or super()._is_full(head)
@@ -78,7 +83,7 @@ class RollsWhatIsEmpty(CommitLog):
 
 @mutant("LOG-S3")
 class RecoveryPointStays(CommitLog):
-    """Cuts the log and leaves the recovery point where it was: what is appended next is taken for safe, and is not."""
+    """Truncation does not lower the recovery point, so recovery treats unsynced batches appended later as durable."""
 
     def truncate(self, disk: Disk, end: int) -> None:
         while len(self.segments) > 1 and self.active.base >= end:
@@ -89,7 +94,7 @@ class RecoveryPointStays(CommitLog):
 
 @mutant("LOG-S3")
 class CutsTooMuch(Segment):
-    """Cuts the batch before the end, too."""
+    """Truncation removes one batch too many."""
 
     def cut(self, disk: Disk, end: int, interval: int) -> None:
         super().cut(disk, max(self.base, end - 1), interval)
@@ -97,7 +102,7 @@ class CutsTooMuch(Segment):
 
 @mutant("LOG-S5")
 class TakesTheActive(CommitLog):
-    """Retention takes all segments that are old, the one that is being written too."""
+    """Retention also deletes the active segment when it is old."""
 
     def retain(self, disk: Disk, now: int) -> None:
         super().retain(disk, now)
@@ -108,7 +113,7 @@ class TakesTheActive(CommitLog):
 
 @mutant("LOG-S5")
 class TakesFromTheMiddle(CommitLog):
-    """Deletes each segment that is old, also behind one that is young: the log has a hole."""
+    """Retention deletes an old segment even if a more recent one precedes it, which leaves a gap in the log."""
 
     def retain(self, disk: Disk, now: int) -> None:
         time = self.config.retention_time
@@ -121,7 +126,7 @@ class TakesFromTheMiddle(CommitLog):
 
 @mutant("LOG-S5")
 class OneTooMany(CommitLog):
-    """Counts the segment that may go among those that are kept: less is left than was asked for."""
+    """Retention counts the segment that it is about to delete toward retention_bytes, so it keeps too little."""
 
     def _is_outdated(self, oldest: Segment, now: int) -> bool:
         size = self.config.retention_bytes
@@ -132,7 +137,7 @@ class OneTooMany(CommitLog):
 
 @mutant("LOG-S5")
 class ComesBack(CommitLog):
-    """Deletes old segments and does not sync the folder: after a crash they are there again."""
+    """Retention does not sync the directory after deleting segments, so they reappear after a crash."""
 
     def retain(self, disk: Disk, now: int) -> None:
         super().retain(NoSync(disk, lambda path: True), now)
@@ -140,7 +145,7 @@ class ComesBack(CommitLog):
 
 @mutant("LOG-S5", kind="liveness")
 class NothingGoes(CommitLog):
-    """The disk fills up: retention never finds a segment that is old enough."""
+    """Retention never deletes a segment, so the disk fills up."""
 
     def _is_outdated(self, oldest: Segment, now: int) -> bool:
         return False
@@ -148,7 +153,9 @@ class NothingGoes(CommitLog):
 
 @mutant("LOG-S6", replaces="cleaner:is_kept", code="2A-m11")
 def forgets_at_once(record: Record, newest: dict[bytes, int], horizon: int) -> bool:
-    """A tombstone goes with the values that it ends: a consumer that is a little behind never hears of it."""
+    """The cleaner removes a tombstone without waiting for delete_retention, so a lagging consumer misses the
+    deletion.
+    """
     return _is_kept(record, newest, horizon) and not (
         record.key is not None and record.value is None
     )
@@ -156,7 +163,9 @@ def forgets_at_once(record: Record, newest: dict[bytes, int], horizon: int) -> b
 
 @mutant("LOG-S6", replaces="cleaner:clean")
 def cleans_backwards(disk: Disk, segments: Sequence[Segment], horizon: int, interval: int) -> None:
-    """Begins with the newest segment. The power fails when a tombstone is gone and its value is not: that is back."""
+    """The cleaner compacts the newest segment first. A crash after it removes a tombstone, but before it removes
+    the old value, brings the key back.
+    """
     with suppress(Corrupt):
         newest = cleaner.newest_offsets(disk, segments)
         for segment in reversed(segments):
@@ -165,7 +174,7 @@ def cleans_backwards(disk: Disk, segments: Sequence[Segment], horizon: int, inte
 
 @mutant("LOG-S6", replaces="cleaner:newest_offsets")
 def keeps_the_oldest(disk: Disk, segments: Sequence[Segment]) -> dict[bytes, int]:
-    """The map is filled from the wrong end."""
+    """The cleaner records each key's oldest offset instead of its newest."""
     newest: dict[bytes, int] = {}
     for part in segments:
         for at, head in part.heads(disk, 0, part.size):
@@ -177,7 +186,9 @@ def keeps_the_oldest(disk: Disk, segments: Sequence[Segment]) -> dict[bytes, int
 
 @mutant("LOG-S6")
 class LooksIntoTheActive(CommitLog):
-    """The cleaner's map looks into the active segment too: a crash takes the newer value, and the older one is gone."""
+    """The cleaner removes values that are replaced only by unsynced records in the active segment, so a crash loses
+    both values.
+    """
 
     def tend(self, disk: Disk, now: int) -> None:
         if self.config.compact:
@@ -191,7 +202,9 @@ class LooksIntoTheActive(CommitLog):
 
 @mutant("LOG-S6")
 class LooksAndSyncs(CommitLog):
-    """The map looks into the active segment, which is synced a moment later. The power fails in that moment."""
+    """The cleaner relies on records in the active segment and syncs them only afterward. A crash in between loses
+    both the old and the new value.
+    """
 
     def tend(self, disk: Disk, now: int) -> None:
         if self.config.compact:
@@ -205,8 +218,9 @@ class LooksAndSyncs(CommitLog):
 
 @mutant("LOG-S3")
 class CleansTheActive(CommitLog):
-    """The cleaner takes the active segment too. Its last record goes, a tombstone; after a restart nothing says that
-    its offset was ever used."""
+    """The cleaner also compacts the active segment. If it removes the last record, a tombstone, that offset is
+    reused after a restart.
+    """
 
     def tend(self, disk: Disk, now: int) -> None:
         if self.config.compact:
@@ -218,7 +232,9 @@ class CleansTheActive(CommitLog):
 
 @mutant("LOG-S5", kind="liveness")
 class NeverOldEnough(CommitLog):
-    """A segment is rolled when it is full, however long that takes: where little is written, nothing ever goes."""
+    """The log rolls a segment only when it is full and ignores segment_age, so retention never deletes anything
+    from a quiet log.
+    """
 
     def _is_full(self, head: Head) -> bool:
         return (
@@ -229,7 +245,9 @@ class NeverOldEnough(CommitLog):
 
 @mutant("LOG-S5")
 class YoungAgain(Segment):
-    """Takes the first batch after a restart for the first of its segment: who restarts often ends none."""
+    """The broker resets the active segment's age at each restart, so frequent restarts prevent it from being
+    rolled.
+    """
 
     def rewind(self, disk: Disk, position: int) -> None:
         super().rewind(disk, position)
@@ -238,7 +256,9 @@ class YoungAgain(Segment):
 
 @mutant("LOG-S5")
 class OldAgain(Segment):
-    """Learns at a start how young a segment is from what follows its last index entry: younger records go with it."""
+    """Recovery computes a segment's newest timestamp only from the batches after its last index entry, so retention
+    can delete recent records.
+    """
 
     def rewind(self, disk: Disk, position: int) -> None:
         super().rewind(disk, position)
@@ -247,13 +267,15 @@ class OldAgain(Segment):
 
 @mutant("LOG-S6", replaces="cleaner:is_kept")
 def empty_keys_are_none(record: Record, newest: dict[bytes, int], horizon: int) -> bool:
-    """Takes an empty key for none: none of its values is ever old."""
+    """The cleaner treats an empty key as no key, so it never removes that key's old values."""
     return not record.key or _is_kept(record, newest, horizon)
 
 
 @mutant("LOG-S6", replaces="cleaner:is_kept")
 def empty_values_go(record: Record, newest: dict[bytes, int], horizon: int) -> bool:
-    """Takes an empty value for none: ``if value`` is not ``if value is not None``."""
+    """The cleaner treats an empty value as a tombstone, because it tests ``if value`` instead of ``if value is not
+    None``.
+    """
     if record.key is None:
         return True
     is_newest = newest.get(record.key) == record.offset
@@ -262,7 +284,9 @@ def empty_values_go(record: Record, newest: dict[bytes, int], horizon: int) -> b
 
 @mutant("LOG-S5", kind="cost")
 class OneBatchMore(CommitLog):
-    """A segment is rolled when it is too large already: each is larger than it may be, and more is kept."""
+    """The log rolls a segment only after it has exceeded segment_bytes, so segments are too large and retention
+    keeps too much.
+    """
 
     def _is_full(self, head: Head) -> bool:
         first = self.active.first_timestamp
@@ -272,7 +296,7 @@ class OneBatchMore(CommitLog):
 
 @mutant("LOG-S6", replaces="cleaner:is_kept")
 def only_with_a_key(record: Record, newest: dict[bytes, int], horizon: int) -> bool:
-    """What has no key is nobody's newest value, and goes."""
+    """The cleaner removes records that have no key."""
     return record.key is not None and _is_kept(record, newest, horizon)
 
 
@@ -280,7 +304,9 @@ def only_with_a_key(record: Record, newest: dict[bytes, int], horizon: int) -> b
 def cleans_in_place(
     disk: Disk, segment: Segment, newest: dict[bytes, int], horizon: int, interval: int
 ) -> None:
-    """Empties the segment and writes it anew under the same name: a crash in between takes what was kept, too."""
+    """The cleaner rewrites a segment in place, so a crash during the rewrite loses records that should have been
+    kept.
+    """
     kept, changed = [], False
     for at, head in segment.heads(disk, 0, segment.size):
         found = _unseal(disk.read(segment.path, at, head.size))
@@ -303,7 +329,7 @@ def cleans_in_place(
 def renames_unsynced(
     disk: Disk, segment: Segment, newest: dict[bytes, int], horizon: int, interval: int
 ) -> None:
-    """The cleaned file takes the old one's name before its bytes are on disk."""
+    """The cleaner renames the compacted file over the old segment before syncing it."""
     bare = NoSync(disk, lambda path: path.endswith(".cleaned"))
     _rewrite(bare, segment, newest, horizon, interval)
 
@@ -312,7 +338,9 @@ def renames_unsynced(
 def closes_the_gaps(
     disk: Disk, segment: Segment, newest: dict[bytes, int], horizon: int, interval: int
 ) -> None:
-    """Cleaning moves records up into the gaps: an offset that a consumer has committed names another record now."""
+    """The cleaner renumbers records to close the gaps, so a consumer's committed offset refers to a different
+    record.
+    """
 
     def packed(found: Batch) -> bytes:
         moved = tuple(
@@ -340,21 +368,21 @@ class _Untidy(NoSync):
 def writes_behind_what_is_left(
     disk: Disk, segment: Segment, newest: dict[bytes, int], horizon: int, interval: int
 ) -> None:
-    """Writes the cleaned segment behind the remains of one that the power cut short."""
+    """The cleaner appends to a temporary file left over from a crash, instead of starting with an empty file."""
     untidy = _Untidy(disk, lambda path: False)
     _rewrite(untidy, segment, newest, horizon, interval)
 
 
 @mutant("LOG-S6", replaces="cleaner:clean", kind="liveness", source="KAFKA-3894")
 def never_cleans(disk: Disk, segments: Sequence[Segment], horizon: int, interval: int) -> None:
-    """The cleaner has died, and nobody looks whether it runs: the log grows (KAFKA-3894 is one way to get there)."""
+    """The cleaner never runs, so the log keeps growing (KAFKA-3894 had this effect)."""
 
 
 @mutant("LOG-C1", replaces="cleaner:rewrite")
 def rewrites_what_is_clean(
     disk: Disk, segment: Segment, newest: dict[bytes, int], horizon: int, interval: int
 ) -> None:
-    """Writes each segment anew whenever it looks, also where nothing is to be cleaned."""
+    """The cleaner rewrites every segment on every pass, even if there is nothing to remove."""
     _rewrite(disk, segment, newest, horizon, interval)
     fresh = f"{segment.path}.again"
     disk.append(fresh, disk.read(segment.path))
@@ -367,7 +395,9 @@ def rewrites_what_is_clean(
 def counts_what_is_cleaned(
     disk: Disk, segment: Segment, newest: dict[bytes, int], horizon: int, interval: int
 ) -> None:
-    """A cleaned segment keeps its old size in the books: retention deletes from a log that is small enough."""
+    """The cleaner does not update a compacted segment's size, so retention deletes from a log that is within its
+    limit.
+    """
     size = segment.size
     _rewrite(disk, segment, newest, horizon, interval)
     segment.size = size
@@ -375,7 +405,9 @@ def counts_what_is_cleaned(
 
 @mutant("LOG-S3")
 class OldThoughEmpty(Segment):
-    """Cut to nothing, it keeps its age, and is rolled: two segments have one file, and retention deletes it."""
+    """A segment truncated to zero length keeps its age and is rolled. Two segments then share one file, which
+    retention deletes.
+    """
 
     def cut(self, disk: Disk, end: int, interval: int) -> None:
         first = self.first_timestamp
@@ -387,7 +419,9 @@ class OldThoughEmpty(Segment):
 def new_index_unsynced(
     disk: Disk, segment: Segment, newest: dict[bytes, int], horizon: int, interval: int
 ) -> None:
-    """Syncs a cleaned segment, and not its index: a torn entry points into a batch, and reads pass over records."""
+    """The cleaner syncs a compacted segment but not its index. After a crash, a torn index entry makes reads skip
+    records.
+    """
     _rewrite(cast(Disk, NoSync(disk, lambda p: ".index" in p)), segment, newest, horizon, interval)
 
 
@@ -395,7 +429,9 @@ def new_index_unsynced(
 def old_index_stays(
     disk: Disk, segment: Segment, newest: dict[bytes, int], horizon: int, interval: int
 ) -> None:
-    """Renames the new segment while the old index is there. A crash keeps both, and reads pass over records."""
+    """The cleaner renames the new segment before deleting the old index. After a crash, the stale index makes reads
+    skip records.
+    """
     bare = NoSync(disk, lambda path: False)
     vars(bare)["delete"] = lambda path: path == segment.index_path or disk.delete(path)  # type: ignore[func-returns-value]
     _rewrite(cast(Disk, bare), segment, newest, horizon, interval)

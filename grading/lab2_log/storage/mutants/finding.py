@@ -26,7 +26,7 @@ _unseal = batch.unseal
 
 @mutant("LOG-S4", code="2A-m8")
 class PreviousSegment(CommitLog):
-    """At a boundary between segments the look-up picks the one before, and finds nothing there."""
+    """A read at a segment's base offset searches the previous segment and finds nothing."""
 
     def read(self, disk: Disk, offset: int, max_bytes: int) -> bytes:
         if not self.start <= offset <= self.end:
@@ -37,7 +37,7 @@ class PreviousSegment(CommitLog):
 
 @mutant("LOG-S4")
 class IndexCeiling(Segment):
-    """Takes the index entry behind the offset, not the one before it."""
+    """A read starts at the index entry after the requested offset instead of the one before it."""
 
     def position_of(self, offset: int) -> int:
         place = bisect_right(self.index, (offset, 1 << 62, 0))
@@ -46,7 +46,9 @@ class IndexCeiling(Segment):
 
 @mutant("LOG-S4")
 class YoungestIndex(Segment):
-    """Looks a time up by the last entry that is not younger: records of that very time may lie before it."""
+    """A lookup by time starts at an index entry with exactly that timestamp, so it misses earlier records with the
+    same timestamp.
+    """
 
     def position_before(self, timestamp: int) -> int:
         place = bisect_right(self.index, timestamp, key=lambda entry: entry[2])
@@ -55,8 +57,9 @@ class YoungestIndex(Segment):
 
 @mutant("LOG-S4")
 class TimeGoesBack(Segment):
-    """The time index has the time of the batch before, not the greatest so far: clocks go back, and records are
-    missed."""
+    """The index stores the previous batch's timestamp instead of the maximum so far, so lookups miss records when
+    timestamps decrease.
+    """
 
     def note(self, disk: Disk, head: Head, interval: int) -> None:
         super().note(disk, head, interval)
@@ -65,7 +68,7 @@ class TimeGoesBack(Segment):
 
 @mutant("LOG-C1")
 class ScansAll(Segment):
-    """Never uses the index: each read scans its segment from the beginning."""
+    """Reads never use the index and scan each segment from its start."""
 
     def position_of(self, offset: int) -> int:
         return 0
@@ -76,7 +79,7 @@ class ScansAll(Segment):
 
 @mutant("LOG-S4", kind="liveness", source="KIP-74")
 class ReadsNothingLarge(Segment):
-    """A batch that is larger than ``max_bytes`` is never handed out: its consumer asks for ever (KIP-74)."""
+    """A read never returns a batch larger than ``max_bytes``, so the consumer cannot get past it (KIP-74)."""
 
     def read(self, disk: Disk, offset: int, max_bytes: int) -> bytes:
         found = super().read(disk, offset, max_bytes)
@@ -85,7 +88,9 @@ class ReadsNothingLarge(Segment):
 
 @mutant("LOG-S2")
 class TrimsBatches(CommitLog):
-    """Cuts off what a consumer has read already, and seals the rest: one batch looks different to each who asks."""
+    """A read drops the records before the requested offset and recomputes the CRC, so the same batch differs
+    between reads.
+    """
 
     def read(self, disk: Disk, offset: int, max_bytes: int) -> bytes:
         found = super().read(disk, offset, max_bytes)
@@ -104,7 +109,7 @@ class TrimsBatches(CommitLog):
 
 @mutant("LOG-S7")
 class BeginsWhereItCan(CommitLog):
-    """A read before the log's start, or behind its end, is moved to where there is something; nobody is told."""
+    """A read outside the log is moved to the nearest valid offset instead of being rejected."""
 
     def read(self, disk: Disk, offset: int, max_bytes: int) -> bytes:
         return super().read(disk, min(max(offset, self.start), self.end), max_bytes)
@@ -112,7 +117,9 @@ class BeginsWhereItCan(CommitLog):
 
 @mutant("LOG-S7", kind="liveness")
 class EndIsOutside(CommitLog):
-    """A read at the end of the log is out of range: each consumer that has caught up is sent back to the beginning."""
+    """A read at the log end offset is rejected as out of range, so every consumer that catches up loses its
+    position.
+    """
 
     def read(self, disk: Disk, offset: int, max_bytes: int) -> bytes:
         if offset == self.end and offset > self.start:
@@ -122,7 +129,7 @@ class EndIsOutside(CommitLog):
 
 @mutant("LOG-S4")
 class PositionsOfTwoBytes(Segment):
-    """The index has two bytes for a position: beyond 64 kB an entry points into the middle of some batch."""
+    """The index stores file positions in two bytes, so beyond 64 kB an entry points to the wrong place."""
 
     def position_of(self, offset: int) -> int:
         return super().position_of(offset) & 0xFFFF
@@ -130,7 +137,7 @@ class PositionsOfTwoBytes(Segment):
 
 @mutant("LOG-C1")
 class AsksEachSegment(CommitLog):
-    """Looks for an offset in one segment after the other."""
+    """A read scans the segments one by one instead of finding the right one by its base offset."""
 
     def _place_of(self, offset: int) -> int:
         return 0
@@ -138,7 +145,7 @@ class AsksEachSegment(CommitLog):
 
 @mutant("LOG-C1")
 class NoSegmentIsTooOld(CommitLog):
-    """Searches each segment for a time, also those whose records are all older."""
+    """A lookup by time scans every segment, even those whose records are all older than the requested time."""
 
     def offset_for_time(self, disk: Disk, timestamp: int) -> int | None:
         segments = [replace(segment, max_timestamp=timestamp) for segment in self.segments]
@@ -147,7 +154,7 @@ class NoSegmentIsTooOld(CommitLog):
 
 @mutant("LOG-S4")
 class FallsOffTheEnd(CommitLog):
-    """Counts on a batch behind every offset but the end: where cleaning and a cut have left none, it returns None."""
+    """A read returns None at an offset after which compaction and truncation have left no batch."""
 
     def read(self, disk: Disk, offset: int, max_bytes: int) -> bytes:
         found = super().read(disk, offset, max_bytes)
@@ -156,7 +163,7 @@ class FallsOffTheEnd(CommitLog):
 
 @mutant("LOG-S5", kind="cost")
 class KeepsTheDeleted(CommitLog):
-    """Moves old segments aside, as Kafka does for readers that have them open, and never deletes them."""
+    """Retention renames old segment files but never deletes them."""
 
     def _drop(self, disk: Disk, segment: Segment) -> None:
         if disk.exists(segment.path):

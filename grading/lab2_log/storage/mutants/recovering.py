@@ -41,21 +41,21 @@ def with_other_crc(blob: bytes, crc: int) -> bytes:
 
 @mutant("LOG-S8", replaces="batch:seal", code="2A-m3")
 def seals_with_zlib(sealed: Batch) -> bytes:
-    """Seals with zlib.crc32: a good checksum, with another polynomial than everybody else's."""
+    """``seal`` uses zlib.crc32, whose polynomial differs from that of CRC-32C."""
     blob = _seal(sealed)
     return with_other_crc(blob, zlib.crc32(blob[CHECKED_FROM:]))
 
 
 @mutant("LOG-S8", replaces="batch:seal")
 def crc_covers_the_epoch(sealed: Batch) -> bytes:
-    """The CRC covers the epoch as well; a leader that stamps its own breaks it."""
+    """The CRC also covers the leader epoch, so it no longer matches once the leader fills in that field."""
     blob = _seal(sealed)
     return with_other_crc(blob, crc32c(blob[12:17] + blob[CHECKED_FROM:]))
 
 
 @mutant("LOG-S8", code="2A-m2")
 class Launders(CommitLog):
-    """The broker computes the CRC anew when a batch arrives: what was damaged on the way is sound from now on."""
+    """The broker recomputes the CRC of each arriving batch, which hides corruption that happened in transit."""
 
     def append(self, disk: Disk, blob: bytes, epoch: int) -> int:
         if head_at(blob) is None:
@@ -91,7 +91,7 @@ def launders_when_cleaning(blob: bytes) -> Batch:
 
 @mutant("LOG-S8", replaces="cleaner:clean")
 def cleans_unchecked(disk: Disk, segments: Sequence[Segment], horizon: int, interval: int) -> None:
-    """The cleaner takes batches apart without a look at their CRC, and seals what it found: damage made sound."""
+    """The cleaner writes new CRCs without checking the old ones, which hides corruption on disk."""
     checked, cleaner.unseal = cleaner.unseal, launders_when_cleaning  # type: ignore[attr-defined]
     try:
         _clean(disk, segments, horizon, interval)
@@ -104,7 +104,7 @@ def cleans_unchecked(disk: Disk, segments: Sequence[Segment], horizon: int, inte
 
 @mutant("LOG-S3", replaces="segment:recover", code="2A-m1")
 def length_is_enough(disk: Disk, folder: str, base: int, safe: int, interval: int) -> Segment:
-    """A torn tail of the right length is accepted: recovery looks at lengths, and not at the CRC."""
+    """Recovery checks the lengths of batches but not their CRCs, so it accepts a torn batch of the right length."""
 
     def whole(data: bytes, at: int = 0) -> Head:
         head = head_at(data, at)
@@ -137,15 +137,16 @@ class NoSync:
 
 @mutant("LOG-S3", replaces="commitlog:open_log")
 def cut_not_synced(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
-    """What recovery cuts off is not synced: after the next crash it is there again, behind newer batches."""
+    """Recovery does not sync its truncation, so the removed batches can reappear after the next crash."""
     unsynced = NoSync(disk, lambda path: True)
     return _open_log(unsynced, folder, config)
 
 
 @mutant("LOG-S3", code="2A-m10")
 class FileWithoutName(CommitLog):
-    """Syncs the new segment, and not the folder that has its name: a crash takes the whole file (T. Pillai et al.,
-    OSDI 2014)."""
+    """The broker syncs a new segment but not its directory, so a crash loses the whole file (T. Pillai et al., OSDI
+    2014).
+    """
 
     def flush(self, disk: Disk) -> None:
         super().flush(NoSync(disk, lambda path: path.endswith("/")))
@@ -156,7 +157,7 @@ class FileWithoutName(CommitLog):
 
 @mutant("LOG-S3")
 class RollsUnsynced(CommitLog):
-    """A full segment is left behind unsynced; from then on only the new one is ever synced."""
+    """The log rolls to a new segment without syncing the old one, and afterward syncs only the new one."""
 
     def _roll(self, disk: Disk) -> None:
         self.segments.append(Segment(self.folder, self.end, self.end))
@@ -164,7 +165,9 @@ class RollsUnsynced(CommitLog):
 
 @mutant("LOG-S3")
 class VouchesWhenItCuts(CommitLog):
-    """Writes the recovery point down when it cuts, though that raises it: the index before it was never synced."""
+    """Truncation writes the recovery point to disk even when that raises it past index entries that were never
+    synced.
+    """
 
     def _vouch_for_less(self, disk: Disk, end: int) -> None:
         if end < self.recovery_point:
@@ -174,7 +177,9 @@ class VouchesWhenItCuts(CommitLog):
 
 @mutant("LOG-S3")
 class VouchesForAGap(CommitLog):
-    """Cuts in a gap that cleaning has left, and vouches for what comes there next: a torn batch is taken for rot."""
+    """After a truncation inside a compaction gap, the recovery point stays beyond the log's end, so recovery
+    mistakes a later torn batch for corruption.
+    """
 
     def _vouch_for_less(self, disk: Disk, end: int) -> None:
         if end < self.end:
@@ -183,7 +188,7 @@ class VouchesForAGap(CommitLog):
 
 @mutant("LOG-S3")
 class PointsAhead(CommitLog):
-    """The recovery point is written down without a sync of what it vouches for."""
+    """The broker writes the recovery point without syncing the data that it covers."""
 
     def checkpoint(self, disk: Disk) -> None:
         self.recovery_point = self.end
@@ -192,8 +197,9 @@ class PointsAhead(CommitLog):
 
 @mutant("LOG-S3")
 class PointFirst(CommitLog):
-    """The recovery point is on disk before what it vouches for. The power fails in between: a torn tail is taken for
-    rot, and the broker refuses to start."""
+    """The broker writes the recovery point before syncing the data that it covers. After a crash in between, it
+    mistakes a torn tail for corruption and refuses to start.
+    """
 
     def checkpoint(self, disk: Disk) -> None:
         self.recovery_point = self.end
@@ -203,31 +209,33 @@ class PointFirst(CommitLog):
 
 @mutant("LOG-S3", replaces="commitlog:open_log")
 def cut_in_memory(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
-    """All is synced at a start but the segments: the tail that was cut off is on disk again after the next crash, and
-    what was appended over it is not."""
+    """At startup, the broker syncs everything except the segment files, so the next crash can restore a truncated
+    tail.
+    """
     unsynced = NoSync(disk, lambda path: path.endswith(".log"))
     return _open_log(unsynced, folder, config)
 
 
 @mutant("LOG-S3", replaces="segment:recover")
 def cuts_rot(disk: Disk, folder: str, base: int, safe: int, interval: int) -> Segment:
-    """A bad batch is cut off with all that follows it, also where it lies before the recovery point: it is rot there,
-    and what follows it was promised, and stands."""
+    """Recovery truncates at a corrupt batch even below the recovery point, which discards the durable batches after
+    it.
+    """
     return _recover(disk, folder, base, 0, interval)
 
 
 @mutant("LOG-S3", replaces="commitlog:open_log")
 def one_bit_takes_all(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
-    """Checks the whole log at each start, and throws away what follows a bad batch, wherever it is: one bit of rot
-    in an
-    old segment takes everything that was ever written since."""
+    """Recovery checks the whole log and truncates at the first corrupt batch, so one flipped bit in an old segment
+    discards everything after it.
+    """
     disk.delete(f"{folder}/recovery-point")
     return _open_log(disk, folder, config)
 
 
 @mutant("LOG-C1", replaces="commitlog:open_log")
 def checks_everything(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
-    """Reads the whole log at each start, although nearly all of it is known to be on disk."""
+    """The broker reads the whole log at every start, including the part below the recovery point."""
     log = _open_log(disk, folder, config)
     for _ in log.batches(disk):
         pass
@@ -236,7 +244,7 @@ def checks_everything(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
 
 @mutant("LOG-S3", replaces="segment:recover", kind="liveness")
 def starts_never_again(disk: Disk, folder: str, base: int, safe: int, interval: int) -> Segment:
-    """A torn tail is an error: the broker refuses to start, until somebody repairs the file by hand."""
+    """The broker refuses to start when the log has a torn tail, instead of truncating it."""
     before = disk.size(f"{folder}/{base:020}.log")
     found = _recover(disk, folder, base, safe, interval)
     if found.size < before:
@@ -250,8 +258,9 @@ def starts_never_again(disk: Disk, folder: str, base: int, safe: int, interval: 
     source="A. Rebello et al., USENIX ATC 2020; PostgreSQL's fsyncgate, 2018",
 )
 class SyncsAgain(Storage):
-    """A sync that failed is tried again, and the second one succeeds: the kernel has marked the pages clean
-    (fsyncgate)."""
+    """The broker retries a failed sync. The retry succeeds without writing the data, because the kernel has marked
+    the pages clean (fsyncgate).
+    """
 
     def on_sync_failed(self, path: str, error: str) -> None:
         self.partition.flush(self.disk)
@@ -259,7 +268,7 @@ class SyncsAgain(Storage):
 
 @mutant("LOG-S3")
 class AnswersFirst(Storage):
-    """Answers, and then syncs."""
+    """The broker acknowledges a batch before syncing it."""
 
     def on_produce(self, request: Produce, sender: Address) -> None:
         try:
@@ -274,7 +283,7 @@ class AnswersFirst(Storage):
 
 @mutant("LOG-S1")
 class DamageTakesAnOffset(CommitLog):
-    """A damaged batch takes an offset all the same, and leaves a hole."""
+    """A rejected, corrupt batch still uses up an offset, which leaves a gap in the log."""
 
     def append(self, disk: Disk, blob: bytes, epoch: int) -> int:
         try:
@@ -286,7 +295,7 @@ class DamageTakesAnOffset(CommitLog):
 
 @mutant("LOG-S1")
 class OneOffsetPerBatch(Segment):
-    """The next offset is one more than that of the batch, however many records it has."""
+    """The log end offset advances by one per batch instead of one per record."""
 
     def note(self, disk: Disk, head: Head, interval: int) -> None:
         super().note(disk, head, interval)
@@ -295,7 +304,7 @@ class OneOffsetPerBatch(Segment):
 
 @mutant("LOG-S2")
 class TakesEveryCopy(CommitLog):
-    """A follower appends whatever copy comes: what comes twice is there twice."""
+    """``append_copy`` does not check a batch's offset, so a batch that arrives twice is stored twice."""
 
     def append_copy(self, disk: Disk, blob: bytes) -> None:
         _checked_head(blob)
@@ -304,7 +313,7 @@ class TakesEveryCopy(CommitLog):
 
 @mutant("LOG-S8")
 class TrustsItsLeader(CommitLog):
-    """Checks what producers send, and not what it copies: damage on the way to a follower is stored."""
+    """``append_copy`` does not check the CRC, so a follower stores batches that were corrupted in transit."""
 
     def append_copy(self, disk: Disk, blob: bytes) -> None:
         head = head_at(blob)
@@ -315,7 +324,7 @@ class TrustsItsLeader(CommitLog):
 
 @mutant("LOG-S3")
 class ForgetsToFlush(CommitLog):
-    """Calls safe what it has in memory: the power fails, and what was acknowledged is gone."""
+    """The broker advances the recovery point without syncing, so a power failure loses acknowledged records."""
 
     def flush(self, disk: Disk) -> None:
         self.recovery_point = self.end
@@ -325,7 +334,7 @@ class ForgetsToFlush(CommitLog):
 def ends_with_its_file(
     disk: Disk, folder: str, base: int, next_offset: int, interval: int
 ) -> Segment:
-    """Takes a gap that cleaning has left at a segment's end for a torn tail, and drops the segment behind it."""
+    """Recovery mistakes a compaction gap at the end of a segment for a torn tail and drops the next segment."""
     found = _load(disk, folder, base, next_offset, interval)
     found.rebuild(disk, found.size, interval)
     return found
@@ -333,7 +342,9 @@ def ends_with_its_file(
 
 @mutant("LOG-S3")
 class BeginsAnewAndVouches(CommitLog):
-    """Keeps its recovery point when it begins anew at a lower offset: a torn batch is taken for rot."""
+    """``restart_at`` keeps the old recovery point when the log restarts at a lower offset, so recovery mistakes a
+    torn batch for corruption.
+    """
 
     def restart_at(self, disk: Disk, offset: int) -> None:
         point = self.recovery_point
@@ -346,7 +357,9 @@ class BeginsAnewAndVouches(CommitLog):
 def trusts_the_entry_at_the_point(
     disk: Disk, folder: str, base: int, safe: int, interval: int
 ) -> Segment:
-    """Begins at the index entry of the first batch behind the recovery point. It was never synced, and may be torn."""
+    """Recovery trusts the index entry of the first batch past the recovery point, although that entry was never
+    synced and may be torn.
+    """
     found = Segment(folder, base, base)
     for offset, position, _ in _entries(disk, found, disk.size(found.path)):
         if offset == safe and head_at(disk.read(found.path, position)) is None:
@@ -359,14 +372,16 @@ def trusts_the_entry_at_the_point(
 def checks_the_active_segment(
     disk: Disk, folder: str, base: int, safe: int, interval: int
 ) -> Segment:
-    """Checks the last segment from its first byte on, wherever the recovery point is."""
+    """Recovery checks the whole active segment instead of starting at the recovery point."""
     disk.delete(Segment(folder, base, base).index_path)
     return _recover(disk, folder, base, safe, interval)
 
 
 @mutant("LOG-S5", replaces="commitlog:open_log")
 def trusts_the_names_it_finds(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
-    """Does not sync the folder at a start: segments that the last process deleted come back with the next crash."""
+    """The broker does not sync the directory at startup, so segments that the previous process deleted reappear
+    after the next crash.
+    """
     return _open_log(cast(Disk, NoSync(disk, lambda path: path.endswith("/"))), folder, config)
 
 
