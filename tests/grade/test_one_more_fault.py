@@ -31,7 +31,7 @@ def test_what_a_full_disk_takes_shows_although_no_schedule_has_one(tmp_path: Pat
 def test_the_plan_ends_after_all_its_faults() -> None:
     lab = load_lab("lab2")
     part = lab.part("A")
-    name = "old segments go, and the power with them, 0"
+    name = "the power fails after segments expire, variant 0"
     schedule = next(schedule for schedule in part.schedules if schedule.name == name)
     assert schedule.scenario.plan.heal_at is None
     solution = load_solution(lab, part, "reference")

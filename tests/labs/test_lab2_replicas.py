@@ -110,11 +110,15 @@ def test_the_stories_end_well(lab: Modules, story: str) -> None:
 
 
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
-@pytest.mark.parametrize(("ending", "since"), [("for long", 225), ("and leads", 125)])
+@pytest.mark.parametrize(
+    ("ending", "since"), [("returns after a long outage", 225), ("and becomes the leader", 125)]
+)
 def test_a_leader_whose_retention_took_uncommitted_records_follows_again(solution, ending, since):
     lab = load_lab("2")
     part = lab.part("C")
-    calm = next(s.scenario for s in part.schedules if "away" in s.name and s.name.endswith(ending))
+    calm = next(
+        s.scenario for s in part.schedules if "outage" in s.name and s.name.endswith(ending)
+    )
     paused = calm.with_faults((*calm.plan.faults, Fault(At(since * MS), Pause("b1", 400 * MS))))
     performance = perform(part, load_solution(lab, part, solution), paused)
     verdicts = [judge(promise, performance) for promise in part.promises if promise.judge]

@@ -7,7 +7,7 @@ from distlab.grade.solution import load_lab, load_solution
 
 LAWS = [
     ("1A", "the partition of any key", "hash-of-the-process"),
-    ("2A", "any requests and crashes", "file-without-name"),
+    ("2A", "the log matches a model across crashes", "file-without-name"),
     ("2F", "the partition of any key", "abs-for-mask"),
     ("2G1", "any group", "deals-to-everybody"),
     ("3B", "any container sizes", "asset-fairness"),

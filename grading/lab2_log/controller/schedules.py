@@ -49,11 +49,19 @@ ALONE = ("@active",), ("@standby:0", "@standby:1")
 """The active controller cannot reach the others. All brokers can reach it."""
 
 SCHEDULES = (
-    schedule("controllers and brokers", "somebody leads", *FEW, calm=True, until=800),
-    schedule("controllers and brokers, and all is well", "and stays well", *FEW, calm=True),
+    schedule(
+        "a short run without faults",
+        "The controller must elect a leader.",
+        *FEW,
+        calm=True,
+        until=800,
+    ),
+    schedule(
+        "a long run without faults", "The leader and the ISR must stay stable.", *FEW, calm=True
+    ),
     schedule(
         "a burst of records",
-        "whoever keeps up is not thrown out for what it lacks at this moment (KIP-16)",
+        "A follower that keeps up must stay in the ISR, however many records it is behind (KIP-16).",
         *(
             append(at + n // 4, f"{at}.{n}", 1, values=[f"{at}.{n}" + "x" * 150])
             for at in (600, 1_000)
@@ -63,8 +71,8 @@ SCHEDULES = (
         rest=800,
     ),
     schedule(
-        "controllers come and go",
-        "brokers that are well notice nothing",
+        "the active controller fails three times",
+        "Controller failovers must not affect healthy brokers.",
         *FEW,
         *LATE,
         faults=(
@@ -76,16 +84,16 @@ SCHEDULES = (
         untouched=True,
     ),
     schedule(
-        "the leader of a partition dies",
-        "the next one comes from the ISR",
+        "the partition's leader crashes",
+        "The next leader must come from the ISR.",
         *FEW,
         *LATE,
         faults=(dies(800, "b1", 600),),
         heal_at=1_500 * MS,
     ),
     schedule(
-        "two partitions, and a broker that is back at once",
-        "it was killed, and what that means it means for both",
+        "a broker with two partitions crashes and restarts quickly",
+        "The unclean shutdown applies to both partitions.",
         *FEW,
         *(elsewhere(at, at, timeout=300 * MS) for at in (610, 630, 1_010, 1_310)),
         *LATE,
@@ -94,8 +102,8 @@ SCHEDULES = (
         partitions=2,
     ),
     schedule(
-        "two partitions, and one changes more often",
-        "each has versions of its own",
+        "one of two partitions changes more often",
+        "Each partition has its own version numbers.",
         *FEW,
         *(prefer(650, k, "orders-1") for k in CONTROLLERS),
         *(elsewhere(at, at, timeout=300 * MS) for at in (610, 1_710)),
@@ -110,8 +118,8 @@ SCHEDULES = (
         rest=700,
     ),
     schedule(
-        "one leads two partitions, and dies; and another controller takes over",
-        "both get another leader",
+        "the leader of two partitions crashes, then the controller",
+        "Both partitions must get a new leader.",
         *FEW,
         *(elsewhere(at, at, timeout=300 * MS) for at in (610, 1_010)),
         faults=(dies(700, "b1", 300), dies(1_300, "b2"), dies(1_350, "@active", 300)),
@@ -120,8 +128,8 @@ SCHEDULES = (
         rest=700,
     ),
     schedule(
-        "it dies, and stays away",
-        "the others go on",
+        "the leader crashes and stays down",
+        "The other brokers must continue without it.",
         *FEW,
         *LATE,
         faults=(dies(800, "b1"),),
@@ -129,8 +137,8 @@ SCHEDULES = (
         rest=700,
     ),
     schedule(
-        "the active controller dies, and so does the leader",
-        "the next controller knows what was decided, and decides",
+        "the active controller and the leader both crash",
+        "The next controller must recover the committed state and elect a leader.",
         *FEW,
         *LATE,
         faults=(dies(800, "@active"), dies(820, "b1")),
@@ -139,23 +147,23 @@ SCHEDULES = (
     ),
     schedule(
         "all controllers lose power",
-        "what was decided is on their disks",
+        "Committed decisions must survive on the controllers' disks.",
         *FEW,
         *LATE,
         faults=(dies(700, "b1", 500), *(dies(1_000, k, 100) for k in CONTROLLERS)),
         heal_at=1_500 * MS,
     ),
     schedule(
-        "the active controller stands still",
-        "it wakes, and is not active any more",
+        "the active controller is paused",
+        "It resumes after another controller has taken over.",
         *FEW,
         *LATE,
         faults=((At(800 * MS), Pause("@active", 700 * MS)), dies(900, "b1", 400)),
         heal_at=1_700 * MS,
     ),
     schedule(
-        "a controller and a leader of yesterday",
-        "cut off together, they can decide and commit nothing",
+        "the controller and the leader are partitioned from the rest",
+        "The old controller and the old leader must not commit anything.",
         *FEW,
         *(append(1_000 + 30 * n, f"old {n}", to="b1", timeout=200 * MS) for n in range(4)),
         *LATE,
@@ -171,8 +179,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"a controller without a quorum, and {who} dies",
-            "what is not committed in the quorum is not decided, whoever has computed it",
+            f"the controller loses its quorum, and {who} crashes",
+            "A controller must not announce a decision that the quorum has not committed.",
             *FEW,
             *LATE,
             faults=(divided(800, 800, *ALONE), dies(805, who, 900)),
@@ -181,8 +189,8 @@ SCHEDULES = (
         for who in ("b1", "b3")
     ),
     schedule(
-        "no controller can decide, and a follower is cut off",
-        "a leader that has asked, and is not answered, waits",
+        "the controller quorum is down while a follower is partitioned",
+        "The leader must keep waiting for the follower until the ISR change is granted.",
         *FEW,
         *(append(900 + 60 * n, f"waits {n}", timeout=400 * MS) for n in range(6)),
         poll(1_250, min_bytes=0, max_wait=0),
@@ -195,8 +203,8 @@ SCHEDULES = (
         lag=150,
     ),
     schedule(
-        "the answer to a leader is lost",
-        "whom it has asked for may be in the ISR, and counts",
+        "the reply to AlterPartition is lost",
+        "The proposed follower may be in the ISR, so commits must wait for it.",
         *FEW,
         *(append(1_000 + 40 * n, f"later {n}", timeout=300 * MS) for n in range(10)),
         faults=(
@@ -209,8 +217,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"the answer is lost, and the newcomer dies {n} ms later",
-            "nothing is committed without it until it is out again",
+            f"the reply to AlterPartition is lost, and the joining follower crashes, delay {n} ms",
+            "Nothing may be committed without that follower until it has been removed from the ISR.",
             *FEW,
             *(append(1_000 + 15 * k, f"meanwhile {k}", timeout=300 * MS) for k in range(14)),
             faults=(
@@ -224,8 +232,8 @@ SCHEDULES = (
         for n in (10, 60)
     ),
     schedule(
-        "the answer comes late",
-        "what was so once is no news",
+        "the reply to AlterPartition is delayed",
+        "The leader must ignore a state with an older version.",
         *FEW,
         *(append(1_265 + 3 * n, f"late {n}", timeout=300 * MS) for n in range(16)),
         faults=(
@@ -237,8 +245,8 @@ SCHEDULES = (
         lag=150,
     ),
     schedule(
-        "the question is lost",
-        "a leader asks again",
+        "an AlterPartition request is lost",
+        "The leader must retry the request.",
         *FEW,
         append(1_300, 4, timeout=300 * MS),
         faults=(
@@ -249,8 +257,8 @@ SCHEDULES = (
         lag=150,
     ),
     schedule(
-        "the word that it leads is lost",
-        "a broker is told until it says that it has heard",
+        "LeaderAndIsr to the new leader is lost",
+        "The controller must resend it until the broker acknowledges it.",
         *FEW,
         append(1_400, 4, timeout=300 * MS),
         faults=(dies(800, "b1"), *((At(900 * MS), Cut(k, "b2", 300 * MS)) for k in CONTROLLERS)),
@@ -258,8 +266,8 @@ SCHEDULES = (
         rest=700,
     ),
     schedule(
-        "an office lost, and won again",
-        "what was under way in the first term is nobody's business in the next one",
+        "a controller is deposed and becomes active again",
+        "It must discard the write that was pending in its earlier term.",
         *FEW,
         faults=(
             dies(740, "b1"),
@@ -273,8 +281,8 @@ SCHEDULES = (
         rest=900,
     ),
     schedule(
-        "the last replica is killed",
-        "it was the only one in sync, and what it has forgotten nobody knows (KIP-966)",
+        "the last in-sync replica crashes",
+        "It may have lost records, so it must not be elected (KIP-966).",
         *FEW,
         append(1_000, "alone", 1),
         faults=(dies(700, "b1"), dies(700, "b2"), dies(1_200, "b3", 100)),
@@ -282,8 +290,8 @@ SCHEDULES = (
         rest=400,
     ),
     schedule(
-        "the last replica is killed, and so be it",
-        "the operator would rather lose records than wait; the state says so",
+        "the last in-sync replica crashes, and unclean elections are allowed",
+        "The controller must elect a leader and mark the election as unclean.",
         *FEW,
         append(1_000, "alone", 1),
         faults=(dies(700, "b1"), dies(700, "b2"), dies(1_200, "b3", 100)),
@@ -292,8 +300,8 @@ SCHEDULES = (
         unclean=True,
     ),
     schedule(
-        "the last replica in sync is down",
-        "the others are up, and lack what it has",
+        "the last in-sync replica stays down",
+        "The other replicas are running but lack committed records.",
         *FEW,
         append(1_000, 4, timeout=400 * MS),
         append(1_200, 5, timeout=200 * MS),
@@ -308,8 +316,8 @@ SCHEDULES = (
         rest=400,
     ),
     schedule(
-        "the last replica shuts down",
-        "it ended cleanly, so it may lead when it is back",
+        "the last in-sync replica shuts down cleanly",
+        "It has lost nothing, so it can be elected when it returns.",
         *FEW,
         append(1_000, "alone", 1),
         shut_down(1_200, "b3"),
@@ -319,7 +327,7 @@ SCHEDULES = (
     ),
     schedule(
         "all brokers shut down, one after the other",
-        "the last one was in sync, and so was the one before it: nothing was committed since",
+        "The last two brokers remain eligible, because nothing was committed without them.",
         *FEW,
         shut_down(800, "b1"),
         append(1_000, 4, timeout=150 * MS),
@@ -330,8 +338,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"the power fails everywhere, {'and so be it' if unclean else 'and nobody leads'}",
-            "nobody is left who surely has everything",
+            f"all brokers lose power, and unclean elections are {'allowed' if unclean else 'disabled'}",
+            "No replica is certain to have every committed record.",
             *FEW,
             faults=tuple(dies(900, b, 60) for b in BROKERS),
             heal_at=1_200 * MS,
@@ -340,8 +348,8 @@ SCHEDULES = (
         for unclean in (False, True)
     ),
     schedule(
-        "brokers and controllers do not hear each other",
-        "all are fenced, and none has lost anything",
+        "the brokers are partitioned from the controllers",
+        "All brokers are fenced, but none has lost data.",
         *FEW,
         *(append(850 + 50 * n, f"meanwhile {n}", timeout=200 * MS) for n in range(8)),
         faults=(divided(800, 600, CONTROLLERS, (*BROKERS, *CLIENTS)),),
@@ -349,8 +357,8 @@ SCHEDULES = (
         heal_at=1_500 * MS,
     ),
     schedule(
-        "back from the dead at the wrong moment",
-        "a follower restarts, and its leader dies before it has caught up",
+        "the leader crashes just after a follower restarts",
+        "The restarted follower has not caught up when the leader crashes.",
         *FEW,
         append(1_000, 4, timeout=400 * MS),
         faults=(dies(700, "b3"), dies(1_040, "b2", 5), dies(1_047, "b1")),
@@ -358,16 +366,16 @@ SCHEDULES = (
         rest=400,
     ),
     schedule(
-        "a leader that restarts at once",
-        "it has forgotten what it promised: another epoch begins",
+        "the leader crashes and restarts immediately",
+        "It has lost its volatile state, so a new epoch must begin.",
         *FEW,
         *LATE,
         faults=(dies(800, "b1", 4), dies(900, "b2", 4)),
         heal_at=1_200 * MS,
     ),
     schedule(
-        "the first one is preferred",
-        "when it is in sync again, it leads, if somebody asks for it",
+        "the operator requests the preferred leader",
+        "The first replica must become the leader once it is back in the ISR.",
         *FEW,
         *(prefer(1_700, k) for k in CONTROLLERS),
         append(1_720, 4, timeout=300 * MS),
@@ -375,8 +383,8 @@ SCHEDULES = (
         heal_at=1_800 * MS,
     ),
     schedule(
-        "slow disks under the controllers",
-        "what is decided late is decided",
+        "the controllers' disks are slow",
+        "Decisions must take effect even if they commit slowly.",
         *FEW,
         *LATE,
         faults=(
@@ -386,8 +394,8 @@ SCHEDULES = (
         heal_at=1_400 * MS,
     ),
     schedule(
-        "a controller that was away for long",
-        "it gets a snapshot, and knows what was decided",
+        "a controller returns after a long outage",
+        "It must recover the committed state from a snapshot.",
         *FEW,
         faults=(
             (At(600 * MS), Crash("@standby:0", 900 * MS, Survival.ALL)),

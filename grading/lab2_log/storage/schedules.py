@@ -51,34 +51,34 @@ FEW = tuple(append(10 * n, n, size=40) for n in range(1, 9))
 
 SCHEDULES = (
     schedule(
-        "all is well",
-        "append, read, look up",
+        "no faults",
+        "A client appends batches and reads from offset 0.",
         (*FEW, Call(120 * MS, "client", "Read", {"offset": 0})),
         segment_bytes=300,
     ),
     schedule(
-        "all is well, and all is read",
-        "through all segments",
+        "no faults, and the whole log is read",
+        "A client reads through all segments.",
         (*FEW, drained(120)),
         segment_bytes=300,
     ),
     schedule(
-        "power fails after an answer",
-        "what was said to be on disk is on disk",
+        "the power fails after an acknowledgement",
+        "Acknowledged batches must be on disk.",
         (*FEW, drained(200)),
         power_cut(100),
     ),
     schedule(
-        "power fails after a roll",
-        "a file whose name is not on disk is gone, bytes and all",
+        "the power fails after a new segment starts",
+        "A new file is lost unless its directory was synced.",
         (*FEW, drained(200)),
         power_cut(85),
         segment_bytes=250,
     ),
     *(
         schedule(
-            f"a torn tail, seed {seed}",
-            "a batch of the right length with the wrong bytes is no batch",
+            f"a crash tears the end of the log, seed {seed}",
+            "Recovery must reject a batch with the right length but the wrong bytes.",
             (
                 append(10, 1),
                 *(append(11, n, acks=1, size=700) for n in (2, 3, 4)),
@@ -93,8 +93,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"torn, cut, and torn again, seed {seed}",
-            "a cut that is not on disk is undone by the next crash, and old batches rise from the dead",
+            f"two crashes each tear the end of the log, seed {seed}",
+            "The second crash undoes an unsynced truncation, and removed batches reappear.",
             (
                 append(10, 1),
                 *(append(11, n, acks=1, size=20) for n in range(2, 7)),
@@ -110,8 +110,8 @@ SCHEDULES = (
         for seed in range(8)
     ),
     schedule(
-        "a sync fails, then power does",
-        "a second sync that succeeds proves nothing (fsyncgate)",
+        "a sync fails, then the power fails",
+        "A successful sync after a failed one does not make the data durable (fsyncgate).",
         (append(10, 1), append(30, 2), append(40, 3), drained(200)),
         (At(25 * MS), FailSync("broker")),
         power_cut(100),
@@ -119,7 +119,7 @@ SCHEDULES = (
     ),
     schedule(
         "the disk is full for a while",
-        "a batch is appended as a whole, or not at all",
+        "A batch must be appended completely or not at all.",
         (*FEW, drained(250)),
         (At(35 * MS), FillDisk("broker", 30 * MS)),
         heal_at=180 * MS,
@@ -127,8 +127,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"power fails at sync {n} while old segments go",
-            "the log does not begin earlier after a crash than before it",
+            f"the power fails during retention, variant {n}",
+            "The log start offset must not move back after a crash.",
             (
                 *(append(10 * k, k, size=80) for k in range(1, 19)),
                 *(Call((200 + 4 * k) * MS, "client", "Read", {"offset": 0}) for k in range(6)),
@@ -142,8 +142,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"power fails {n} ms after housekeeping began, {unsynced.value} survives",
-            "while a segment is cleaned, the old one or the new one is there, whole",
+            f"the power fails {n} ms into compaction, unsynced data kept: {unsynced.value}",
+            "Either the old or the compacted segment must survive intact.",
             (
                 *(
                     append(5 * k, k, size=40, keys=["k" if k % 2 else f"u{k}"])
@@ -159,8 +159,8 @@ SCHEDULES = (
         for unsynced in (Survival.NOTHING, Survival.SOME)
     ),
     schedule(
-        "power tears what the cleaner writes, and it is cleaned again",
-        "the remains of one cleaning are no part of the next one",
+        "a crash tears the cleaner's output, then compaction runs again",
+        "The cleaner must not reuse a file left over from an interrupted pass.",
         (
             *(append(5 * k, k, size=20, keys=[f"k{k % 7}"]) for k in (1, 2, 3, 4, 5, 6, 8)),
             *(append(5 * k, k, size=20, keys=[f"u{k}"]) for k in range(9, 15)),
@@ -173,8 +173,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"old segments go, and the power with them, {n}",
-            "what is gone does not come back",
+            f"the power fails after segments expire, variant {n}",
+            "Deleted segments must not reappear.",
             (
                 *(append(10 * k, k, size=80) for k in range(1, 10)),
                 Call(304 * MS, "client", "Read", {"offset": 0}),
@@ -189,8 +189,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"the newest value was never on disk, {n}",
-            "the cleaner looks below the active segment only",
+            f"a crash loses a key's unsynced newest value, variant {n}",
+            "The cleaner must not rely on records in the active segment.",
             (
                 *(append(8 * k, k, size=60, keys=[f"k{k}"]) for k in range(1, 9)),
                 append(80, 9, keys=["other"]),
@@ -206,8 +206,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"power fails {n} ms after housekeeping began, and tears a batch",
-            "a recovery point vouches for what is on disk already",
+            f"the power fails {n} ms into a checkpoint and tears a batch",
+            "The recovery point must cover only synced data.",
             (
                 append(10, 1),
                 append(90, 2, acks=1),
@@ -221,8 +221,9 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"power fails while old values go, {n} ms, seed {seed}",
-            "the new segment is on disk before it takes the old one's place, and so is what it relies on",
+            f"the power fails {n} ms into removing old values, seed {seed}",
+            "A compacted segment, and the records that it relies on, must be synced before it replaces "
+            "the old one.",
             (
                 *(append(10 * n, n, size=300, keys=[key]) for n, key in enumerate("kakcd", 1)),
                 append(95, 6, acks=1, keys=["a"]),
@@ -237,8 +238,8 @@ SCHEDULES = (
         for seed in range(8)
     ),
     schedule(
-        "an old tombstone is the last record, and the broker starts again",
-        "an offset that was used is not used again",
+        "the broker restarts when its last record is an old tombstone",
+        "The tombstone's offset must not be reused.",
         (
             append(10, 1, keys=["a"]),
             append(20, 2, values=[""], keys=["k"]),
@@ -250,8 +251,8 @@ SCHEDULES = (
         delete_retention=100 * MS,
     ),
     schedule(
-        "damaged on the way",
-        "a batch that does not fit its CRC is refused, and takes no offset",
+        "a batch is corrupted in transit",
+        "A batch that does not match its CRC must be rejected and must not use up an offset.",
         (append(10, 1), append(20, 2, damage=900), append(30, 3), drained(80)),
     ),
 )

@@ -420,5 +420,5 @@ mutant(
     "PR-S2",
     name="timed-out-is-refused",
     replaces="producer:APPENDED_PERHAPS",
-    story="Takes REQUEST_TIMED_OUT for a no. It says that the batch is in the log, and may or may not stay there.",
+    story="The producer treats REQUEST_TIMED_OUT as a definite rejection, although the batch may be in the log.",
 )(frozenset[int]())

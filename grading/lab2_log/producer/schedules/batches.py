@@ -18,8 +18,8 @@ from grading.lab2_log.producer.schedules.common import SMALL, after, request, ro
 HOLES = (
     *(
         schedule(
-            f"given up, with {more} more behind it",
-            "the hole is reported before anything is sent over it",
+            f"a record is abandoned with {more} more queued after it",
+            "The producer must report the gap before it sends anything past it.",
             *row(60, 3),
             *row(110, 1 + more, gap=4, first=50),
             *row(520, 4, first=100),
@@ -33,8 +33,8 @@ HOLES = (
     ),
     *(
         schedule(
-            f"given up, and it comes after all, {n}",
-            "a batch of an old epoch is refused",
+            f"an abandoned batch arrives late, variant {n}",
+            "The broker must reject a batch from an old producer epoch.",
             *row(60, 3),
             *row(110, 3, gap=2, first=50),
             *row(500, 4, first=100),
@@ -50,8 +50,8 @@ HOLES = (
         for n in (1, 3)
     ),
     schedule(
-        "given up, and the answer was lost",
-        "it is in the log; nobody knows",
+        "a batch is abandoned because its replies are lost",
+        "The batch is in the log, but the producer must report its outcome as unknown.",
         *row(60, 3),
         *row(110, 3, gap=2, first=50),
         *row(560, 4, first=100),
@@ -62,8 +62,8 @@ HOLES = (
         producer={**SMALL, "delivery_timeout": 350, "request_timeout": 100},
     ),
     schedule(
-        "a hole in one partition of two",
-        "batches of the other one keep their numbers",
+        "a batch is abandoned in one of two partitions",
+        "The other partition's batches must keep their sequence numbers.",
         *(send(60 + 4 * n, n, partition=n % 2) for n in range(6)),
         *(send(110 + 4 * n, 50 + n, partition=n % 2) for n in range(16)),
         *(send(520 + 4 * n, 100 + n, partition=n % 2) for n in range(6)),
@@ -79,8 +79,8 @@ HOLES = (
         producer={**SMALL, "delivery_timeout": 350, "request_timeout": 100},
     ),
     schedule(
-        "nobody leads for long",
-        "the flush returns, and says nothing good",
+        "the partition has no leader for a long time",
+        "The flush must return even though its records were not delivered.",
         *row(60, 3),
         *row(260, 3, first=50),
         flush(280),
@@ -97,8 +97,8 @@ HOLES = (
 
 MEMORY = (
     schedule(
-        "silent for long",
-        "the broker has forgotten the producer; it begins anew (KIP-360)",
+        "an idle producer expires",
+        "The broker has forgotten the producer, which must start a new epoch (KIP-360).",
         *row(60, 4),
         *row(900, 4, first=50),
         *after(1300),
@@ -107,8 +107,8 @@ MEMORY = (
         producer={**SMALL, "delivery_timeout": 250},
     ),
     schedule(
-        "a copy of a forgotten producer's batch",
-        "who is not known begins at 0, and this one does not",
+        "a duplicate batch arrives after its producer expired",
+        "The broker must reject an unknown producer's batch unless its sequence number is 0.",
         *row(60, 3, gap=8),
         *after(1000),
         faults=((request(2), Duplicate(after=700 * MS)),),
@@ -118,8 +118,8 @@ MEMORY = (
     ),
     *(
         schedule(
-            f"another life, {n}",
-            "an answer to the life before is none to this one",
+            f"the producer restarts, variant {n}",
+            "The producer must ignore replies to its previous incarnation.",
             *row(70, 6, gap=2),
             *row(130, 8, gap=2, first=50),
             *after(900),

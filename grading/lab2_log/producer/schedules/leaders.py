@@ -19,8 +19,8 @@ from grading.lab2_log.producer.schedules.common import SMALL, after, keyed, row,
 LEADERS = (
     *(
         schedule(
-            f"its leader dies {n} ms after the first record",
-            "what was under way goes to the next leader, which knows what it has",
+            f"the leader crashes {n} ms after the first record",
+            "In-flight batches are retried on the next leader, which must detect duplicates.",
             *row(60, 14, gap=2),
             *after(800),
             faults=((At((60 + n) * MS), Crash("b1", 350 * MS, Survival.NOTHING)),),
@@ -30,8 +30,8 @@ LEADERS = (
         for n in (5, 7, 9, 12, 18)
     ),
     schedule(
-        "its leader dies, and stays dead",
-        "nobody answers, so somebody else must be asked who leads",
+        "the leader crashes and stays down",
+        "The producer gets no reply, so it must ask another broker for metadata.",
         *row(60, 6, gap=20),
         *after(600),
         faults=((At(90 * MS), Crash("b1", None, Survival.NOTHING)),),
@@ -40,8 +40,8 @@ LEADERS = (
     ),
     *(
         schedule(
-            f"the answers get lost, and {broker} restarts",
-            "what it knew of its producers stands in the log",
+            f"replies are lost, and {broker} restarts",
+            "The broker must rebuild its producer table from the log.",
             *row(60, 6, gap=2),
             *row(140, 3, first=50),
             *after(900),
@@ -58,8 +58,8 @@ LEADERS = (
     ),
     *(
         schedule(
-            f"the answers get lost, and {leader} takes over",
-            "a follower knows what its log says",
+            f"replies are lost, and {leader} becomes the leader",
+            "A follower must keep its producer table up to date.",
             *row(60, 6, gap=2),
             lead(120, leader),
             *row(150, 3, first=50),
@@ -72,8 +72,9 @@ LEADERS = (
     ),
     *(
         schedule(
-            f"alone with its leader for {length} ms",
-            "what b1 appends alone goes; b1 leads again, and must not take it for there",
+            f"the producer and the leader are isolated for {length} ms",
+            "b1's unreplicated batches are truncated, so it must not treat their retries as duplicates "
+            "when it leads again.",
             *row(60, 3),
             *row(120, 4, first=50),
             lead(420 + length, "b1"),
@@ -89,8 +90,8 @@ LEADERS = (
     ),
     *(
         schedule(
-            f"what was cut off comes again, {n} ms later",
-            "a leader forgets with its log, and is asked again for what it had",
+            f"a truncated batch is retried on its former leader, delay {n} ms",
+            "Truncation must remove the batch from the producer table too.",
             *row(60, 2),
             send(110, "x"),
             lead(330, "b2"),
@@ -110,8 +111,8 @@ LEADERS = (
         for n in (60, 100, 150)
     ),
     schedule(
-        "its leader stands still",
-        "it wakes up, and takes itself for the leader",
+        "the leader is paused",
+        "The old leader resumes without knowing that it has been replaced.",
         *row(60, 20, gap=12),
         *after(900),
         faults=((At(80 * MS), Pause("b1", 420 * MS)),),
@@ -120,8 +121,8 @@ LEADERS = (
     ),
     *(
         schedule(
-            f"that nobody leads is heard {late} ms late",
-            "who hears that nobody leads asks again",
+            f"metadata without a leader arrives {late} ms late",
+            "The producer must request metadata again.",
             lead(200, ""),
             send(202, 0),
             *after(600),
@@ -136,8 +137,8 @@ LEADERS = (
         for late in (160, 250)
     ),
     schedule(
-        "two partitions, one loses its leader",
-        "the other one goes on",
+        "one of two partitions loses its leader",
+        "The other partition must continue.",
         *keyed(60, 40, gap=5),
         *row(62, 20, gap=9, first=100),
         flush(120),
@@ -148,8 +149,8 @@ LEADERS = (
         producer={**SMALL, "request_timeout": 100},
     ),
     schedule(
-        "nobody leads one partition of two, and its log has what was not answered",
-        "a record stays where it was sent first, with or without a key",
+        "one of two partitions loses its leader, with unacknowledged batches in its log",
+        "A retry must go to the original partition, even for records without a key.",
         *row(60, 2, gap=4),
         *row(620, 4, gap=4, first=50),
         *after(1300),
@@ -169,8 +170,8 @@ LEADERS = (
         },
     ),
     schedule(
-        "the next leader does not answer",
-        "what is in doubt is not acknowledged because it came again",
+        "the leader loses its followers, then crashes",
+        "The leader must not acknowledge a retry of an uncommitted batch.",
         *row(60, 3, gap=2),
         *row(300, 3, first=50),
         *after(1100),

@@ -26,13 +26,13 @@ from grading.lab2_log.producer.schedules.common import (
 
 QUIET_WEATHER = (
     schedule(
-        "a record now and then",
-        "nothing goes wrong",
+        "occasional records, no faults",
+        "The producer sends four records, 40 ms apart.",
         *row(60, 4, gap=40),
     ),
     schedule(
-        "records go out in batches",
-        "nothing goes wrong, and some have keys",
+        "records are sent in batches",
+        "There are no faults, and some records have keys.",
         *keyed(60, 16),
         *row(130, 8, first=100),
         flush(160),
@@ -41,8 +41,8 @@ QUIET_WEATHER = (
         producer={"linger": 20},
     ),
     schedule(
-        "many records at once",
-        "they travel together, and no batch is too large",
+        "many records in quick succession",
+        "The producer must batch them without exceeding batch_size.",
         *keyed(60, 80, gap=1),
         *row(60, 80, gap=1, first=100),
         *row(200, 30, gap=0, first=300),
@@ -51,28 +51,28 @@ QUIET_WEATHER = (
     ),
     schedule(
         "a few records, far apart",
-        "who lingers waits so long, and no longer",
+        "A batch must wait for linger, and no longer.",
         *row(60, 8, gap=37),
         *row(400, 40, gap=5, first=100),
         producer={"linger": 30, "batch_size": 2000},
     ),
     schedule(
-        "many full batches at once",
-        "the next one does not wait for the answer to the one before",
+        "several full batches are ready together",
+        "The producer must not wait for one batch's reply before it sends the next.",
         *row(60, 5, gap=0),
         producer=SMALL,
     ),
     schedule(
-        "a burst of thirty batches, and then silence",
-        "nothing but answers makes room for those that wait",
+        "a burst of thirty batches, then no more records",
+        "Each reply must trigger the next queued batch.",
         *row(60, 30, gap=0),
         flush(900),
         burst=True,
         producer=SMALL,
     ),
     schedule(
-        "flushed again and again",
-        "a flush hurries what waits, and returns when it is settled",
+        "repeated flushes",
+        "A flush must send waiting records immediately and return when they have their outcomes.",
         *row(60, 12, gap=9),
         *(flush(64 + 18 * n) for n in range(6)),
         flush(300),
@@ -82,8 +82,8 @@ QUIET_WEATHER = (
 
 LOST_AND_LATE = (
     schedule(
-        "nobody says who leads",
-        "what never left is reported in time, too",
+        "the producer cannot reach any server",
+        "Records that were never sent must also get an outcome within delivery_timeout.",
         *row(60, 3),
         *after(900),
         faults=((At(1 * MS), Partition((("p1",), ("b1", "b2", "b3", "controller")), 800 * MS)),),
@@ -91,8 +91,8 @@ LOST_AND_LATE = (
         producer={"delivery_timeout": 500, "request_timeout": 100},
     ),
     schedule(
-        "an answer gets lost",
-        "the batch is in the log, and comes again",
+        "a reply is lost",
+        "The producer retries a batch that is already in the log.",
         *row(60, 3),
         *after(500),
         faults=((answer(1), Drop()),),
@@ -101,8 +101,8 @@ LOST_AND_LATE = (
     ),
     *(
         schedule(
-            f"the answer to batch {n} of many gets lost",
-            "others are answered; it is sent again, and the broker must still remember it",
+            f"the reply to batch {n} of many is lost",
+            "Later batches are acknowledged, and the broker must still recognize the retry.",
             *row(60, 30, gap=2),
             *after(900),
             faults=((answer(n), Drop()),),
@@ -112,8 +112,8 @@ LOST_AND_LATE = (
         for n in (1, 4)
     ),
     schedule(
-        "the answers to five get lost",
-        "all five come again, the oldest first",
+        "the replies to five batches are lost",
+        "The producer retries all five, oldest first.",
         *row(60, 12, gap=2),
         *after(900),
         faults=((At(55 * MS), Cut("b1", "p1", 120 * MS)),),
@@ -122,8 +122,8 @@ LOST_AND_LATE = (
     ),
     *(
         schedule(
-            f"batch {n} is overtaken",
-            "the others are refused until it is there",
+            f"batch {n} arrives after later ones",
+            "The broker must reject the later batches until it arrives.",
             *row(60, 10, gap=2),
             *after(900),
             faults=((request(n), Delay(25 * MS)),),
@@ -133,8 +133,8 @@ LOST_AND_LATE = (
         for n in (1, 3)
     ),
     schedule(
-        "requests come twice",
-        "once at once, and once late",
+        "requests are duplicated",
+        "Each duplicate arrives some time after the original.",
         *row(60, 20, gap=3),
         *after(900),
         faults=tuple((request(n), Duplicate(after=8 * n * MS)) for n in range(1, 7)),
@@ -143,8 +143,9 @@ LOST_AND_LATE = (
     ),
     *(
         schedule(
-            f"a batch comes twice: {late} ms too early, and in time",
-            "the first copy is refused, the second one is appended: who hears of the first only knows nothing",
+            f"a duplicated batch arrives both early and in sequence, reply delay {late} ms",
+            "The first copy is rejected and the second is appended, so the rejection does not prove that "
+            "the batch failed.",
             send(60, 0),
             send(66, 1),
             *after(900),
@@ -161,8 +162,8 @@ LOST_AND_LATE = (
         for late in (14, 18, 22)
     ),
     schedule(
-        "wild weather",
-        "messages are lost, repeated, and overtake each other",
+        "an unreliable network",
+        "Messages are lost, duplicated and reordered.",
         *keyed(60, 40, gap=4),
         *row(80, 30, gap=6, first=100),
         flush(200),
@@ -173,8 +174,8 @@ LOST_AND_LATE = (
         producer={**SMALL, "request_timeout": 60},
     ),
     schedule(
-        "a batch is overtaken, and nobody numbers",
-        "without idempotence, one at a time keeps the order (as the notes have it)",
+        "a batch is delayed, without idempotence",
+        "Without sequence numbers, the producer must send one batch at a time to keep the order.",
         *row(60, 10, gap=2),
         faults=((request(1), Delay(40 * MS)), (request(4), Drop())),
         producer={**SMALL, "idempotent": False, "request_timeout": 90},
@@ -186,7 +187,7 @@ SLOW = (
     *(
         schedule(
             f"one broker is slow, {partitioner}",
-            "its partition does not get more for it (KIP-794)",
+            "The slow broker's partition must not receive more records than the others (KIP-794).",
             *(send(60 + 0.9 * n, f"{n}" + "y" * 30) for n in range(420)),
             faults=((At(30 * MS), SlowNode("b3", 900 * MS, cost=12 * MS)),),
             partitions=3,

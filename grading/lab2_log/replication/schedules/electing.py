@@ -17,11 +17,11 @@ MANY = tuple(
 
 PART_C = (
     schedule(
-        "all is well", "one leader, nothing happens", append(100, 1), append(120, 2), poll(200)
+        "no faults", "One leader serves the whole run.", append(100, 1), append(120, 2), poll(200)
     ),
     schedule(
-        "another leader",
-        "the others follow it",
+        "the leader changes",
+        "The other brokers must follow the new leader.",
         append(100, 1),
         poll(150),
         elect(200, "b2"),
@@ -32,8 +32,8 @@ PART_C = (
     ),
     *(
         schedule(
-            f"the leader dies {n} ms after a batch came",
-            "what was acknowledged is in the next leader's log",
+            f"the leader crashes {n} ms after a batch is sent",
+            "Acknowledged batches must be in the next leader's log.",
             append(100, 1),
             append(200, 2, timeout=300 * MS),
             append(201, 3, 1),
@@ -48,8 +48,8 @@ PART_C = (
     ),
     *(
         schedule(
-            f"followers restart, and then the leader dies, {n} ms later",
-            "KIP-101: a log that is cut to the high watermark may lose what is committed",
+            f"the followers crash, and the leader crashes {n} ms later",
+            "Truncating to the high watermark can lose committed records (KIP-101).",
             append(100, 1),
             append(200, 2),
             poll(230),
@@ -67,8 +67,8 @@ PART_C = (
         for n in (3, 11, 16, 22)
     ),
     schedule(
-        "power fails everywhere",
-        "what was acknowledged had been on every disk",
+        "all brokers lose power",
+        "Acknowledged batches must already be on disk.",
         append(100, 1),
         append(200, 2),
         append(203, 3, 1),
@@ -81,8 +81,8 @@ PART_C = (
     ),
     *(
         schedule(
-            f"a leader stands still for {length} ms",
-            "it wakes, and takes itself for the leader; its followers have left it",
+            f"the leader is paused for {length} ms",
+            "The old leader resumes without knowing that it has been replaced.",
             append(100, 1),
             append(190, 2, 1, to="b1"),
             append(450, 3),
@@ -99,8 +99,9 @@ PART_C = (
     ),
     *(
         schedule(
-            f"a leader is cut off from {whom}",
-            "what it appends alone is not committed, and goes when it comes back",
+            f"the leader is partitioned from {whom}",
+            "Records that only the old leader has are uncommitted, and it must truncate them when it "
+            "returns.",
             append(100, 1),
             *(
                 append(220 + 40 * n, f"alone {n}", n % 2 or -1, to="b1", timeout=200 * MS)
@@ -114,14 +115,15 @@ PART_C = (
             auto=True,
         )
         for whom, others in (
-            ("all", ("b2", "b3", "controller")),
+            ("all other servers", ("b2", "b3", "controller")),
             ("the controller", ("controller",)),
         )
     ),
     *(
         schedule(
-            f"leaders in turn, {n}",
-            "each appends something that nobody else gets: epochs that others never had (KIP-279)",
+            f"two brokers take turns as the leader, variant {n}",
+            "Each leader appends records that are not replicated, so each log has epochs that the other "
+            "lacks (KIP-279).",
             append(100, "common"),
             elect(200, "b1", *BOTH),
             append(225, "a", 1, to="b1"),
@@ -146,8 +148,8 @@ PART_C = (
         for n in range(3)
     ),
     schedule(
-        "two records at one offset",
-        "what the old leader appended alone goes; what the new one appended comes",
+        "two leaders append at the same offset",
+        "The old leader must replace its unreplicated record with the new leader's.",
         append(100, 1),
         append(215, "x", 1, to="b1"),
         elect(230, "b2", "b1", "b2"),
@@ -161,8 +163,8 @@ PART_C = (
     ),
     *(
         schedule(
-            f"an echo of LeaderAndIsr to {to}, after {late} ms",
-            "an older epoch is no news",
+            f"a duplicate LeaderAndIsr reaches {to} after {late} ms",
+            "A broker must ignore a state from an older epoch.",
             append(100, 1),
             elect(200, "b2"),
             append(300, 2),
@@ -182,7 +184,7 @@ PART_C = (
     *(
         schedule(
             f"{message} to {to} is lost when an epoch begins",
-            "whoever waits must ask again",
+            "The sender of a request must retry it.",
             append(100, 1),
             append(110, 2),
             elect(200, "b2"),
@@ -202,8 +204,8 @@ PART_C = (
         )
     ),
     schedule(
-        "a follower hears of the new epoch late",
-        "who is in an older epoch is fenced, and what it has does not count",
+        "a follower learns of the new epoch late",
+        "The leader must reject fetches from an older epoch and must not count them as progress.",
         append(100, 1),
         elect(200, "b2"),
         *(append(230 + 20 * n, f"late {n}", timeout=700 * MS) for n in range(4)),
@@ -214,8 +216,8 @@ PART_C = (
         heal_at=800 * MS,
     ),
     schedule(
-        "followers hear of the new epoch before their leader does",
-        "who is in an older epoch must not answer those who are in a newer one",
+        "the followers learn of the new epoch before the leader",
+        "A leader must reject requests from a newer epoch.",
         append(100, 1),
         elect(200, "b1"),
         append(300, 2, timeout=500 * MS),
@@ -225,8 +227,8 @@ PART_C = (
         heal_at=800 * MS,
     ),
     schedule(
-        "a question of the epoch before",
-        "a leader that is one epoch further does not say where to cut",
+        "an OffsetForEpoch from the previous epoch arrives late",
+        "The leader must reject the request instead of returning a truncation offset.",
         append(100, 1),
         elect(200, "b1"),
         elect(230, "b1"),
@@ -237,8 +239,8 @@ PART_C = (
         heal_at=800 * MS,
     ),
     schedule(
-        "a leader that has more than is committed",
-        "it was in sync, and so is the next one, which has less",
+        "a new leader has uncommitted records",
+        "Consumers must not see those records, because the next leader may lack them.",
         append(100, 1),
         append(170, "x", 1, to="b1"),
         poll(130),
@@ -254,8 +256,8 @@ PART_C = (
         auto=True,
     ),
     schedule(
-        "elected again, at once",
-        "a leader of a new epoch knows nothing of its followers",
+        "several elections follow in quick succession",
+        "A leader must discard its followers' progress in each new epoch.",
         append(100, 1),
         elect(200, "b1"),
         append(206, 2),
@@ -272,8 +274,9 @@ PART_C = (
     # Exact: with one more fault retention may take uncommitted records, of which the handout says nothing.
     exact(
         schedule(
-            "a follower returns that was away for long",
-            "old segments have gone; it begins where the leader's log begins",
+            "a follower returns after a long outage",
+            "Retention has deleted old segments, so the follower must restart its log at the leader's "
+            "log start offset.",
             append(100, 1),
             *MANY,
             append(600, 14),
@@ -287,8 +290,9 @@ PART_C = (
     ),
     exact(
         schedule(
-            "a follower returns that was away for long, and another one leads",
-            "it begins where the leader's log begins, and knows no epoch of before",
+            "a follower returns to a new leader after a long outage",
+            "The follower must restart its log at the leader's log start offset and clear its epoch "
+            "cache.",
             append(100, 1),
             elect(180, "b2", "b1", "b2"),
             *MANY,
@@ -303,8 +307,8 @@ PART_C = (
     ),
     exact(
         schedule(
-            "a follower returns that was away for long, and leads",
-            "what it began with is all that its leader had left, not what came since",
+            "a follower returns after a long outage and becomes the leader",
+            "The follower must have replicated everything from the leader's log start offset on.",
             append(100, 1),
             *MANY,
             append(2750, "last", timeout=400 * MS),
@@ -322,8 +326,9 @@ PART_C = (
     ),
     *(
         schedule(
-            f"a follower that is not there yet, and two leaders that die, {n} ms",
-            "more is committed than the new leader has heard of: in sync is who has all that it began with",
+            f"two leaders crash while a follower catches up, delay {n} ms",
+            "A new leader's high watermark may be stale, so a follower must reach the start of the epoch "
+            "before it joins the ISR.",
             append(100, 1),
             *(
                 append(400 + n, n, values=[f"{n}.{k}" + "x" * 280 for k in range(3)])
@@ -346,8 +351,8 @@ PART_C = (
     ),
     *(
         schedule(
-            f"what was asked for in an epoch that is over, {n}",
-            "whom a leader wanted in the ISR then, it knows nothing of now",
+            f"an ISR proposal is pending when its epoch ends, variant {n}",
+            "A reelected leader must drop the proposal from its earlier epoch.",
             append(100, 1),
             append(200, 2, timeout=500 * MS),
             elect(600, "b2", *BOTH),

@@ -26,12 +26,26 @@ THREE = (append(100, 1), append(120, 2), append(140, 3))
 END = (append(1900, "last", timeout=400 * MS), drain(2560))
 
 PART_B = (
-    schedule("alone", "a leader without followers", *THREE, poll(200), brokers=1, min_insync=1),
-    schedule("all is well", "appended, fetched, committed, read", *THREE, poll(200)),
-    schedule("all is well, for a while", "and the end of it", *THREE, *END),
+    schedule(
+        "a single broker",
+        "The leader has no followers.",
+        *THREE,
+        poll(200),
+        brokers=1,
+        min_insync=1,
+    ),
+    schedule(
+        "no faults", "Records are appended, replicated, committed and read.", *THREE, poll(200)
+    ),
+    schedule(
+        "no faults, and the whole log is read",
+        "After an idle period, a client appends again and reads the whole log.",
+        *THREE,
+        *END,
+    ),
     schedule(
         "acks 0, 1 and all",
-        "three answers, at three moments",
+        "Each acks setting has its own rule for when to reply.",
         append(100, 1, 0),
         append(120, 2, 1),
         append(140, 3),
@@ -42,16 +56,16 @@ PART_B = (
         *END,
     ),
     schedule(
-        "a batch is damaged on the way",
-        "it is not appended, and its producer is told so",
+        "a batch is corrupted in transit",
+        "The leader must reject the batch with an error and must not append it.",
         append(100, 1),
         append(120, 2, damage=900),
         append(140, 3),
         *END,
     ),
     schedule(
-        "one follower is cut off",
-        "it falls out of the ISR, and the others go on without it; then it comes back",
+        "one follower is partitioned",
+        "The follower leaves the ISR, the others continue without it, and it rejoins later.",
         append(100, 1),
         append(200, 2, timeout=800 * MS),
         append(700, 3),
@@ -61,8 +75,8 @@ PART_B = (
         heal_at=900 * MS,
     ),
     schedule(
-        "all followers are cut off",
-        "with too few in sync nothing is committed",
+        "all followers are partitioned from the leader",
+        "Nothing may be committed while the ISR is smaller than min_insync.",
         append(100, 1),
         append(160, 2, 1),
         append(165, 3, timeout=700 * MS),
@@ -75,9 +89,9 @@ PART_B = (
     ),
     *(
         schedule(
-            f"the ISR shrinks while a batch waits, {n}"
-            + (", all must have it" if min_insync == 3 else ""),
-            "min.insync counts when the batch is committed, not when it is appended",
+            f"the ISR shrinks while a batch waits, variant {n}"
+            + (", min_insync=3" if min_insync == 3 else ""),
+            "min_insync applies when a batch is committed, not only when it is appended.",
             append(100, 1),
             append(150 + n, 2, timeout=1000 * MS),
             poll(600, min_bytes=0, max_wait=0),
@@ -95,7 +109,7 @@ PART_B = (
     *(
         schedule(
             f"{message} from {source} to {to} is lost ({n})",
-            "whoever waits must ask again",
+            "The sender of a request must retry it.",
             *THREE,
             append(300, 4),
             *END,
@@ -113,8 +127,8 @@ PART_B = (
     ),
     *(
         schedule(
-            f"{message} from {source} comes again after {late} ms ({n})",
-            "an echo appends nothing, and takes nothing back",
+            f"{message} from {source} is duplicated after {late} ms ({n})",
+            "A duplicate message must not append a batch twice or undo progress.",
             *(append(100 + 12 * k, k) for k in range(8)),
             *END,
             faults=((nth(source, to, message, n), Duplicate(late * MS)),),
@@ -123,8 +137,8 @@ PART_B = (
         for n, late in ((2, 30), (3, 3), (4, 20), (5, 60))
     ),
     schedule(
-        "a follower that may be in the ISR",
-        "the leader has asked for it, and does not hear the answer: it counts",
+        "the reply to an ISR proposal is lost",
+        "The proposed follower may be in the ISR, so commits must wait for it.",
         append(100, 1),
         append(300, 2, timeout=100 * MS),
         *(append(700 + 12 * n, f"late {n}", timeout=150 * MS) for n in range(8)),
@@ -137,16 +151,16 @@ PART_B = (
         heal_at=980 * MS,
     ),
     schedule(
-        "many echoes",
-        "a follower has one question under way, whatever comes",
+        "many fetch replies are duplicated",
+        "A follower must keep only one fetch in flight.",
         *(append(100 + 12 * k, k) for k in range(3)),
         *END,
         faults=tuple((nth("b1", "b2", "Fetched", n), Duplicate(5 * n * MS)) for n in range(5, 12)),
     ),
     *(
         schedule(
-            f"Fetch {n} of b2 is overtaken",
-            "what a follower once had on disk, it has",
+            f"b2's fetch {n} arrives after later ones",
+            "A delayed fetch must not lower the follower's recorded progress.",
             *(append(100 + 12 * k, k) for k in range(8)),
             *END,
             faults=((nth("b2", "b1", "Fetch", n), Delay(150 * MS)),),
@@ -155,30 +169,30 @@ PART_B = (
         for n in (3, 4, 5)
     ),
     schedule(
-        "a consumer waits",
-        "it is answered when something comes",
+        "a consumer waits for a record",
+        "The leader must reply as soon as a record is committed.",
         poll(100, max_wait=900 * MS),
         append(300, 1),
         *END,
     ),
     schedule(
-        "a consumer waits for nothing",
-        "it is answered when its time is up, and not before",
+        "a consumer waits on an empty log",
+        "The leader must reply when max_wait expires, and not before.",
         poll(100, max_wait=200 * MS),
         poll(500, max_wait=100 * MS),
         *END,
     ),
     schedule(
-        "a consumer waits for much",
-        "less than it wants is no answer, before its time is up",
+        "a consumer waits with a large min_bytes",
+        "The leader must not return fewer than min_bytes before max_wait expires.",
         *(append(100 + 30 * n, n, values=[f"{n}" + "x" * 60]) for n in range(12)),
         poll(120, min_bytes=400, max_wait=900 * MS),
         poll(300, min_bytes=100_000, max_wait=100 * MS),
         *END,
     ),
     schedule(
-        "a consumer waits for what is not committed",
-        "it is answered when the followers have it",
+        "a consumer waits for an uncommitted record",
+        "The leader must reply once the in-sync followers have the record.",
         append(190, 1, 1),
         poll(200, max_wait=900 * MS),
         *END,
@@ -186,8 +200,8 @@ PART_B = (
         heal_at=450 * MS,
     ),
     schedule(
-        "consumers see what is committed only",
-        "a record that one replica has may be gone tomorrow",
+        "a consumer polls while records are uncommitted",
+        "Consumers must not see uncommitted records, because a leader change can remove them.",
         append(180, 1, 1),
         append(185, 2, 1),
         *(poll(190 + 15 * n, min_bytes=0, max_wait=0) for n in range(8)),
@@ -197,7 +211,7 @@ PART_B = (
     ),
     schedule(
         "a burst, and batches larger than a fetch",
-        "one batch comes in any case",
+        "A fetch must return at least one batch, even if it exceeds max_bytes.",
         *(
             append(100 + n % 3, n, values=[f"{n}" + "x" * (1500 if n % 4 == 0 else 50)])
             for n in range(12)
@@ -207,8 +221,8 @@ PART_B = (
         log={"segment_bytes": 600, "index_interval": 100},
     ),
     schedule(
-        "one of two",
-        "with min.insync of 1 a leader goes on alone, once the ISR says so",
+        "the only follower is partitioned",
+        "With min_insync=1, the leader continues alone once the ISR has shrunk.",
         append(100, 1),
         append(160, 2, timeout=800 * MS),
         append(700, 3),
