@@ -24,42 +24,47 @@ PARTS = (
         promises=(
             Promise(
                 "RPC-S3",
-                "each effect happens once, however often it is asked for and whoever crashes",
+                "Exactly-once effects: an operation must not be lost or applied twice, despite retries "
+                "and crashes.",
                 5,
                 judge=effects.each_effect_once,
                 needs=(seen.CAME_AGAIN, seen.AGAIN_AFTER_CRASH, seen.CLIENT_CRASHED),
             ),
             Promise(
                 "RPC-S4",
-                "outcomes are true: Fail means never, unknown is Info, and what is known is said",
+                "Outcomes must be accurate: Ok if the server applied it, Fail if it never will, and Info "
+                "if unknown.",
                 3,
                 judge=effects.outcomes_are_true,
                 needs=(seen.UNKNOWN_AND_DONE, seen.REFUSED_AGAIN),
             ),
             Promise(
                 "RPC-S5",
-                "an answer says the balance right after its own effect, also when it is repeated",
+                "A reply must report the balance right after its own operation, even when the call is a "
+                "retry.",
                 1,
                 judge=effects.answers_are_true,
                 needs=(seen.CAME_AGAIN,),
             ),
             Promise(
                 "RPC-C1",
-                "a server remembers no more than what can still be asked for again",
+                "A server's memory must be bounded: it must discard replies that clients can no longer "
+                "ask for.",
                 2,
                 judge=costs.memory_is_bounded,
                 needs=(seen.SMALL_WINDOW,),
             ),
             Promise(
                 "RPC-C2",
-                "attempts are few, end with the outcome, and are spread out",
+                "A client must limit its retries, use backoff and jitter, and stop once the operation "
+                "has ended.",
                 2,
                 judge=costs.attempts_do_no_harm,
                 needs=(seen.RETRIED_OFTEN, seen.MANY_CLIENTS),
             ),
             Promise(
                 "RPC-L2",
-                "an operation ends by its deadline, and with an answer if the network lets it",
+                "An operation must end by its deadline, and must get a reply if the network allows it.",
                 2,
                 judge=costs.answered_in_time,
                 needs=(seen.HEALED_UNDER_WAY,),

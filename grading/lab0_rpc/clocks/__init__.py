@@ -29,21 +29,24 @@ PARTS = (
         promises=(
             Promise(
                 "RPC-S7",
-                "what happened before has the smaller Lamport number, whatever clocks on walls show",
+                "Clock condition: if one send happened before another, it must have the smaller Lamport "
+                "timestamp.",
                 3,
                 judge=judges.numbers_rise,
                 needs=(judges.JUMPED_BACK, judges.CAME_LATE),
             ),
             Promise(
                 "RPC-S8",
-                "one send happened before another if and only if its vector is less",
+                "One send's vector clock must be less than another's if and only if it happened before "
+                "the other.",
                 3,
                 judge=judges.vectors_agree,
                 needs=(judges.CONCURRENT,),
             ),
             Promise(
                 "RPC-S9",
-                "before, after, concurrent: stamps alone tell which, and sort all events in one line",
+                "The clock functions must identify ordered and concurrent events, and must define a "
+                "total order.",
                 3,
                 unit_tests=(
                     unit_test("a clock only goes forward", unit_tests.clock_only_grows),
@@ -67,7 +70,7 @@ PARTS = (
             ),
             Promise(
                 "RPC-L4",
-                "the program under the layer of clocks works as it does without it",
+                "The clock layer must not change the behavior of the program that uses it.",
                 1,
                 judge=is_transparent,
                 needs=(HEALED_UNDER_WAY,),

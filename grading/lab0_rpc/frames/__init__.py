@@ -23,7 +23,8 @@ PARTS = (
         promises=(
             Promise(
                 "RPC-S1",
-                "a frame is laid out as the protocol says, under a CRC-32C that every small damage shows",
+                "A frame must have the specified layout, and its CRC-32C checksum must detect small "
+                "corruptions.",
                 4,
                 unit_tests=(
                     unit_test("check values of CRC-32C (RFC 3720)", unit_tests.crc_values),
@@ -36,21 +37,22 @@ PARTS = (
             ),
             Promise(
                 "OP-S3",
-                "no damaged byte reaches the application",
+                "Corrupted data must never reach the application.",
                 5,
                 judge=judges.no_damaged_byte,
                 needs=(judges.DAMAGED_QUERY, judges.DAMAGED_RESPONSE, judges.SWAPPED_WORDS),
             ),
             Promise(
                 "RPC-S2",
-                "an answer belongs to its question",
+                "Each response must be matched to the query that it answers.",
                 3,
                 judge=judges.answers_find_their_questions,
                 needs=(judges.OVERTAKEN, judges.ANSWERED_TWICE),
             ),
             Promise(
                 "RPC-L1",
-                "a question whose packets arrive whole is answered, at the price of one packet each way",
+                "A query must be answered if its packets arrive intact, using one packet in each "
+                "direction.",
                 3,
                 judge=judges.whole_packets_work,
                 needs=(judges.LOST, judges.LEFT_OPEN),

@@ -29,14 +29,14 @@ PARTS = (
         promises=(
             Promise(
                 "OP-S1",
-                "for each request, the spans in all logs form one tree, and no step is missing",
+                "The logged spans of each request must form a single tree that includes every step.",
                 4,
                 judge=spans.logs_tell_the_story,
                 needs=(seen.WHOLE_STORY, seen.RETRIED_AT_INFO),
             ),
             Promise(
                 "RPC-S6",
-                "a request's id stays with its work: over hops, queues, timers and retries",
+                "A request's ID must be propagated across messages, queues, timers and retries.",
                 3,
                 judge=spans.ids_stay_with_their_work,
                 needs=(seen.RETRIED, seen.GATHERED),
@@ -47,14 +47,15 @@ PARTS = (
             ),
             Promise(
                 "OP-S2",
-                "a log level changes for one subsystem of one node, at once, without a restart",
+                "A log level change must apply immediately, without a restart, to one subsystem of one "
+                "node.",
                 2,
                 judge=levels.levels_are_obeyed,
                 needs=(seen.LOWERED, seen.RAISED),
             ),
             Promise(
                 "RPC-L3",
-                "the program under the tracing layer works as it does without it",
+                "The tracing layer must not change the behavior of the program that uses it.",
                 1,
                 judge=is_transparent,
                 needs=(HEALED_UNDER_WAY,),

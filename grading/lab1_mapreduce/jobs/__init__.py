@@ -19,28 +19,28 @@ from grading.lab1_mapreduce.jobs.unit_tests import outputs as output_unit_tests
 _same_bytes = partial(
     Promise,
     "MR-S1",
-    "every output is, byte for byte, what one program run alone would have written",
+    "Every output must be byte-for-byte identical to the output of a sequential run.",
     section="same-bytes",
     judge=outputs.equals_sequential_run,
 )
 _one_output_of_each = partial(
     Promise,
     "MR-S4",
-    "a reduce task that commits has consumed exactly one accepted output of each map task",
+    "A committed reduce task must have read exactly one accepted output of each map task.",
     section="one-output-of-each",
     judge=work.one_output_of_each_map,
 )
 _counters = partial(
     Promise,
     "MR-S7",
-    "counters are the sum over accepted executions, one for each map task",
+    "A job's counters must be the sum over exactly one accepted attempt of each map task.",
     section="counters",
     judge=work.counters_of_accepted,
 )
 _every_job_ends = partial(
     Promise,
     "MR-L1",
-    "as long as one worker stays up in the end, every job ends, and soon after all is well",
+    "If at least one worker stays up, every job must finish within 4 s after the last fault heals.",
     section="every-job-ends",
     judge=liveness.ends_in_time,
 )
@@ -112,7 +112,7 @@ PARTS = (
             _counters(2, needs=(seen.POISONED,)),
             Promise(
                 "MR-S6",
-                "in each output keys ascend, and each key stands in the output that is its own",
+                "Each output must be sorted by key and must contain only the keys of its own partition.",
                 8,
                 "order-and-place",
                 judge=outputs.in_order_and_in_place,
@@ -130,7 +130,7 @@ PARTS = (
             ),
             Promise(
                 "MR-C1",
-                "an attempt holds no more than it may, however large its input is",
+                "A task attempt must use a bounded amount of memory, regardless of the size of its input.",
                 5,
                 "memory",
                 unit_tests=(
@@ -161,7 +161,8 @@ PARTS = (
             _counters(4, needs=(MESSAGE_REPEATED,)),
             Promise(
                 "MR-C2",
-                "where nobody dies, each task is executed once, whatever becomes of messages",
+                "If no node fails, each task must be executed only once, even if messages are lost or "
+                "duplicated.",
                 5,
                 "once",
                 judge=work.once_without_deaths,
@@ -169,7 +170,7 @@ PARTS = (
             ),
             Promise(
                 "MR-C4",
-                "pieces of map output are not asked for much more often than they must be",
+                "Reducers must not request pieces of map output much more often than necessary.",
                 3,
                 "few-fetches",
                 judge=work.fetches_few,
@@ -177,7 +178,8 @@ PARTS = (
             ),
             Promise(
                 "MR-C5",
-                "a worker for which there is nothing to do tidies up, and rests before it asks again",
+                "An idle worker must wait between requests for work, and must delete the files of "
+                "finished jobs.",
                 1,
                 "few-questions",
                 judge=work.idle_workers_rest,
@@ -211,7 +213,7 @@ PARTS = (
             _same_bytes(6, needs=(seen.DIED, seen.TWICE)),
             Promise(
                 "MR-S2",
-                "at every instant an output is absent or complete",
+                "Atomic commit: at every instant, each output must be either absent or complete.",
                 8,
                 "whole-or-absent",
                 judge=commits.whole_or_absent,
@@ -219,7 +221,8 @@ PARTS = (
             ),
             Promise(
                 "MR-S3",
-                "one attempt of each task counts, and what is visible is that attempt's alone",
+                "Only one attempt of each task must count, and only that attempt's output may become "
+                "visible.",
                 8,
                 "first-wins",
                 judge=all_of(commits.one_attempt_counts, work.no_record_counts_twice),
@@ -235,7 +238,7 @@ PARTS = (
             _one_output_of_each(5, needs=(seen.LOST_OUTPUT,)),
             Promise(
                 "MR-S5",
-                "what is lost is made again, and what is done stays done",
+                "Lost work must be re-executed, and completed work that is still available must not be.",
                 9,
                 "done-stays-done",
                 judge=all_of(
@@ -285,7 +288,8 @@ PARTS = (
         promises=(
             Promise(
                 "MR-L2",
-                "one worker ten times slower makes a job at most 1.5 times as long, for 5 % more work",
+                "A worker that is 10x slower must not make a job take over 1.5x as long or add over 5% "
+                "more work.",
                 12,
                 "stragglers",
                 judge=liveness.stragglers_cost_little,
@@ -293,7 +297,7 @@ PARTS = (
             ),
             Promise(
                 "MR-L4",
-                "killing one worker in nine makes a job at most 1.15 times as long",
+                "Killing one of nine workers must not make a job take more than 1.15 times as long.",
                 8,
                 "kills",
                 judge=liveness.kills_cost_little,
@@ -317,7 +321,8 @@ PARTS = (
         promises=(
             Promise(
                 "MR-S8",
-                "one master ends a job, once; then nothing of it changes, and everybody says the same",
+                "Only one master must record a job's outcome, which must be final and the same on all "
+                "nodes.",
                 7,
                 "one-end",
                 judge=commits.one_master_ends_the_job,
@@ -325,7 +330,7 @@ PARTS = (
             ),
             Promise(
                 "MR-C3",
-                "nobody works on a job that is over",
+                "A master must not assign tasks of a job that it knows has finished.",
                 2,
                 "one-end",
                 judge=commits.no_work_after_the_end,
@@ -333,7 +338,7 @@ PARTS = (
             ),
             Promise(
                 "MR-S9",
-                "rows that are dealt out are all there, each once, and evenly",
+                "Repartitioning must output every row exactly once and must distribute the rows evenly.",
                 6,
                 "rows",
                 judge=outputs.every_row_once,
@@ -353,7 +358,7 @@ PARTS = (
             ),
             Promise(
                 "MR-S10",
-                "a completion that a master has noted survives the master",
+                "A task completion that the master has acknowledged must survive a crash of the master.",
                 4,
                 "checkpoint",
                 judge=all_of(reexecution.noted_is_remembered, reexecution.names_are_new),
@@ -364,7 +369,8 @@ PARTS = (
             ),
             Promise(
                 "MR-L3",
-                "a record that kills ends in its being skipped, and no other record is",
+                "A record that crashes the program must eventually be skipped, and no other record may "
+                "be skipped.",
                 6,
                 "poison",
                 judge=liveness.poison_costs_little,

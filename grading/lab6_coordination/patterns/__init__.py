@@ -32,7 +32,7 @@ ELECTING = Part(
     promises=(
         Promise(
             "PT-S4",
-            "an app runs only while its pod's lease lasts",
+            "An app must run only while its pod holds an unexpired lease.",
             3,
             "only-under-the-lease",
             judge=electing.under_lease,
@@ -40,7 +40,7 @@ ELECTING = Part(
         ),
         Promise(
             "PT-S7",
-            "another pod's lease is left alone until it has run out",
+            "A pod must not overwrite another pod's lease before that lease has expired.",
             3,
             "leases-of-others",
             judge=electing.respected,
@@ -48,7 +48,8 @@ ELECTING = Part(
         ),
         Promise(
             "PT-S8",
-            "each leader's token fences all leaders before it",
+            "Each leader's fencing token must be greater than the tokens of all other pods that led "
+            "before it.",
             1,
             "tokens",
             judge=electing.tokens_rise,
@@ -56,14 +57,14 @@ ELECTING = Part(
         ),
         Promise(
             "PT-L2",
-            "a leader that resigns or fails is replaced in time",
+            "A leader that resigns or fails must be replaced promptly.",
             2,
             "a-new-leader",
             judge=all_of(electing.steps_down, electing.somebody_leads),
         ),
         Promise(
             "PT-L3",
-            "a leader that can renew its lease stays the leader",
+            "A leader that can renew its lease must remain the leader.",
             2,
             "a-steady-leader",
             judge=electing.steady,
@@ -71,7 +72,7 @@ ELECTING = Part(
         ),
         Promise(
             "PT-C1",
-            "a pod sends few requests",
+            "A pod must send at most 60 requests per second while the coordination service is stable.",
             1,
             "few-requests",
             judge=electing.frugal,
@@ -95,7 +96,7 @@ QUEUEING = Part(
     promises=(
         Promise(
             "PT-S5",
-            "an item has its effect at most once, and is done only after that",
+            "An item's effect must be applied at most once, and before the item is reported as done.",
             3,
             "one-effect",
             judge=queueing.effect_once,
@@ -103,7 +104,7 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-L4",
-            "every item has its effect, or becomes a dead letter",
+            "Every item must eventually have its effect applied or be moved to the dead-letter queue.",
             2,
             "none-lost",
             judge=queueing.none_lost,
@@ -111,7 +112,7 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-S9",
-            "an item that is leased or done goes to nobody else",
+            "The queue must not hand out an item that is currently leased or already done.",
             2,
             "one-worker-at-a-time",
             judge=queueing.leases_hold,
@@ -119,7 +120,8 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-L1",
-            "an item gets its attempts, and no more",
+            "An item must be attempted up to the configured limit, and no more, before it becomes a dead "
+            "letter.",
             2,
             "poison",
             judge=queueing.attempts_bounded,
@@ -127,7 +129,8 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-L5",
-            "a sound item waits for no other, and needs one attempt",
+            "Without faults, a healthy item must take one attempt and must not wait while a worker is "
+            "idle.",
             1,
             "no-idle-workers",
             judge=queueing.keeps_moving,
@@ -135,7 +138,7 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-C2",
-            "an item costs the same however many came before it",
+            "The cost of an item must not grow with the number of items before it.",
             1,
             "the-price-of-an-item",
             unit_tests=(under_load("E2", cluster.queueing, schedules.items),),
@@ -158,7 +161,8 @@ GATHERING = Part(
     promises=(
         Promise(
             "PT-S6",
-            "an answer has the best of all shards but those that it names as missing",
+            "A search result must name the shards that did not reply and contain the best scores of the "
+            "rest.",
             3,
             "says-what-is-missing",
             judge=gathering.honest,
@@ -166,7 +170,7 @@ GATHERING = Part(
         ),
         Promise(
             "PT-L6",
-            "a search ends when it is complete, or else at its deadline",
+            "A search must finish as soon as all shards have replied, or otherwise at its deadline.",
             2,
             "by-the-deadline",
             judge=gathering.punctual,
@@ -174,7 +178,8 @@ GATHERING = Part(
         ),
         Promise(
             "PT-L7",
-            "a silent shard is asked again, at each of its leaves",
+            "Hedged requests: the root must retry a shard that has not replied, trying each of its "
+            "leaves.",
             2,
             "hedging",
             judge=gathering.persistent,
@@ -182,7 +187,7 @@ GATHERING = Part(
         ),
         Promise(
             "PT-C3",
-            "no query is sent without need, and a search leaves nothing behind",
+            "The root must not send unnecessary queries or keep any state for a finished search.",
             1,
             "the-price-of-a-search",
             judge=gathering.sparing,
@@ -205,7 +210,7 @@ ENDING = Part(
     promises=(
         Promise(
             "PT-S1",
-            "after the signal the pod is not ready, and begins no request",
+            "After SIGTERM, the pod must report that it is not ready and must not start new requests.",
             2,
             "no-new-work",
             judge=ending.closed,
@@ -213,7 +218,7 @@ ENDING = Part(
         ),
         Promise(
             "PT-S10",
-            "every request is done or handed back, and its answer says which",
+            "Every request must be either completed with Ok, or rejected or aborted with Fail.",
             2,
             "done-or-handed-back",
             judge=ending.accounted,
@@ -221,7 +226,7 @@ ENDING = Part(
         ),
         Promise(
             "PT-S2",
-            "the sidecar starts before the app, and outlives it",
+            "The sidecar must start before the app starts and must stop only after the app has exited.",
             2,
             "the-sidecar-outlives-the-app",
             judge=ending.sidecar_outlives,
@@ -229,14 +234,15 @@ ENDING = Part(
         ),
         Promise(
             "PT-L8",
-            "the pod ends by itself: as soon as it can, and before it is killed",
+            "After SIGTERM, the pod must exit as soon as it can, and before its grace period expires.",
             2,
             "an-end-in-time",
             judge=ending.exits,
         ),
         Promise(
             "PT-L9",
-            "the pod serves until the signal, and finishes what can be finished",
+            "The pod must serve requests until SIGTERM, and must not abort requests that can finish in "
+            "time.",
             1,
             "work-is-not-thrown-away",
             judge=ending.serves,

@@ -53,7 +53,8 @@ CHILDREN_WATCH = Part(
     promises=(
         Promise(
             "ZK-S14",
-            "every list that the program is told was true, and none is older than the one before",
+            "Each reported list of children must have existed, and must not be older than the previous "
+            "one.",
             5,
             "true-lists",
             judge=all_of(views.true_words(views.lists), views.only_wanted),
@@ -61,14 +62,14 @@ CHILDREN_WATCH = Part(
         ),
         Promise(
             "ZK-S4",
-            "no wake-up is lost: soon after a change the program has a list that shows it",
+            "No lost wake-ups: every change to the children must soon be reflected in a reported list.",
             7,
             "no-lost-wake-up",
             judge=views.no_lost_change(views.lists),
         ),
         Promise(
             "ZK-C4",
-            "nothing is asked while nothing changes",
+            "ChildrenWatch must not poll the server while nothing changes.",
             3,
             "no-polling",
             judge=views.no_polling("c"),
@@ -92,7 +93,8 @@ LOCK = Part(
     promises=(
         Promise(
             "ZK-S7",
-            "only the first node holds the lock, and tokens rise from holder to holder",
+            "Only the owner of the first znode may hold the lock, and each new holder's token must be "
+            "greater.",
             6,
             "one-holder",
             judge=lock.one_holder,
@@ -100,7 +102,7 @@ LOCK = Part(
         ),
         Promise(
             "ZK-S15",
-            "a holder that loses its connection tells its program",
+            "A lock holder that loses its connection must notify its program immediately.",
             3,
             "in-doubt",
             judge=lock.interrupted_in_doubt,
@@ -108,7 +110,7 @@ LOCK = Part(
         ),
         Promise(
             "ZK-S17",
-            "the resource serves no holder after a later one",
+            "Fencing: the resource must reject a token if it has already accepted a greater one.",
             4,
             "the-fence",
             judge=lock.fenced,
@@ -122,14 +124,15 @@ LOCK = Part(
         ),
         Promise(
             "ZK-L6",
-            "every contender gets its turn, and leaves no node behind",
+            "Every contender must eventually get the lock, and must leave no znode behind when it "
+            "releases it.",
             6,
             "everybodys-turn",
             judge=lock.gets_on,
         ),
         Promise(
             "ZK-L1",
-            "a release wakes one contender",
+            "No herd effect: releasing the lock must wake only one contender.",
             3,
             "no-herd",
             judge=all_of(lock.no_herd, views.no_polling("c")),
@@ -153,7 +156,7 @@ ELECTION = Part(
     promises=(
         Promise(
             "ZK-S16",
-            "every leader that an observer names has led, and in that order",
+            "An observer must announce only actual leaders, in the order in which they led.",
             3,
             "true-leaders",
             judge=views.true_words(views.leaders),
@@ -161,14 +164,14 @@ ELECTION = Part(
         ),
         Promise(
             "ZK-L7",
-            "soon after a change every observer names the new leader",
+            "Every observer must announce the new leader soon after the leader changes.",
             3,
             "the-new-leader",
             judge=views.no_lost_change(views.leaders),
         ),
         Promise(
             "ZK-C5",
-            "only a change of the leader wakes an observer",
+            "An observer must be woken only when the leader changes.",
             2,
             "quiet-observers",
             judge=all_of(views.woken_by_leaders_only, views.no_polling("o")),

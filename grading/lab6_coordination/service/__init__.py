@@ -38,7 +38,7 @@ PART_A2 = Part(
     promises=(
         Promise(
             "ZK-S1",
-            "a write is executed once, in the log's order, and answered after that",
+            "Each write must be executed exactly once, in log order, before the server replies to it.",
             5,
             "writes",
             judge=all_of(answers.writes_once, answers.agrees("write")),
@@ -46,7 +46,8 @@ PART_A2 = Part(
         ),
         Promise(
             "ZK-S2",
-            "a client sees its requests executed in its own order, and time never goes back",
+            "FIFO client order: a client's requests must execute in order, and reply zxids must never "
+            "decrease.",
             6,
             "each-clients-order",
             judge=all_of(answers.in_order, answers.agrees("read"), watches("order")),
@@ -54,7 +55,7 @@ PART_A2 = Part(
         ),
         Promise(
             "ZK-S8",
-            "every server has the tree of the log, also after a crash",
+            "Every server's tree must match the log entries that it has applied, even after a restart.",
             3,
             "one-tree",
             judge=answers.agrees("tree"),
@@ -62,13 +63,19 @@ PART_A2 = Part(
         ),
         Promise(
             "ZK-L3",
-            "a request waits for nothing but its own entry and its client's earlier requests",
+            "A request must wait only for its client's earlier requests and, if it is a write, its own "
+            "log entry.",
             2,
             "no-waiting",
             judge=answers.prompt,
             needs=(situations.READ_BEHIND_WRITE,),
         ),
-        _price("ZK-C1", "A2", "an answered request leaves nothing behind", "the-price-of-requests"),
+        _price(
+            "ZK-C1",
+            "A2",
+            "A server must not keep any state for a request after replying to it.",
+            "the-price-of-requests",
+        ),
     ),
 )
 
@@ -87,7 +94,8 @@ PART_B = Part(
     promises=(
         Promise(
             "ZK-S5",
-            "an ephemeral node exists exactly as long as its session",
+            "An ephemeral znode must be deleted when its session ends, and not because a connection "
+            "breaks.",
             7,
             "ephemeral-nodes",
             judge=all_of(sessions.trees_agree(), watches("order")),
@@ -95,7 +103,8 @@ PART_B = Part(
         ),
         Promise(
             "ZK-S11",
-            "only a session's newest connection is served, by a server that has caught up",
+            "A server must serve only a session's newest connection, and only after catching up with the "
+            "log.",
             7,
             "one-connection",
             judge=all_of(
@@ -105,7 +114,7 @@ PART_B = Part(
         ),
         Promise(
             "ZK-S12",
-            "a session expires only after a whole time-out in which the leader has not heard of it",
+            "A session must not expire until the leader has had no sign of its client for a full timeout.",
             7,
             "not-too-early",
             judge=all_of(sessions.not_too_early, sessions.trees_agree(Expire)),
@@ -113,20 +122,25 @@ PART_B = Part(
         ),
         Promise(
             "ZK-L4",
-            "a silent session ends in time, and its client is told",
+            "An inactive session must expire soon after its timeout, and its client must be notified.",
             4,
             "not-too-late",
             judge=sessions.ends_in_time,
         ),
         Promise(
             "ZK-L2",
-            "every client finds a server that has its quorum, and can stay there",
+            "Every client must be able to connect, and stay connected, to a server that has a quorum.",
             3,
             "a-server-that-works",
             judge=sessions.served,
             needs=(situations.SERVER_DIED,),
         ),
-        _price("ZK-C2", "B", "an ended session leaves nothing behind", "the-price-of-sessions"),
+        _price(
+            "ZK-C2",
+            "B",
+            "A server must not keep any state for a session that has ended.",
+            "the-price-of-sessions",
+        ),
     ),
 )
 
@@ -145,7 +159,8 @@ PART_C1 = Part(
     promises=(
         Promise(
             "ZK-S3",
-            "a watch fires once, for its own change, before any answer shows that change",
+            "A watch must fire once, for the change that it watches, before any reply reveals that "
+            "change.",
             7,
             "event-first",
             judge=watches("order"),
@@ -153,7 +168,8 @@ PART_C1 = Part(
         ),
         Promise(
             "ZK-S13",
-            "a watch that is brought to a new connection misses no change that the tree shows",
+            "A watch that is restored on a new connection must fire if the tree shows that it missed a "
+            "change.",
             4,
             "watches-that-move",
             judge=watches("restored"),
@@ -161,13 +177,18 @@ PART_C1 = Part(
         ),
         Promise(
             "ZK-L5",
-            "an event leaves when its change is applied",
+            "A server must send a watch event immediately when it applies the change.",
             2,
             "events-do-not-wait",
             judge=watches("late"),
             needs=(situations.WATCH_FIRED,),
         ),
-        _price("ZK-C3", "C1", "watches end with their connection", "the-price-of-watches"),
+        _price(
+            "ZK-C3",
+            "C1",
+            "A server must discard a connection's watches when the connection ends.",
+            "the-price-of-watches",
+        ),
     ),
 )
 

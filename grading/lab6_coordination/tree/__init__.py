@@ -13,21 +13,21 @@ TREE = Part(
     promises=(
         Promise(
             "ZK-S9",
-            "nodes form a tree, and a write that is refused changes nothing",
+            "The znodes must form a tree, and a rejected write must leave the tree unchanged.",
             5,
             "nodes",
             unit_tests=unit_tests.NODES,
         ),
         Promise(
             "ZK-S10",
-            "a node's numbers count its changes, and a write with an old version is refused",
+            "A znode's Stat must track its changes, and a write with a stale version must be rejected.",
             4,
             "versions",
             unit_tests=unit_tests.VERSIONS,
         ),
         Promise(
             "ZK-S6",
-            "a sequential node gets a number that no child of its parent has had",
+            "A sequential znode must get a number that no earlier child of its parent has had.",
             3,
             "sequential-nodes",
             unit_tests=unit_tests.SEQUENTIAL,
