@@ -40,11 +40,11 @@ def stage(solution: Solution) -> LiveStage:
     ]
     return LiveStage(
         about=[
-            f"{CLIENTS} clients add to {len(ACCOUNTS)} accounts on {SERVERS} servers, "
-            f"{CLIENTS * ROUNDS} times altogether",
+            f"{CLIENTS} clients make {CLIENTS * ROUNDS} deposits in total, to {len(ACCOUNTS)} accounts on "
+            f"{SERVERS} servers",
         ],
         dangers=[
-            "s0 will be killed (-9) in the act of writing, and s1 will be stopped (SIGSTOP)",
+            "s0 will be killed (SIGKILL) during a write, and s1 will be paused (SIGSTOP)",
         ],
         cluster=cluster(solution, Scenario(shape=shape)).cluster,
         faults=FAULTS,

@@ -94,8 +94,9 @@ def stage(solution: Solution, folder: Path | None, workspace: Path) -> LiveStage
     return LiveStage(
         about=[
             f"counts the words of {folder or 'the Python library'} ({files}), then indexes them",
-            f"{KILLED} will be killed (-9) as it begins its second map task, and come back",
-            f"{STOPPED} will be stopped (SIGSTOP) as it is about to commit, and wake up as a zombie",
+            f"{KILLED} will be killed (SIGKILL) when it starts its second map task, and then restarted",
+            f"{STOPPED} will be paused (SIGSTOP) just before it commits, and resumed after its lease has "
+            "expired",
         ],
         cluster=Cluster(members),
         faults=FAULTS,
@@ -119,21 +120,23 @@ def standard_library() -> Path:
 def documents_in(folder: Path, *suffixes: str) -> dict[str, list[Path]]:
     """The files below ``folder``, by the document that they are part of. Raises ``BadInput``, ``NotFit``."""
     if not folder.exists():
-        raise BadInput(f"there is no {folder}: INPUT names a folder with text in it, or one file")
+        raise BadInput(
+            f"{folder} does not exist. Set INPUT to a text file or a directory of text files."
+        )
     if folder.is_file():
         files = [folder]
     else:
         files = sorted(_files_below(folder, suffixes))
     if not files:
         raise BadInput(
-            f"there is nothing to read in {folder}: INPUT names a folder with text in it"
+            f"{folder} contains no files to read. Set INPUT to a directory of text files."
         )
     closed = [file for file in files if not os.access(file, os.R_OK)]
     if closed:
         names = ", ".join(str(file) for file in closed[:3])
         raise NotFit(
-            f"{len(closed)} of {len(files)} files cannot be read ({names}{' ...' * (len(closed) > 3)}): "
-            "chmod +r, or another INPUT"
+            f"{len(closed)} of {len(files)} files cannot be read ({names}{' ...' * (len(closed) > 3)}). "
+            "Run chmod +r on them, or choose another INPUT."
         )
     return _grouped(folder, files)
 
@@ -141,7 +144,8 @@ def documents_in(folder: Path, *suffixes: str) -> dict[str, list[Path]]:
 def _files_below(folder: Path, suffixes: Sequence[str]) -> Iterator[Path]:
     def refused(error: OSError) -> None:
         raise NotFit(
-            f"{error.filename} cannot be read ({error.strerror}): chmod +rx, or another INPUT"
+            f"{error.filename} cannot be read ({error.strerror}). Run chmod +rx on it, or choose another "
+            "INPUT."
         )
 
     for parent, folders, names in os.walk(folder, onerror=refused):
@@ -234,7 +238,7 @@ class JobProgress:
             for phase, total in self.tasks.items()
         ]
         sizes = [f"{size / 1e6:.1f}" for size in (self.read, self.shuffled, self.written)]
-        again = f"  {self.again} again" if self.again else ""
+        again = f"  {self.again} rerun" if self.again else ""
         return (
             f"{name:<6} {counts[0]:<13} {counts[1]:<13} "
             f"MB: {sizes[0]} read, {sizes[1]} moved, {sizes[2]} out{again}"
@@ -342,7 +346,7 @@ def judged(run: Run, specs: Sequence[JobSpec], files: Mapping[str, Path]) -> lis
     Raises ``HarnessBug`` where the record lacks a job: a judge that is shown nothing finds nothing wrong.
     """
     if {job.spec.name for job in jobs(run)} != {spec.name for spec in specs}:
-        raise HarnessBug("the record of the live run does not hold the jobs that were handed in")
+        raise HarnessBug("The trace of the live run does not contain the jobs that were submitted.")
     run.notes["answers"] = {spec.name: alone(spec, files) for spec in specs}
     return [Judged(_promise(code), judge(run)) for code, judge in JUDGES.items()]
 
@@ -352,7 +356,9 @@ def every_job_ended(run: Run) -> Verdict:
     for job in jobs(run):
         if not job.is_ok:
             return broken(
-                f"job {job.spec.name} did not end well", job.entry.call, got=job.entry.outcome
+                f"Job {job.spec.name!r} did not finish successfully.",
+                job.entry.call,
+                got=job.entry.outcome,
             )
     return kept()
 

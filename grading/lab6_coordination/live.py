@@ -63,11 +63,11 @@ def stage(solution: Solution) -> LiveStage:
     first: list[tuple[str, Operation]] = [("c4", Follow("/members")), ("w1", p.Create("/members"))]
     return LiveStage(
         about=[
-            f"{len(CONTENDERS)} clients take a lock {ROUNDS} times each, on {len(servers)} servers",
+            f"{len(CONTENDERS)} clients acquire a lock {ROUNDS} times each, using {len(servers)} servers",
             log.about,
         ],
         dangers=[
-            "s2 and q1 will be killed (-9); c1 will be stopped (SIGSTOP) while it holds the lock",
+            "s2 and q1 will be killed (SIGKILL), and c1 will be paused (SIGSTOP) while it holds the lock",
         ],
         cluster=Cluster(members),
         faults=FAULTS,

@@ -29,7 +29,7 @@ def inner(message: Any) -> Any:
 def name_of(message: Call | Answer) -> str:
     """``Call 3 of c0``; with the incarnation of the client where it is not the first one."""
     id_ = message.id
-    life = f", life {id_.incarnation}" if id_.incarnation > 1 else ""
+    life = f" (incarnation {id_.incarnation})" if id_.incarnation > 1 else ""
     return f"{type(message).__name__} {id_.number} of {id_.client}{life}"
 
 

@@ -49,22 +49,32 @@ PARTS = (
                 "total order.",
                 3,
                 unit_tests=(
-                    unit_test("a clock only goes forward", unit_tests.clock_only_grows),
-                    unit_test("receiving forgets nothing", unit_tests.nothing_is_forgotten),
-                    unit_test("who is not listed counts as zero", unit_tests.not_listed_is_zero),
                     unit_test(
-                        "what happened before has a smaller number",
+                        "the Lamport timestamp increases with every event",
+                        unit_tests.clock_only_grows,
+                    ),
+                    unit_test(
+                        "received() keeps the maximum of each vector entry",
+                        unit_tests.nothing_is_forgotten,
+                    ),
+                    unit_test(
+                        "a node that is missing from a vector counts as zero",
+                        unit_tests.not_listed_is_zero,
+                    ),
+                    unit_test(
+                        "an earlier event has a smaller Lamport timestamp",
                         unit_tests.pairs(unit_tests.lamport_law),
                     ),
                     unit_test(
-                        "vectors tell before, after and concurrent",
+                        "vector clocks identify ordered and concurrent events",
                         unit_tests.pairs(unit_tests.vector_law),
                     ),
                     unit_test(
-                        "the total order is one, and agrees", unit_tests.pairs(unit_tests.order_law)
+                        "the total order is consistent with happened-before",
+                        unit_tests.pairs(unit_tests.order_law),
                     ),
                     unit_test(
-                        "no two nodes share a place in the total order", unit_tests.ties_are_broken
+                        "the total order breaks ties between nodes", unit_tests.ties_are_broken
                     ),
                 ),
             ),

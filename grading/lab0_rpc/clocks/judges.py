@@ -56,7 +56,10 @@ def _knows_of(past: Past, other: tuple[Event, Past]) -> bool:
 def _without_stamp(run: Run) -> Verdict | None:
     for event in run.trace.sent(Call, Answer):
         return broken(
-            f"{event.node} sent {event.what!r} without a stamp", event.id, expected="Stamped"
+            f"{event.node} sent {event.what!r} without a timestamp, because the message was not wrapped "
+            "in Stamped.",
+            event.id,
+            expected="Stamped",
         )
     return None
 
@@ -71,7 +74,8 @@ def numbers_rise(run: Run) -> Verdict:
             first = earlier[0]
             if _knows_of(past, earlier) and first.what.stamp.lamport >= event.what.stamp.lamport:
                 return broken(
-                    f"{_described(first)} happened before {_described(event)}, and has no smaller number",
+                    f"{_described(first)} happened before {_described(event)}, but the later message does "
+                    "not have a greater Lamport timestamp.",
                     first.id,
                     event.id,
                     expected=f"more than {first.what.stamp.lamport}",
@@ -89,10 +93,11 @@ def vectors_agree(run: Run) -> Verdict:
         strangers = {node for node, _ in event.what.stamp.vector} - set(run.cluster.addresses())
         if strangers:
             return broken(
-                f"the vector of {_described(event)} counts events of what is no node",
+                f"The vector clock of {_described(event)} has an entry for {min(strangers)!r}, which is "
+                "not a node.",
                 event.id,
-                expected="one number for each node",
-                got=f"also one for {min(strangers)!r}",
+                expected="entries for nodes only",
+                got=f"an entry for {min(strangers)!r}",
             )
     for at, (event, past) in enumerate(sends):
         for earlier in sends[:at]:
@@ -101,13 +106,16 @@ def vectors_agree(run: Run) -> Verdict:
             said = _less(first.what.stamp.vector, event.what.stamp.vector)
             back = _less(event.what.stamp.vector, first.what.stamp.vector)
             if said != really or back:
-                relation = "happened before" if really else "could not know of"
+                relation = "happened before" if really else "was concurrent with"
                 who = (first, event) if really else (event, first)
                 return broken(
-                    f"{_described(who[0])} {relation} {_described(who[1])}; the vectors say otherwise",
+                    f"{_described(who[0])} {relation} {_described(who[1])}, but their vector clocks do "
+                    "not show that.",
                     first.id,
                     event.id,
-                    expected="less" if really else "neither less nor greater",
+                    expected="the first vector less than the second"
+                    if really
+                    else "neither vector less than the other",
                     got=f"{dict(first.what.stamp.vector)} and {dict(event.what.stamp.vector)}",
                 )
     return kept()
@@ -151,5 +159,5 @@ def _came_late(run: Run) -> bool:
 
 
 CONCURRENT = Situation("two sends were concurrent", _concurrent)
-JUMPED_BACK = Situation("a node's clock jumped back", _clock_jumped_back)
-CAME_LATE = Situation("a message was overtaken by a later one", _came_late)
+JUMPED_BACK = Situation("a node's wall clock jumped backward", _clock_jumped_back)
+CAME_LATE = Situation("messages arrived out of order", _came_late)

@@ -57,29 +57,43 @@ def pairs(
 def lamport_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: int) -> None:
     a, b = events[i][1], events[j][1]
     if i in events[j][2]:
-        require(a.lamport < b.lamport, f"{a} happened before {b}", "a smaller number", a.lamport)
+        require(
+            a.lamport < b.lamport,
+            f"The event with {a} happened before the event with {b}, but its Lamport timestamp is not smaller.",
+            f"less than {b.lamport}",
+            a.lamport,
+        )
 
 
 def vector_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: int) -> None:
     a, b = events[i][1], events[j][1]
     before, after = i in events[j][2], j in events[i][2]
     got = clocks.happened_before(a, b)
-    require(bool(got) == before, f"happened_before({a}, {b})", before, got)
+    require(
+        bool(got) == before, f"happened_before({a}, {b}) returned the wrong result.", before, got
+    )
     got = clocks.concurrent(a, b)
     expected = i != j and not before and not after
-    require(bool(got) == expected, f"concurrent({a}, {b})", expected, got)
+    require(
+        bool(got) == expected, f"concurrent({a}, {b}) returned the wrong result.", expected, got
+    )
 
 
 def order_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: int) -> None:
     (node, a, _), (other, b, past) = events[i], events[j]
     first, second = clocks.total_order(a, node), clocks.total_order(b, other)
     if i != j:
-        require(first != second, "two events have the same place in the total order", got=first)
+        require(
+            first != second,
+            "total_order() returned the same sort key for two different events.",
+            got=first,
+        )
     if i in past:
         require(
             first < second,
-            f"{a} happened before {b}, and comes after it",
-            "before",
+            f"The event with {a} happened before the event with {b}, but total_order() does not sort it "
+            "first.",
+            "the first key less than the second",
             (first, second),
         )
 
@@ -94,9 +108,16 @@ def ties_are_broken(solution: Solution) -> None:
             clock = clocks.ticked(clock, node)
             places.append((clocks.total_order(clock, node), f"event {n} of {node}"))
         for (first, a), (second, b) in pairwise(places[-12:]):
-            require(first < second, f"{a} does not come before {b}", "before", (first, second))
+            require(
+                first < second,
+                f"total_order() does not sort {a} before {b}.",
+                "the first key less than the second",
+                (first, second),
+            )
     for (first, a), (second, b) in pairwise(sorted(places)):
-        require(first != second, f"{a} and {b} have the same place in the total order", got=first)
+        require(
+            first != second, f"total_order() returned the same sort key for {a} and {b}.", got=first
+        )
 
 
 def nothing_is_forgotten(solution: Solution) -> None:
@@ -109,7 +130,11 @@ def nothing_is_forgotten(solution: Solution) -> None:
         b = Stamp(sum(theirs.values()), tuple(sorted(theirs.items())))
         got = {node: count for node, count in clocks.received(a, b, "e").vector if node != "e"}
         expected = {n: max(mine.get(n, 0), theirs.get(n, 0)) for n in sorted(mine | theirs)}
-        expect(got, expected, f"received({a}, {b}, 'e')")
+        expect(
+            got,
+            expected,
+            f"received({a}, {b}, 'e') did not keep the greater of the two vector entries for each other node.",
+        )
 
 
 def not_listed_is_zero(solution: Solution) -> None:
@@ -125,9 +150,21 @@ def not_listed_is_zero(solution: Solution) -> None:
         (other, one, False, True),
     ):
         got = clocks.happened_before(a, b)
-        require(bool(got) == before, f"happened_before({a}, {b})", before, got)
+        require(
+            bool(got) == before,
+            f"happened_before({a}, {b}) returned the wrong result. A node that is missing from a vector must "
+            "count as 0.",
+            before,
+            got,
+        )
         got = clocks.concurrent(a, b)
-        require(bool(got) == apart, f"concurrent({a}, {b})", apart, got)
+        require(
+            bool(got) == apart,
+            f"concurrent({a}, {b}) returned the wrong result. A node that is missing from a vector must count "
+            "as 0.",
+            apart,
+            got,
+        )
 
 
 def clock_only_grows(solution: Solution) -> None:
@@ -143,7 +180,8 @@ def clock_only_grows(solution: Solution) -> None:
     for earlier, later in pairwise([*seen, clock]):
         require(
             earlier.lamport < later.lamport,
-            f"a clock stood still or went back: from {earlier} to {later}",
-            f"a number greater than {earlier.lamport}",
+            f"ticked() or received() changed the clock from {earlier} to {later}, but every event must "
+            "increase the Lamport timestamp.",
+            f"a timestamp greater than {earlier.lamport}",
             later.lamport,
         )

@@ -27,12 +27,16 @@ PARTS = (
                 "corruptions.",
                 4,
                 unit_tests=(
-                    unit_test("check values of CRC-32C (RFC 3720)", unit_tests.crc_values),
-                    unit_test("a frame, byte by byte", unit_tests.layout),
-                    unit_test("what is sealed is unsealed", unit_tests.round_trip),
-                    unit_test("every small damage shows", unit_tests.damage),
-                    unit_test("a length that is not true", unit_tests.wrong_length),
-                    unit_test("no bytes make unseal raise", unit_tests.hostile_bytes),
+                    unit_test(
+                        "crc32c() returns the test values of RFC 3720", unit_tests.crc_values
+                    ),
+                    unit_test("seal() produces the specified byte layout", unit_tests.layout),
+                    unit_test("unseal() returns the frame that was sealed", unit_tests.round_trip),
+                    unit_test("unseal() rejects corrupted frames", unit_tests.damage),
+                    unit_test("unseal() rejects a wrong length field", unit_tests.wrong_length),
+                    unit_test(
+                        "unseal() rejects arbitrary bytes without raising", unit_tests.hostile_bytes
+                    ),
                 ),
             ),
             Promise(

@@ -13,6 +13,7 @@ from distlab.core import Message
 from distlab.grade.lab import Run, Situation
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
+from grading.lab0_rpc.frames.descriptions import corruption, frame_name
 from labs.lab0_rpc.protocol import HEADER_BYTES, Query, Response, echo, to_body
 
 CHECKSUM_BYTES = 4
@@ -41,17 +42,19 @@ def no_damaged_byte(run: Run) -> Verdict:
         query = deliveries.get(response.cause)
         if response.node == "echo" and query is not None and query.what.frame not in asked:
             return broken(
-                "the echo server answered a question that had been damaged on its way",
+                "The echo server replied to a corrupted query instead of dropping it. "
+                f"{corruption(query.what.frame, asked)}",
                 query.id,
                 response.id,
-                expected="no answer: nobody had sent that frame",
-                got=f"an answer to {query.what.frame[16:]!r}",
+                expected="no response",
+                got="a response to the corrupted query",
             )
     echoes = {_echo_of(entry.operation.text) for entry in run.history}
     for entry in run.history:
         if entry.is_ok and entry.value not in echoes:
             return broken(
-                f"the answer to {entry.operation.text!r} was damaged, and was believed",
+                f"The asker returned {entry.value!r} for the question {entry.operation.text!r}, but that "
+                "is not the echo of any question that was asked.",
                 entry.call,
                 entry.ret,
                 expected=_echo_of(entry.operation.text),
@@ -67,7 +70,8 @@ def answers_find_their_questions(run: Run) -> Verdict:
         expected = _echo_of(entry.operation.text)
         if entry.is_ok and entry.value in echoes and entry.value != expected:
             return broken(
-                f"the question {entry.operation.text!r} got the answer to another one",
+                f"The asker returned {entry.value!r} for the question {entry.operation.text!r}, but that "
+                "is the answer to a different question.",
                 entry.call,
                 entry.ret,
                 expected=expected,
@@ -83,12 +87,19 @@ def whole_packets_work(run: Run) -> Verdict:
         if query.node == "asker":
             first = queries.setdefault(_call_of(run, query, queries), query)
             if first is not query:
-                return broken("a question was sent twice", first.id, query.id)
+                return broken(
+                    f"The asker sent two queries for one question: first {frame_name(first.what.frame)}, then "
+                    f"{frame_name(query.what.frame)}.",
+                    first.id,
+                    query.id,
+                )
     asked = _sent_by(run, "asker", Query)
     for entry in run.history:
         if entry.call not in queries and entry.began + MOMENT < run.time:
             return broken(
-                f"{entry.operation.text!r} was asked for, and no query was sent", entry.call
+                f"The asker was given the question {entry.operation.text!r}, but did not send a query for "
+                "it immediately.",
+                entry.call,
             )
     whole = [e for e in run.trace.delivered(Query) if e.node == "echo" and e.what.frame in asked]
     given = [response for response in run.trace.sent(Response) if response.node == "echo"]
@@ -98,9 +109,17 @@ def whole_packets_work(run: Run) -> Verdict:
     for query in whole:
         answer = _answer_to(query.what.frame)
         if answers[answer] > came[answer]:
-            return broken("one query was answered twice", query.id)
+            return broken(
+                f"The echo server sent more responses to {frame_name(query.what.frame)} than it received "
+                "copies of that query.",
+                query.id,
+            )
         if last.get(answer, 0) < query.id and query.time + MOMENT < run.time:
-            return broken("a query arrived whole, and was not answered", query.id)
+            return broken(
+                f"The echo server received {frame_name(query.what.frame)} intact, but did not respond with "
+                "the same ID and the reversed body.",
+                query.id,
+            )
     meant_for = {_answer_to(query.what.frame): call for call, query in queries.items()}
     # Nobody can see which of two equal questions a query is for: as many must end as have their answers.
     texts = {entry.call: entry.operation.text for entry in run.history}
@@ -118,7 +137,10 @@ def whole_packets_work(run: Run) -> Verdict:
         due[text].add(call)
         if by < run.time and sum(end <= by for end in ends[text]) < len(due[text]):
             return broken(
-                "an answer arrived whole, and its question is still open", call, response.id
+                f"The asker received the response, {frame_name(response.what.frame)}, intact, but did not "
+                "finish the matching Ask operation with Ok.",
+                call,
+                response.id,
             )
     return kept()
 
@@ -181,13 +203,13 @@ def _left_open(run: Run) -> bool:
 
 
 DAMAGED_QUERY = Situation(
-    "a damaged query reached the echo server", lambda run: _damaged(run, Query, "asker", "echo")
+    "a corrupted query reached the echo server", lambda run: _damaged(run, Query, "asker", "echo")
 )
 DAMAGED_RESPONSE = Situation(
-    "a damaged response reached the asker", lambda run: _damaged(run, Response, "echo", "asker")
+    "a corrupted response reached the asker", lambda run: _damaged(run, Response, "echo", "asker")
 )
-SWAPPED_WORDS = Situation("two words of a query had changed places", _words_swapped)
-OVERTAKEN = Situation("an answer overtook that of an earlier question", _overtaken)
-ANSWERED_TWICE = Situation("an answer came twice", _answered_twice)
-LOST = Situation("a packet was lost on its way", lambda run: any(run.trace.of(Kind.DROP)))
-LEFT_OPEN = Situation("a question stayed open while a later one was answered", _left_open)
+SWAPPED_WORDS = Situation("two 16-bit words of a query were swapped", _words_swapped)
+OVERTAKEN = Situation("responses arrived out of order", _overtaken)
+ANSWERED_TWICE = Situation("a response arrived twice", _answered_twice)
+LOST = Situation("a packet was lost", lambda run: any(run.trace.of(Kind.DROP)))
+LEFT_OPEN = Situation("a query remained unanswered while a later one was answered", _left_open)

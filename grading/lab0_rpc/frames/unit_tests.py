@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
+from grading.lab0_rpc.frames.descriptions import differences, frame_name
 from labs.lab0_rpc import protocol, switch
 
 RFC_3720 = {
@@ -35,9 +36,19 @@ def crc_values(solution: Solution) -> None:
     crc32c = solution.module("framing").crc32c
     for data, checksum in RFC_3720.items():
         got = crc32c(data)
-        require(got == checksum, f"crc32c({data!r})", f"{checksum:#010x}", f"{got:#010x}")
+        require(
+            got == checksum,
+            f"crc32c({data!r}) returned the wrong checksum.",
+            f"{checksum:#010x}",
+            f"{got:#010x}",
+        )
     first, second = map(crc32c, SWAPPED)
-    require(first != second, "two texts whose words changed places have one checksum", got=first)
+    require(
+        first != second,
+        f"crc32c() returned the same checksum for {SWAPPED[0]!r} and {SWAPPED[1]!r}, so it cannot detect "
+        "swapped words.",
+        got=first,
+    )
 
 
 def _by_field(frame: bytes) -> str:
@@ -51,11 +62,16 @@ def layout(solution: Solution) -> None:
     expected = bytes.fromhex("7839b31d 03000000 0807060504030201 616263")
     require(
         got == expected,
-        "seal(Frame(0x0102030405060708, b'abc'))",
+        "seal(Frame(id=0x0102030405060708, body=b'abc')) returned the wrong bytes: "
+        f"{differences(expected, got)}.",
         _by_field(expected),
         _by_field(got),
     )
-    require(framing.unseal(expected) == protocol.Frame(0x0102030405060708, b"abc"), "and back")
+    require(
+        framing.unseal(expected) == protocol.Frame(0x0102030405060708, b"abc"),
+        "unseal() did not return Frame(id=0x0102030405060708, body=b'abc') for the correct encoding of that "
+        "frame.",
+    )
 
 
 def round_trip(solution: Solution) -> None:
@@ -64,7 +80,11 @@ def round_trip(solution: Solution) -> None:
     @law(st.integers(0, 2**64 - 1), st.binary(max_size=300))
     def holds(number: int, body: bytes) -> None:
         frame = protocol.Frame(number, body)
-        expect(framing.unseal(framing.seal(frame)), frame, f"unseal(seal({frame}))")
+        expect(
+            framing.unseal(framing.seal(frame)),
+            frame,
+            f"unseal(seal({frame})) did not return the original frame.",
+        )
 
     holds()
     long = protocol.Frame(1, bytes(range(256)) * 257)
@@ -72,11 +92,13 @@ def round_trip(solution: Solution) -> None:
     expect(
         _by_field(sealed[:16]).strip(),
         "a381c81e 00010100 0100000000000000",
-        f"checksum, length and id of a frame with a body of {len(long.body):,} bytes",
+        f"seal() returned the wrong header for a frame with ID 1 and a body of {len(long.body):,} bytes. "
+        "The header consists of the checksum, the length and the ID.",
     )
     require(
         framing.unseal(sealed) == long,
-        f"a frame with a body of {len(long.body):,} bytes was sealed, and not unsealed",
+        "unseal() did not return the original frame after seal() encoded a frame with ID 1 and a body of "
+        f"{len(long.body):,} bytes.",
     )
 
 
@@ -86,8 +108,14 @@ def damage(solution: Solution) -> None:
     def must_show(data: bytes, damaged: bytes, what: str) -> None:
         if damaged != data:
             got = _unsealed(framing, damaged)
-            verb = "raised on" if isinstance(got, _Raised) else "believed"
-            require(got is None, f"unseal {verb} a frame with {what}", "None", got)
+            subject = frame_name(data) + "," if data else "a packet"
+            verb = "raised an exception on" if isinstance(got, _Raised) else "accepted"
+            require(
+                got is None,
+                f"unseal() {verb} {subject} {what}. It must return None for corrupted data.",
+                "None",
+                got,
+            )
 
     for number, body in (
         (7, b"account=100;amt=900"),
@@ -97,27 +125,43 @@ def damage(solution: Solution) -> None:
     ):
         data = framing.seal(protocol.Frame(number, body))
         for bit in range(8 * len(data)):
-            must_show(data, switch.harmed(data, (switch.FlipBits((bit,)),)), f"bit {bit} flipped")
+            must_show(
+                data,
+                switch.harmed(data, (switch.FlipBits((bit,)),)),
+                f"with bit {bit % 8} of byte {bit // 8} flipped",
+            )
         for size in range(len(data)):
-            must_show(data, data[:size], f"only its first {size} bytes")
+            must_show(data, data[:size], f"truncated to its first {size} bytes")
         for count in range(1, 9):
-            must_show(data, data + bytes(count), f"{count} zeros added at its end")
-            must_show(data, data + data[:count], f"{count} bytes of another added at its end")
+            must_show(data, data + bytes(count), f"with {count} zero bytes appended")
+            must_show(data, data + data[:count], f"with {count} extra bytes appended")
         for first in range(min(20, len(data) // 2)):
             for second in range(first):
                 swap = switch.SwapWords(first, second)
-                must_show(data, switch.harmed(data, (swap,)), f"words {second} and {first} swapped")
+                must_show(
+                    data,
+                    switch.harmed(data, (swap,)),
+                    f"with the 16-bit words at bytes {2 * second} and {2 * first} swapped",
+                )
         draw = Random(len(data))
         for _ in range(200):
             start, width = draw.randrange(8 * len(data)), draw.randint(2, 32)
             bits = (start, *(start + at for at in range(1, width) if draw.random() < 0.5))
-            must_show(data, switch.harmed(data, (switch.FlipBits(bits),)), f"bits {bits} flipped")
+            must_show(
+                data, switch.harmed(data, (switch.FlipBits(bits),)), f"with bits {bits} flipped"
+            )
         for start in range(0, len(data), 4):
             for count in (4, 8, 16):
                 zero = switch.Zero(start, count)
-                must_show(data, switch.harmed(data, (zero,)), f"{count} zeros from byte {start}")
+                must_show(
+                    data,
+                    switch.harmed(data, (zero,)),
+                    f"with {count} bytes set to zero, starting at byte {start}",
+                )
     for size in range(64):
-        must_show(b"", bytes(size) or b"\0", f"nothing in it but {size} zeros")
+        must_show(
+            b"", bytes(size) or b"\0", f"that consists only of zero bytes ({size or 1} in all)"
+        )
 
 
 class _Raised(str):
@@ -145,7 +189,13 @@ def wrong_length(solution: Solution) -> None:
                 register = register >> 1 ^ (((register ^ byte >> place) & 1) * 0x82F63B78)
         data = (register ^ 0xFFFFFFFF).to_bytes(4, "little") + checked
         got = _unsealed(framing, data)
-        require(got is None, f"unseal of 4 bytes of body that claim to be {length}", "None", got)
+        require(
+            got is None,
+            f"unseal() did not return None for a frame (ID 7, body b'body') whose length field is {length}, "
+            "although its body has 4 bytes.",
+            "None",
+            got,
+        )
 
 
 def hostile_bytes(solution: Solution) -> None:
@@ -154,6 +204,11 @@ def hostile_bytes(solution: Solution) -> None:
     @law(st.binary(max_size=60))
     def holds(data: bytes) -> None:
         got = _unsealed(framing, data)
-        require(got is None, f"unseal({data!r})", "None", got)
+        require(
+            got is None,
+            f"unseal({data!r}) did not return None, although these bytes are not a valid frame.",
+            "None",
+            got,
+        )
 
     holds()

@@ -41,8 +41,14 @@ PARTS = (
                 judge=spans.ids_stay_with_their_work,
                 needs=(seen.RETRIED, seen.GATHERED),
                 unit_tests=(
-                    unit_test("a timer that is moved", unit_tests.a_timer_is_moved),
-                    unit_test("a timer of no request", unit_tests.a_timer_of_nobody),
+                    unit_test(
+                        "a timer that is set again belongs to the later request",
+                        unit_tests.a_timer_is_moved,
+                    ),
+                    unit_test(
+                        "a timer that is set outside a request belongs to none",
+                        unit_tests.a_timer_of_nobody,
+                    ),
                 ),
             ),
             Promise(
@@ -61,10 +67,11 @@ PARTS = (
                 needs=(HEALED_UNDER_WAY,),
                 unit_tests=(
                     unit_test(
-                        "the layer keeps nothing of what is over", unit_tests.nothing_is_kept
+                        "the layer keeps no state for completed operations",
+                        unit_tests.nothing_is_kept,
                     ),
                     unit_test(
-                        "the layer keeps nothing of what was given up",
+                        "the layer keeps no state for operations that timed out",
                         unit_tests.nothing_is_kept_of_the_unanswered,
                     ),
                 ),

@@ -26,8 +26,9 @@ def nothing_is_kept(solution: Solution) -> None:
         sizes.append(solution.beside(entries_at)(node.node))
     require(
         sizes[-1] <= sizes[19] + 20,
-        "a traced client remembers more after 60 operations, all of them answered, than after 20",
-        f"about {sizes[19]} things",
+        "The traced client leaks memory: it stores more values after 60 completed operations than after "
+        "20.",
+        f"about {sizes[19]} values",
         sizes[-1],
     )
 
@@ -43,8 +44,9 @@ def nothing_is_kept_of_the_unanswered(solution: Solution) -> None:
         sizes.append(solution.beside(entries_at)(node.node))
     require(
         min(sizes[30:]) <= max(sizes[:10]) + 20,
-        "a traced client remembers more after 40 operations, all past their deadlines, than after 10",
-        f"about {sizes[9]} things",
+        "The traced client leaks memory: it stores more values after 40 timed-out operations than after "
+        "10.",
+        f"about {sizes[9]} values",
         sizes[-1],
     )
 
@@ -60,9 +62,10 @@ def a_timer_is_moved(solution: Solution) -> None:
     requests = [said.span.request for said in node.said(protocol.Traced)]
     require(
         requests[-1:] == ["second"],
-        "one request set a timer, a second one set it again, and its handler does not run for the second",
+        "One request set a timer and a second request set it again, but the timer's handler did not run "
+        "as part of the second request.",
         "a message for the second request",
-        f"a message for the {requests[-1]} request" if requests else "none for any request",
+        f"a message for the {requests[-1]} request" if requests else "no traced message",
     )
 
 
@@ -74,13 +77,14 @@ def a_timer_of_nobody(solution: Solution) -> None:
     node.advance(200 * MS)
     require(
         node.said(protocol.Call) or node.said(protocol.Traced),
-        "a timer was set for no request, and its handler does not run",
+        "A timer was set at startup, outside any request, but its handler never ran.",
         "the message that the handler sends",
         "none",
     )
     require(
         all(said.span.request != "first" for said in node.said(protocol.Traced)),
-        "a timer was set for no request, and its handler runs for the one that was served last",
-        "a message for no request",
-        "a message for the first request",
+        "A timer was set at startup, outside any request, but its handler ran as part of the most recent "
+        "request.",
+        "a message that belongs to no request",
+        "a message that belongs to the request 'first'",
     )

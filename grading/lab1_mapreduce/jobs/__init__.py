@@ -54,7 +54,7 @@ _part = partial(
 )
 
 DURABLE = unit_test(
-    "a power cut after the report", output_unit_tests.reported_is_durable, "map_side"
+    "map output survives a power failure", output_unit_tests.reported_is_durable, "map_side"
 )
 
 PARTS = (
@@ -73,37 +73,43 @@ PARTS = (
                 judge=all_of(liveness.ends_in_time, outputs.equals_sequential_run),
                 unit_tests=(
                     unit_test(
-                        "every line in one split",
+                        "every line is read by exactly one map task",
                         output_unit_tests.every_line_in_one_split,
                         "records",
                     ),
                     unit_test(
-                        "the lines of a split",
+                        "a line belongs to the split that contains its first byte",
                         output_unit_tests.lines_go_by_their_first_byte,
                         "records",
                     ),
                     unit_test(
-                        "lines longer than a read",
+                        "lines may be longer than a split or a read",
                         output_unit_tests.lines_longer_than_a_read,
                         "records",
                     ),
-                    unit_test("many runs merged", output_unit_tests.merge_of_many_runs, "runs"),
                     unit_test(
-                        "the mean, combined in any way", output_unit_tests.mean_of_means, "my_app"
+                        "many sorted runs are merged correctly",
+                        output_unit_tests.merge_of_many_runs,
+                        "runs",
+                    ),
+                    unit_test(
+                        "the mean is correct however the combiner is applied",
+                        output_unit_tests.mean_of_means,
+                        "my_app",
                     ),
                     DURABLE,
                     unit_test(
-                        "a reduce task, attempted three times",
+                        "a reduce task is attempted three times",
                         output_unit_tests.reduced_more_than_once,
                         "reduce_side",
                     ),
                     unit_test(
-                        "a map task, attempted twice",
+                        "a map task is attempted twice",
                         output_unit_tests.mapped_more_than_once,
                         "map_side",
                     ),
                     unit_test(
-                        "a death behind the last record",
+                        "a crash during the final sync is not blamed on a record",
                         output_unit_tests.no_record_is_blamed_for_the_disk,
                         "map_side",
                     ),
@@ -118,14 +124,20 @@ PARTS = (
                 judge=outputs.in_order_and_in_place,
                 unit_tests=(
                     unit_test(
-                        "check values of the partition",
+                        "partition_of() returns known values",
                         output_unit_tests.partition_values,
                         "partition",
                     ),
                     unit_test(
-                        "the partition of any key", output_unit_tests.partition_law, "partition"
+                        "partition_of() handles arbitrary keys",
+                        output_unit_tests.partition_law,
+                        "partition",
                     ),
-                    unit_test("rows without keys", output_unit_tests.rows_are_dealt, "map_side"),
+                    unit_test(
+                        "rows without keys are distributed evenly",
+                        output_unit_tests.rows_are_dealt,
+                        "map_side",
+                    ),
                 ),
             ),
             Promise(
@@ -135,14 +147,18 @@ PARTS = (
                 "memory",
                 unit_tests=(
                     unit_test(
-                        "1 MB through 32 kB, mapped", memory.mapped_in_little_memory, "map_side"
+                        "a map task processes 1 MB with 32 kB of memory",
+                        memory.mapped_in_little_memory,
+                        "map_side",
                     ),
                     unit_test(
-                        "1 MB through 32 kB, reduced",
+                        "a reduce task processes 1 MB with 32 kB of memory",
                         memory.reduced_in_little_memory,
                         "reduce_side",
                     ),
-                    unit_test("five words, many times", memory.few_words_are_combined, "map_side"),
+                    unit_test(
+                        "a map task uses the combiner", memory.few_words_are_combined, "map_side"
+                    ),
                 ),
             ),
         ),
@@ -184,9 +200,11 @@ PARTS = (
                 "few-questions",
                 judge=work.idle_workers_rest,
                 unit_tests=(
-                    unit_test("Idle, when a job is over", nodes.ended_job_is_not_listed, "master"),
                     unit_test(
-                        "files of a job that is over",
+                        "Idle does not list a finished job", nodes.ended_job_is_not_listed, "master"
+                    ),
+                    unit_test(
+                        "a worker deletes the files of a finished job",
                         nodes.files_of_ended_jobs_are_deleted,
                         "worker",
                     ),
@@ -196,7 +214,11 @@ PARTS = (
                 5,
                 needs=(MESSAGE_LOST,),
                 unit_tests=(
-                    unit_test("a report after the end", nodes.late_reports_are_noted, "master"),
+                    unit_test(
+                        "the master acknowledges reports after the job has finished",
+                        nodes.late_reports_are_noted,
+                        "master",
+                    ),
                 ),
             ),
         ),
@@ -229,7 +251,7 @@ PARTS = (
                 needs=(seen.TOO_LATE, seen.PAUSED, seen.TWIN),
                 unit_tests=(
                     unit_test(
-                        "counters of a rejected attempt",
+                        "the counters of a rejected attempt are ignored",
                         nodes.rejected_counters_are_ignored,
                         "recovery",
                     ),
@@ -251,14 +273,20 @@ PARTS = (
                 unit_tests=(
                     DURABLE,
                     unit_test(
-                        "a holder lives, its output is missed",
+                        "an unreachable map output is re-created although its worker is alive",
                         nodes.missed_output_is_made_again,
                         "master",
                     ),
                     unit_test(
-                        "reports, and no heartbeats", nodes.any_message_renews_the_lease, "master"
+                        "any message renews a worker's lease",
+                        nodes.any_message_renews_the_lease,
+                        "master",
                     ),
-                    unit_test("a late Abandon", nodes.late_abandon_stops_nothing, "worker"),
+                    unit_test(
+                        "a late Abandon does not stop the next attempt",
+                        nodes.late_abandon_stops_nothing,
+                        "worker",
+                    ),
                 ),
             ),
             _every_job_ends(
@@ -266,7 +294,11 @@ PARTS = (
                 needs=(seen.DIED, seen.LOST_OUTPUT),
                 judge=all_of(liveness.ends_in_time, words.who_works_says_so),
                 unit_tests=(
-                    unit_test("work after Abandon", nodes.works_again_after_abandon, "worker"),
+                    unit_test(
+                        "a worker asks for work again after Abandon",
+                        nodes.works_again_after_abandon,
+                        "worker",
+                    ),
                     unit_test(
                         "a worker returns after many lease expiries",
                         nodes.returning_worker_gets_work,
@@ -345,12 +377,12 @@ PARTS = (
                 needs=(seen.DEALT_TWICE,),
                 unit_tests=(
                     unit_test(
-                        "SPARK-23207, a hundredth of it",
+                        "a re-executed task distributes rows identically (SPARK-23207)",
                         output_unit_tests.rows_dealt_twice,
                         "spreading",
                     ),
                     unit_test(
-                        "many tasks of two rows",
+                        "many tasks with two rows each fill every output",
                         output_unit_tests.few_rows_of_many_tasks,
                         "spreading",
                     ),
@@ -364,7 +396,11 @@ PARTS = (
                 judge=all_of(reexecution.noted_is_remembered, reexecution.names_are_new),
                 needs=(seen.MASTER_BACK,),
                 unit_tests=(
-                    unit_test("checkpoint size", nodes.checkpoints_stay_small, "checkpoint"),
+                    unit_test(
+                        "old checkpoints do not accumulate",
+                        nodes.checkpoints_stay_small,
+                        "checkpoint",
+                    ),
                 ),
             ),
             Promise(

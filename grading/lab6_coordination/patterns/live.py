@@ -30,8 +30,13 @@ def stage(solution: Solution) -> LiveStage:
     }
     rounds: list[list[tuple[str, Operation]]] = [[("producer", Submit(item))] for item in ITEMS]
     return LiveStage(
-        about=[f"3 workers take {len(ITEMS)} items from a queue; two items kill their workers"],
-        dangers=["the queue and w1 will be killed (-9), and w2 will be stopped with an item"],
+        about=[
+            f"3 workers process {len(ITEMS)} items from a queue; two poison items crash their workers"
+        ],
+        dangers=[
+            "the queue and w1 will be killed (SIGKILL), and w2 will be paused (SIGSTOP) while it holds an "
+            "item"
+        ],
         cluster=Cluster(members),
         faults=(
             killed("queue", "sync", "", 60, 500 * MS),

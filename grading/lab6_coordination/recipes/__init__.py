@@ -32,9 +32,11 @@ def _suspended_after(name: str, prefix: str, kind: type) -> Situation:
     )
 
 
-LISTENER_SUSPENDED = _suspended_after("a client that had told a list lost its connection", "c", Saw)
+LISTENER_SUSPENDED = _suspended_after(
+    "a client lost its connection after reporting a list", "c", Saw
+)
 HOLDER_SUSPENDED = _suspended_after(
-    "a client that had got the lock lost its connection", "c", Granted
+    "a client lost its connection after acquiring the lock", "c", Granted
 )
 OBSERVER_SUSPENDED = _suspended_after("an observer lost its connection", "o", Leads)
 
@@ -116,7 +118,7 @@ LOCK = Part(
             judge=lock.fenced,
             unit_tests=(
                 unit_test(
-                    "tokens, and a power cut after each answer",
+                    "the resource rejects stale tokens, even after a crash",
                     unit_tests.answers_each_use,
                     "fence",
                 ),

@@ -16,7 +16,12 @@ def answers_each_use(solution: Solution) -> None:
             before = len(resource.said(Used))
             resource.deliver(Use(token, step), f"c{token}")
             wanted = Used(token, step, is_accepted)
-            expect(set(resource.said(Used)[before:]), {wanted}, f"it is shown token {token}")
+            expect(
+                set(resource.said(Used)[before:]),
+                {wanted},
+                f"Fence did not send the correct Used reply to a Use with token {token}. It must accept a "
+                "token unless it has accepted a greater one, even before a crash.",
+            )
             if crashes:
                 resource.crash()
                 resource.start()

@@ -52,22 +52,30 @@ def _compare(solution: Solution, view: View, writes: Sequence[Write]) -> None:
     tree, nodes, steps = solution.module("tree").Tree(), EMPTY, list[str]()
 
     def check(asked: object, got: Any, wanted: p.Result) -> None:
-        require(isinstance(got, p.Result), f"{asked} has no Result", wanted, got, steps=steps)
+        require(
+            isinstance(got, p.Result), f"{asked} did not return a Result.", wanted, got, steps=steps
+        )
         ours, theirs = view(wanted), view(got)
         keys = [key for key in ours if ours[key] != theirs.get(key)]
         shown = [{key: fields.get(key) for key in keys} for fields in (ours, theirs)]
-        require(not keys, f"{asked} has a wrong result", shown[0], shown[1], steps=steps)
+        require(not keys, f"{asked} returned the wrong result.", shown[0], shown[1], steps=steps)
 
     def look_at(*paths: str) -> None:
         for read in (kind(path) for path in paths for kind in (p.GetData, p.GetChildren, p.Exists)):
             check(read, tree.read(read), looked_up(nodes, read))
         for session in SESSIONS if view is _shape else ():
             owned, got = owned_in(nodes, session), tree.owned_by(session)
-            require(got == owned, f"owned_by({session}) is wrong", owned, got, steps=steps)
+            require(
+                got == owned,
+                f"owned_by({session}) did not return the sorted paths of that session's ephemeral znodes.",
+                owned,
+                got,
+                steps=steps,
+            )
 
     for operation, session, zxid in writes:
         nodes, wanted = updated(nodes, operation, session, zxid)
-        asked = f"{operation} of session {session} as zxid {zxid}"
+        asked = f"{operation} (session {session}, zxid {zxid})"
         check(asked, tree.write(operation, session, zxid), wanted)
         steps.append(asked)
         path = wanted.path or p.ROOT + operation.path.strip("/")
@@ -120,7 +128,7 @@ def _walks(view: View, versions: Sequence[int] = (p.ANY,), sequential: float = 0
                     writes = fewer
                 raise failure(solution, writes) or wrong
 
-    return unit_test("random writes", check, "tree")
+    return unit_test("long random sequences of writes", check, "tree")
 
 
 def _any_writes(view: View, versions: Sequence[int] = (p.ANY,)) -> UnitTest:
@@ -139,7 +147,7 @@ def _any_writes(view: View, versions: Sequence[int] = (p.ANY,)) -> UnitTest:
 
         holds()
 
-    return unit_test("any writes", check, "tree")
+    return unit_test("short generated sequences of writes", check, "tree")
 
 
 def _next(path: str) -> Create:
@@ -148,23 +156,40 @@ def _next(path: str) -> Create:
 
 NODES = (
     _story(
-        "a node's life", _shape, Create("/a", "1"), SetData("/a", "2"), Delete("/a"), Delete("/a")
+        "create, update and delete a znode",
+        _shape,
+        Create("/a", "1"),
+        SetData("/a", "2"),
+        Delete("/a"),
+        Delete("/a"),
     ),
     _story(
-        "parents", _shape, Create("/a/b"), Create("/a"), Create("/a/b"), Create("/a"), Delete("/a")
+        "a znode requires a parent",
+        _shape,
+        Create("/a/b"),
+        Create("/a"),
+        Create("/a/b"),
+        Create("/a"),
+        Delete("/a"),
     ),
     _story(
-        "the root", _shape, Delete("/"), Create("/"), SetData("/", "1"), Create("/a"), Delete("/")
+        "operations on the root",
+        _shape,
+        Delete("/"),
+        Create("/"),
+        SetData("/", "1"),
+        Create("/a"),
+        Delete("/"),
     ),
     _story(
-        "ephemeral nodes",
+        "ephemeral znodes",
         _shape,
         *(Create(path, ephemeral=True) for path in ("/b", "/a", "/a/x")),
         Delete("/a"),
         Create("/a"),
     ),
     _story(
-        "names are sorted as text",
+        "children are sorted as strings",
         _shape,
         *(
             Create(f"/{name}")
@@ -177,14 +202,14 @@ NODES = (
 
 VERSIONS = (
     _story(
-        "compare and set",
+        "compare-and-set",
         _numbers,
         Create("/a"),
         *(SetData("/a", "x", version) for version in (0, 0, 2, 1, p.ANY)),
         *(Delete("/a", version) for version in (0, 3)),
     ),
     _story(
-        "a parent's numbers",
+        "a parent's Stat tracks changes to its children",
         _numbers,
         *(Create(path) for path in ("/a", "/a/b", "/a/b/c")),
         SetData("/a/b", "x"),
@@ -192,7 +217,7 @@ VERSIONS = (
         Delete("/a/b/c"),
     ),
     _story(
-        "a node is made anew",
+        "a re-created znode has a fresh Stat",
         _numbers,
         Create("/a"),
         SetData("/a", "x"),
@@ -200,12 +225,12 @@ VERSIONS = (
         Create("/a"),
     ),
     _story(
-        "one entry deletes two nodes",
+        "one log entry deletes two znodes",
         _numbers,
         *(kind(path) for kind in (Create, Delete) for path in ("/a", "/b")),
     ),
     _story(
-        "three hundred versions",
+        "a znode is updated 300 times",
         _numbers,
         Create("/a"),
         *(SetData("/a", "x", n) for n in range(300)),
@@ -216,7 +241,7 @@ VERSIONS = (
 
 SEQUENTIAL = (
     _story(
-        "a queue",
+        "sequence numbers are not reused after a delete",
         _names,
         Create("/q"),
         *[_next("/q/n-")] * 2,
@@ -224,7 +249,7 @@ SEQUENTIAL = (
         _next("/q/n-"),
     ),
     _story(
-        "other names count",
+        "all children count toward the sequence number",
         _names,
         Create("/q"),
         Create("/q/x"),
@@ -233,7 +258,7 @@ SEQUENTIAL = (
         _next("/"),
     ),
     _story(
-        "a name is taken",
+        "the sequential name already exists",
         _names,
         Create("/n-0000000001"),
         _next("/n-"),
@@ -241,7 +266,7 @@ SEQUENTIAL = (
         _next("/m-"),
     ),
     _story(
-        "a folder is made anew",
+        "a re-created parent restarts its sequence numbers",
         _names,
         Create("/q"),
         Create("/q/x"),
@@ -250,6 +275,6 @@ SEQUENTIAL = (
         Create("/q"),
         _next("/q/"),
     ),
-    _story("a long queue", _names, *[_next("/n-")] * 12, *[_next("/m-")] * 2),
+    _story("sequence numbers with two digits", _names, *[_next("/n-")] * 12, *[_next("/m-")] * 2),
     _walks(_names, sequential=0.4),
 )

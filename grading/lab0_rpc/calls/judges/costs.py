@@ -56,8 +56,8 @@ def memory_is_bounded(run: Run) -> Verdict:
         view = run.probes.get(server)
         if view is not None and view.entries > bound:
             return broken(
-                f"{server} remembers {view.entries} things after {len(run.history.of_type(Add))} operations of "
-                f"{clients} clients with {window} under way at most",
+                f"{server} stores {view.entries} values after {len(run.history.of_type(Add))} operations, "
+                f"which exceeds the memory limit for {clients} client(s) with a window of {window}.",
                 expected=f"at most {bound}",
                 got=f"{view.entries}",
             )
@@ -77,12 +77,15 @@ def _windows_are_kept(run: Run) -> Verdict:
             newest[id_.client, id_.incarnation] = event
         elif id_.number <= last.what.id.number - window:
             return broken(
-                f"{id_.client} had used number {last.what.id.number}, and asked for number "
-                f"{id_.number} again: its window is {window}",
+                f"{id_.client} sent call {id_.number} after it had already sent call "
+                f"{last.what.id.number}, but both cannot be in flight with a window of {window}.",
                 last.id,
                 event.id,
-                expected=f"number {last.what.id.number} only once all up to {last.what.id.number - window} are settled",
-                got=f"number {id_.number} is not",
+                expected=(
+                    f"call {last.what.id.number} only after all calls up to {last.what.id.number - window} "
+                    "are settled"
+                ),
+                got=f"call {id_.number} still in flight",
             )
     return kept()
 
@@ -103,7 +106,8 @@ def attempts_do_no_harm(run: Run) -> Verdict:
         if len(sends) > MOST_ATTEMPTS:
             took = (sends[-1].time - sends[0].time) / SECOND
             return broken(
-                f"{id_.client} sent its call {id_.number} {len(sends)} times in {took:.1f} s",
+                f"{id_.client} retried too often: it sent call {id_.number} {len(sends)} times in "
+                f"{took:.1f} s.",
                 sends[0].id,
                 sends[-1].id,
                 expected=f"at most {MOST_ATTEMPTS}",
@@ -126,11 +130,12 @@ def _none_after_the_end(run: Run, attempts: dict[Any, list[Event]]) -> Verdict:
             # A call that waited for a sync, or a moment for a timer, was decided on before.
             if what == asked(entry) and last.cause > entry.ret and last.time > entry.ended + MOMENT:
                 return broken(
-                    f"{entry.client} went on asking for {entry.operation!r} after it had been reported",
+                    f"{entry.client} kept retrying {entry.operation!r} after it had reported the "
+                    "operation's outcome.",
                     entry.ret,
                     last.id,
                     expected="no call after the outcome",
-                    got=f"one {(last.time - entry.ended) / MS:.0f} ms later",
+                    got=f"a call {(last.time - entry.ended) / MS:.0f} ms later",
                 )
     return kept()
 
@@ -146,7 +151,8 @@ def _no_stampede(run: Run, attempts: dict[Any, list[Event]]) -> Verdict:
         who = {node for _, node, _ in together}
         if len(who) > len(many) * 2 // 3:
             return broken(
-                f"{len(who)} of {len(many)} clients tried again within {STAMPEDE // MS} ms",
+                f"Too little jitter: {len(who)} of {len(many)} clients retried within the same "
+                f"{STAMPEDE // MS} ms.",
                 *[id_ for _, _, id_ in together[:3]],
                 expected=f"at most {len(many) * 2 // 3}",
                 got=len(who),
@@ -163,9 +169,10 @@ def _waits_grow(run: Run, attempts: dict[Any, list[Event]]) -> Verdict:
     first, third = (sum(s[n + 1].time - s[n].time for s in patient) for n in (0, 2))
     if 2 * third < 3 * first:
         return broken(
-            "clients wait no longer after the third attempt than after the first",
+            "Too little backoff: on average, clients waited less than 1.5 times as long after the third "
+            "attempt as after the first.",
             *[send.id for send in patient[0][:4]],
-            expected=f"more than {first * 3 / 2 / len(patient) / MS:.0f} ms on the average",
+            expected=f"at least {first * 3 / 2 / len(patient) / MS:.0f} ms on average",
             got=f"{third / len(patient) / MS:.0f} ms",
         )
     return kept()
@@ -203,12 +210,16 @@ def answered_in_time(run: Run) -> Verdict:
             continue
         if entry.outcome is None:
             return broken(
-                f"{entry.operation!r} never ended", entry.call, expected="an outcome", got="none"
+                f"{entry.client} never reported an outcome for {entry.operation!r}.",
+                entry.call,
+                expected="an outcome",
+                got="none",
             )
         assert entry.ended is not None
         if entry.ended > deadline + SLACK and not _waited_for_a_sync(run, entry, deadline + SLACK):
             return broken(
-                f"{entry.operation!r} ended after its deadline",
+                f"{entry.client} reported the outcome of {entry.operation!r} after the operation's "
+                "deadline.",
                 entry.call,
                 entry.ret,
                 expected=f"by {deadline / MS:.0f} ms",
@@ -216,7 +227,8 @@ def answered_in_time(run: Run) -> Verdict:
             )
         if entry.is_open and max(heal, entry.began) + GOOD_NETWORK <= deadline:
             return broken(
-                f"{entry.operation!r} had a second of good network before its deadline, and was not answered",
+                f"{entry.client} reported the outcome of {entry.operation!r} as unknown, although the "
+                "network was fault-free for a full second before the deadline.",
                 entry.call,
                 entry.ret,
                 expected="Ok or Fail",
@@ -224,7 +236,8 @@ def answered_in_time(run: Run) -> Verdict:
             )
         if entry.is_open and entry.ended < deadline - LAST_WAIT:
             return broken(
-                f"{entry.operation!r} was given up, and there was time for another attempt",
+                f"{entry.client} gave up on {entry.operation!r}, although there was time for another "
+                "attempt before the deadline.",
                 entry.call,
                 entry.ret,
                 expected=f"not before {(deadline - LAST_WAIT) / MS:.0f} ms",
@@ -256,7 +269,7 @@ def _waits_keep_their_limits(run: Run, disturbed: dict[str, list[tuple[int, int]
             held = (*disturbed[client], *synced)
             if not any(began <= after.time and before.time < ended for began, ended in held):
                 return broken(
-                    f"{client} waited longer than {name} before it sent its call {id_.number} again",
+                    f"{client} waited longer than config.{name} before it retried call {id_.number}.",
                     before.id,
                     after.id,
                     expected=f"at most {limit / MS:.0f} ms",
@@ -287,7 +300,8 @@ def _answers_are_handed_on(run: Run) -> Verdict:
             answer = requests.answered_at.get(id_)
             if answer is not None and answer.time + MOMENT < (entry.ended or 0):
                 return broken(
-                    f"{entry.operation!r} was reported as unknown, though its answer had come to the layer",
+                    f"{entry.client} reported the outcome of {entry.operation!r} as unknown, although "
+                    "your layer had received the reply.",
                     answer.id,
                     entry.ret,
                     expected="Ok or Fail",
@@ -317,7 +331,8 @@ def _none_turned_away(run: Run) -> Verdict:
         under_way = len(is_open) - is_open.index(True) if any(is_open) else 0
         if under_way < window:
             return broken(
-                f"{entry.operation!r} was turned away with {under_way} under way, room for {window}",
+                f"{entry.client} rejected {entry.operation!r} without sending it, although only "
+                f"{under_way} of the {window} slots in its window were in use.",
                 entry.call,
                 entry.ret,
                 expected="an attempt",

@@ -32,7 +32,9 @@ def each_effect_once(run: Run) -> Verdict:
     """RPC-S3. A balance contains every Ok once, and each unknown operation at most once."""
     balances = balances_of(run)
     if balances is None:
-        return unknown("a server was not running at the end")
+        return unknown(
+            "A server was not running at the end of the run, so the balances could not be checked."
+        )
     for account, entries in by_account(run):
         ok = [e for e in entries if e.is_ok]
         certain = sum(e.operation.amount for e in ok)
@@ -43,10 +45,10 @@ def each_effect_once(run: Run) -> Verdict:
             continue
         what, entry = _explained(ok, doubtful, balance - certain)
         return broken(
-            f"account {account}: {what}",
+            f"Account {account!r} has the wrong final balance: {what}.",
             *([entry.call, entry.ret, *_written(run, entry)] if entry else []),
             expected=f"{certain}"
-            + (", and perhaps some of the unknown ones" if doubtful != {0} else ""),
+            + (", plus any of the operations that did not return Ok" if doubtful != {0} else ""),
             got=f"{balance}",
         )
     return kept()
@@ -74,10 +76,13 @@ def _explained(ok: list[Entry], doubtful: set[int], excess: int) -> tuple[str, E
             amount = sum(e.operation.amount for e in some)
             names = ", ".join(f"{e.operation.amount:+}" for e in some)
             if excess + amount in doubtful:
-                return f"{names} was answered Ok, and its effect is not there", some[-1]
+                return (
+                    f"the client got Ok for {names}, but the balance does not include that amount",
+                    some[-1],
+                )
             if excess - amount in doubtful:
-                return f"{names} was applied twice", some[-1]
-    return "the balance is no sum of what was asked for", ok[-1] if ok else None
+                return f"the balance includes {names} twice", some[-1]
+    return "no combination of the requested operations adds up to it", ok[-1] if ok else None
 
 
 # -- honest outcomes --------------------------------------------------------------------------------------------------
@@ -97,8 +102,8 @@ def outcomes_are_true(run: Run) -> Verdict:
         never_sent = len(entries) - len(requests.sent[what])
         if len(failed) > max(0, never_sent) + len(requests.refused[what]):
             return broken(
-                f"{failed[-1].operation!r} was reported as certainly failed: it had been sent, "
-                f"and no server refused it",
+                f"{failed[-1].client} reported Fail for {failed[-1].operation!r}, but it had sent the "
+                "call and no server had refused it, so the operation could still take effect.",
                 failed[-1].call,
                 failed[-1].ret,
                 expected="Info",
@@ -107,7 +112,8 @@ def outcomes_are_true(run: Run) -> Verdict:
         ok = [e for e in entries if e.is_ok]
         if len(ok) > len(requests.granted[what]):
             return broken(
-                f"{ok[-1].operation!r} was reported as done, and no server had said so",
+                f"{ok[-1].client} reported Ok for {ok[-1].operation!r}, but no server had replied that it "
+                "succeeded.",
                 ok[-1].call,
                 ok[-1].ret,
                 expected="Info",
@@ -118,7 +124,8 @@ def outcomes_are_true(run: Run) -> Verdict:
                 answer = requests.answered_at.get(id_)
                 if answer is not None and _came_in_time(run, answer, entries[0]):
                     return broken(
-                        f"{entries[0].operation!r} was reported as unknown, though its answer had come",
+                        f"{entries[0].client} reported the outcome of {entries[0].operation!r} as "
+                        "unknown, although it had received the reply.",
                         entries[0].call,
                         answer.id,
                         entries[0].ret,
@@ -144,7 +151,9 @@ def _came_in_time(run: Run, answer: Event, entry: Entry) -> bool:
 def _fails_without_effect(run: Run) -> Verdict:
     balances = balances_of(run)
     if balances is None:
-        return unknown("a server was not running at the end")
+        return unknown(
+            "A server was not running at the end of the run, so the balances could not be checked."
+        )
     for account, entries in by_account(run):
         excess = balances.get(account, 0) - sum(e.operation.amount for e in entries if e.is_ok)
         doubtful = _sums([e.operation.amount for e in entries if e.is_open])
@@ -153,7 +162,7 @@ def _fails_without_effect(run: Run) -> Verdict:
         for entry in entries:
             if entry.is_failed and excess - entry.operation.amount in doubtful:
                 return broken(
-                    f"{entry.operation!r} was reported as certainly failed, and its effect is there",
+                    f"{entry.client} reported Fail for {entry.operation!r}, but the operation took effect.",
                     entry.call,
                     entry.ret,
                     *_written(run, entry),
@@ -184,13 +193,14 @@ def _refused_below_zero_only(run: Run) -> Verdict:
             call, answer = calls[id_], message
             held = answer.balance - (0 if answer.refused else call.what.amount)
             if answer.refused != (held + call.what.amount < 0):
-                did = "refused" if answer.refused else "granted"
+                did = "refused" if answer.refused else "accepted"
                 return broken(
-                    f"{event.node} {did} {call.what.amount:+} to account {call.what.account}, which held {held}",
+                    f"{event.node} wrongly {did} a change of {call.what.amount:+} to account "
+                    f"{call.what.account!r}, whose balance was {held}.",
                     call.id,
                     event.id,
-                    expected="a refusal where the account would fall below zero, and only there",
-                    got=f"{held + call.what.amount}, and {did}",
+                    expected="a refusal if and only if the balance would become negative",
+                    got=f"{did}, where the new balance would be {held + call.what.amount}",
                 )
     return kept()
 
@@ -210,10 +220,11 @@ def answers_are_true(run: Run) -> Verdict:
             gap = entry.value - entry.operation.amount - balance
             if gap not in open_sums:
                 return broken(
-                    f"account {account}: {entry.operation!r} was answered with a balance that it never had",
+                    f"{entry.operation!r} returned the balance {entry.value}, which cannot have been the "
+                    f"balance of account {account!r} right after that operation.",
                     *([before.ret] if before else []),
                     entry.ret,
-                    expected=f"{balance + entry.operation.amount}, or more by what is unknown",
+                    expected=f"{balance + entry.operation.amount}, plus any deposits whose outcome is unknown",
                     got=entry.value,
                 )
             balance, before = entry.value, entry

@@ -79,20 +79,22 @@ def _healed_under_way(run: Run) -> bool:
     return any(entry.began <= run.well_from <= (entry.ended or 0) for entry in adds)
 
 
-CAME_AGAIN = Situation("a call came again after it had been answered", _came_again)
-AGAIN_AFTER_CRASH = Situation("it came again after the server had crashed", _came_again_after_crash)
-CLIENT_CRASHED = Situation(
-    "a client asked for more after it had crashed", _client_called_after_crash
+CAME_AGAIN = Situation("a server received a duplicate of a call that it had answered", _came_again)
+AGAIN_AFTER_CRASH = Situation(
+    "a server received a duplicate call after restarting", _came_again_after_crash
 )
-UNKNOWN_AND_DONE = Situation("an operation was unknown, and had happened", _unknown_and_done)
-REFUSED_AGAIN = Situation("a refused call came again", _refused_again)
+CLIENT_CRASHED = Situation("a client sent new calls after restarting", _client_called_after_crash)
+UNKNOWN_AND_DONE = Situation("an operation with an unknown outcome took effect", _unknown_and_done)
+REFUSED_AGAIN = Situation(
+    "a server received a duplicate of a call that it had refused", _refused_again
+)
 SMALL_WINDOW = Situation(
-    "a client had far more done than its window holds", _filled_the_window_often
+    "a client completed many more operations than its window holds", _filled_the_window_often
 )
 RETRIED_OFTEN = Situation("an operation took four attempts or more", _retried_often)
 MANY_CLIENTS = Situation(
-    "many clients had to try again", lambda run: len(run.cluster.with_role("client")) >= 8
+    "many clients had to retry", lambda run: len(run.cluster.with_role("client")) >= 8
 )
 HEALED_UNDER_WAY = Situation(
-    "an operation was under way when the network healed", _healed_under_way
+    "an operation was in flight when the network healed", _healed_under_way
 )

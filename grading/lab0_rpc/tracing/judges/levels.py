@@ -46,9 +46,9 @@ def levels_are_obeyed(run: Run) -> Verdict:
             changed[node, event.what.subsystem] = event.id
             if event.id not in cut_short and _is_unanswered(run, event):
                 return broken(
-                    f"{node} was told to change a level, and did not say that it had",
+                    f"{node} received SetLevel, but did not acknowledge it with a matching LevelSet.",
                     event.id,
-                    expected="LevelSet with the same fields, for nobody's request",
+                    expected="a LevelSet with the same fields, not wrapped in Traced",
                     got=[e.what for e in sent_by[event.id]],
                 )
         wrote = lines[event.id]
@@ -56,8 +56,8 @@ def levels_are_obeyed(run: Run) -> Verdict:
             subsystem, level = line.what.subsystem, line.what.level
             if subsystem in SPAN_TEXTS and level < levels[node, subsystem]:
                 return broken(
-                    f"{node} wrote a line of level {_name(level)} in {subsystem!r}, whose level is "
-                    f"{_name(levels[node, subsystem])}",
+                    f"{node} logged a {_name(level)} line in subsystem {subsystem!r}, although that "
+                    f"subsystem's log level is {_name(levels[node, subsystem])}.",
                     *_since(changed, node, subsystem),
                     line.id,
                     expected="no such line",
@@ -77,13 +77,14 @@ def levels_are_obeyed(run: Run) -> Verdict:
             if found.count(level) < times:
                 others = sorted({_name(each) for each in found if each != level})
                 return broken(
-                    f"{node} handled {described(event)} and wrote too few lines {text!r} of level "
-                    f"{_name(level)} in {subsystem!r}, whose level is {_name(levels[node, subsystem])}",
+                    f"{node} logged too few {text!r} lines at level {_name(level)} when it handled "
+                    f"{described(event)}. The log level of subsystem {subsystem!r} is "
+                    f"{_name(levels[node, subsystem])}, so these lines are required.",
                     *_since(changed, node, subsystem),
                     event.id,
                     expected=f"{times}",
                     got=f"{found.count(level)}"
-                    + (f", and some of level {', '.join(others)}" if others else ""),
+                    + (f", and some at level {', '.join(others)}" if others else ""),
                 )
     return kept()
 
@@ -131,10 +132,10 @@ def _without_request(node: str, wrote: list[Event], sends: list[Event] | None) -
             about == ("timer", "set") and None in said
         ):
             return broken(
-                f"{node} wrote a line {line.what.text!r} that does not say for whom",
+                f"{node} logged a {line.what.text!r} line without the correct 'request' and 'span' fields.",
                 line.id,
-                expected="the request and the span under way",
-                got=fields_of(line) or "neither",
+                expected="the current request and span",
+                got=fields_of(line) or "no fields",
             )
     return kept()
 

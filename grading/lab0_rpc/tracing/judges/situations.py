@@ -53,13 +53,11 @@ def _after_a_change(run: Run, lower: bool) -> bool:
     return False
 
 
-WHOLE_STORY = Situation("a request went all the way, with every level at INFO", _whole_story)
-RETRIED = Situation("a timer tried a request again", _retried)
+WHOLE_STORY = Situation("a request completed with every log level at INFO", _whole_story)
+RETRIED = Situation("a client retried a request from a timer", _retried)
 RETRIED_AT_INFO = Situation(RETRIED.name, lambda run: not is_tuned(run) and _retried(run))
-GATHERED = Situation("the front passed on two requests at once", _gathered)
+GATHERED = Situation("the front forwarded two requests in one batch", _gathered)
 LOWERED = Situation(
-    "a level was lowered in the midst of things", lambda run: _after_a_change(run, True)
+    "a log level was lowered during the run", lambda run: _after_a_change(run, True)
 )
-RAISED = Situation(
-    "a level was raised in the midst of things", lambda run: _after_a_change(run, False)
-)
+RAISED = Situation("a log level was raised during the run", lambda run: _after_a_change(run, False))

@@ -54,7 +54,8 @@ def logs_tell_the_story(run: Run) -> Verdict:
                 parent_on_wire = event.what.span
             elif isinstance(event.what, Call | Answer):
                 return broken(
-                    f"{name_of(event.what)} came to {event.node} without a span",
+                    f"{event.node} received {name_of(event.what)} without a span, because the sender did "
+                    "not wrap it in Traced.",
                     event.id,
                     expected="Traced",
                 )
@@ -66,7 +67,7 @@ def logs_tell_the_story(run: Run) -> Verdict:
         what = f"{event.node} handled {described(event)}"
         if len(found) != 1:
             return broken(
-                f"{what} and logged {len(found)} spans",
+                f"{what} and logged {len(found)} spans, but each handler must log exactly one.",
                 event.id,
                 expected="one line",
                 got=len(found),
@@ -74,41 +75,44 @@ def logs_tell_the_story(run: Run) -> Verdict:
         line = found[0]
         if (sent := first_sent.get(event.id)) is not None and sent.id < line.id:
             return broken(
-                f"{what}, and logged the span only when it had done its work",
+                f"{what} and sent a message before it logged the handler's span.",
                 event.id,
                 sent.id,
                 line.id,
-                expected="the line first: it says what the following was done for",
-                got="a message sent before it",
+                expected="the span's log line before any message",
+                got="a message before the log line",
             )
         try:
             request, span, parent = (
                 fields_of(line)[name] for name in ("request", "span", "parent")
             )
         except KeyError as missing:
-            return broken(f"{what} and logged no {missing}", event.id, line.id)
+            return broken(
+                f"{what}, but the log line of its span has no {missing} field.", event.id, line.id
+            )
         if span in names:
             return broken(
-                f"{what} under a span that was used before: {span!r}",
+                f"{what} in span {span!r}, but that span ID was already used.",
                 names[span].id,
                 line.id,
-                expected="a new span",
+                expected="a new span ID",
                 got=span,
             )
         if event.kind == Kind.CALL:
             if parent or request in roots:
                 return broken(
-                    f"{what}, a new request, as if it were part of another one",
+                    f"{what}, which starts a new request, but logged a parent span or reused a request ID.",
                     line.id,
-                    expected="a request of its own, parent ''",
+                    expected="a new request ID, with parent ''",
                     got=fields_of(line),
                 )
             roots.add(request)
         elif (request, parent) not in seen:
             return broken(
-                f"{what} under a parent that request {request!r} does not have",
+                f"{what} and logged the parent span {parent!r}, but no span with that ID was logged "
+                f"earlier for request {request!r}.",
                 line.id,
-                expected="a span of the same request, logged before",
+                expected="a parent that was logged earlier for the same request",
                 got=fields_of(line),
             )
         if parent_on_wire is not None and (request, parent) != (
@@ -116,14 +120,15 @@ def logs_tell_the_story(run: Run) -> Verdict:
             parent_on_wire.span,
         ):
             return broken(
-                f"{what}, and did not log the span that sent it as the parent",
+                f"{what}, but did not log the sender's span as the parent.",
                 line.id,
                 expected=parent_on_wire,
                 got=fields_of(line),
             )
         if event.kind == Kind.TIMER and seen[request, parent].node != event.node:
             return broken(
-                f"{what} under a parent that is a span of another node",
+                f"{what} and logged a span of another node as the parent, instead of the span that set "
+                "the timer.",
                 line.id,
                 got=fields_of(line),
             )
@@ -155,7 +160,8 @@ def ids_stay_with_their_work(run: Run) -> Verdict:
             continue  # see the next promise
         if not isinstance(event.what, Traced):
             return broken(
-                f"{event.node} sent {name_of(event.what)} for nobody's request",
+                f"{event.node} sent {name_of(event.what)} without a request ID, because the message was "
+                "not wrapped in Traced.",
                 event.id,
                 expected="Traced",
             )
@@ -163,7 +169,8 @@ def ids_stay_with_their_work(run: Run) -> Verdict:
         known, first = request_of.setdefault(about, (span.request, event))
         if known != span.request:
             return broken(
-                f"{event.node} sent {name_of(inner(event.what))} under another request than before",
+                f"{event.node} sent {name_of(inner(event.what))} with a different request ID than earlier "
+                "messages about the same call.",
                 first.id,
                 event.id,
                 expected=known,
@@ -172,17 +179,19 @@ def ids_stay_with_their_work(run: Run) -> Verdict:
         other, first = call_of.setdefault(span.request, (about, event))
         if other != about:
             return broken(
-                f"{event.node} sent {name_of(inner(event.what))} under the request of another call",
+                f"{event.node} sent {name_of(inner(event.what))} with a request ID that belongs to a "
+                "different call.",
                 first.id,
                 event.id,
-                expected="a request of its own",
-                got=f"{span.request!r}, which is that of call {other.number} of {other.client}",
+                expected="a separate request ID for each call",
+                got=f"{span.request!r}, the request ID of call {other.number} of {other.client}",
             )
         if is_logged and (event.node, span.request, span.span) not in spans:
             return broken(
-                f"{event.node} sent {name_of(inner(event.what))} under a span that it never began",
+                f"{event.node} sent {name_of(inner(event.what))} with a span that does not appear in its "
+                "own log.",
                 event.id,
-                expected="a span from its own log",
+                expected="a span that this node has logged",
                 got=span,
             )
     return kept()

@@ -21,10 +21,11 @@ def whole_or_absent(run: Run) -> Verdict:
                 verb = event.what[0]
                 if first is not None:
                     return broken(
-                        f"{key} was visible, and {event.node} changed it ({verb})",
+                        f"{event.node} modified the output {key!r} (with {verb}) after it had become "
+                        "visible in the store.",
                         first.id,
                         event.id,
-                        expected="an output that appears whole and stays as it is",
+                        expected="an output that appears atomically and never changes",
                         got=f"{first.what[0]} on {first.node}, then {verb} on {event.node}",
                     )
                 first = event
@@ -32,7 +33,8 @@ def whole_or_absent(run: Run) -> Verdict:
             for key, text in zip(job.parts, job.answer.outputs, strict=True):
                 if run.store.get(key, text) != text:
                     return broken(
-                        f"{key} is visible and not whole",
+                        f"The output {key!r} is visible in the store, but its contents are incomplete or "
+                        "wrong.",
                         *[event.id for event in changes(run, key)],
                         expected=f"{len(text)} bytes, or nothing",
                         got=f"{len(run.store[key])} bytes",
@@ -54,21 +56,21 @@ def _one_attempt_commits(run: Run) -> Verdict:
             # The attempt may have looked whether the output exists, but time has passed since.
             for other, attempt in _under_way(run, key, event):
                 return broken(
-                    f"{by} appended to {key} while attempt {attempt.number} was at work on the same task, on "
-                    f"{other.node}: an append refuses nothing, and between a look and an append the other may have "
-                    "come",
+                    f"The output {key!r} was appended to by {by} while attempt {attempt.number} of the "
+                    f"same task was running on {other.node}. An append never fails, so both attempts "
+                    "could write the output.",
                     other.id,
                     event.id,
-                    expected="rename or put_if_absent: they refuse where the name is taken",
+                    expected="rename or put_if_absent, which fail if the key exists",
                     got=f"append, by {by}",
                 )
         elif key in committed:
             first = committed[key]
             return broken(
-                f"two attempts committed {key}",
+                f"Two attempts both committed the output {key!r}.",
                 first.id,
                 event.id,
-                expected=f"the first completion wins: {_by(first, writers)}",
+                expected=f"only the first commit, by {_by(first, writers)}",
                 got=f"a second {verb}, by {by}",
             )
         committed.setdefault(key, event)
@@ -95,10 +97,11 @@ def _each_writes_its_own(run: Run) -> Verdict:
             before = writers.setdefault(key, event)
             if before.cause != event.cause:
                 return broken(
-                    f"two attempts write to one object, {key}",
+                    f"Two attempts wrote to the same object, {key!r}, so they can corrupt each other's "
+                    "output.",
                     before.id,
                     event.id,
-                    expected="a name for each attempt",
+                    expected="a separate object for each attempt",
                     got=f"{_by(before, attempts)}, then {_by(event, attempts)}",
                 )
     return kept()
@@ -138,11 +141,12 @@ def one_master_ends_the_job(run: Run) -> Verdict:
         if len(ends) > 1:
             first, second = ends[:2]
             return broken(
-                f"job {name} was ended twice, by {first.node} and by {second.node}",
+                f"The outcome record of job {name!r} was modified twice in the store, first by "
+                f"{first.node} and then by {second.node}.",
                 first.id,
                 second.id,
-                expected="one record, put there once",
-                got=f"then {second.what[0]}",
+                expected="one record, written once",
+                got=f"a later {second.what[0]}",
             )
         record = job.record(run)
         if record is not None and steps:
@@ -151,24 +155,26 @@ def one_master_ends_the_job(run: Run) -> Verdict:
             }
             if not record.failure and (missing := sorted(set(job.parts) - visible)):
                 return broken(
-                    f"job {name} was ended as done before {missing[0]} was there",
+                    f"Job {name!r} was recorded as successful before its output {missing[0]!r} was in the "
+                    "store.",
                     steps[0].id,
-                    expected=f"{len(job.parts)} outputs, then the record",
+                    expected=f"{len(job.parts)} outputs before the outcome is recorded",
                     got=f"{len(job.parts) - len(missing)} outputs",
                 )
             late = [e for e in changes(run, *job.parts) if e.id > steps[0].id]
             if late and not record.failure:
                 return broken(
-                    f"an output of job {name} changed after its end",
+                    f"An output of job {name!r} changed after the job had been recorded as finished.",
                     steps[0].id,
                     late[0].id,
-                    expected="no change after the record is there",
+                    expected="no change after the outcome is recorded",
                     got=f"{late[0].what[0]} of {late[0].what[1]} on {late[0].node}",
                 )
         for told in run.trace.sent(JobOver):
             if told.what.record.job == name and told.what.record != record:
                 return broken(
-                    f"{told.node} says that job {name} ended otherwise than the store says",
+                    f"{told.node} sent a JobOver for job {name!r} that does not match the outcome "
+                    "recorded in the store.",
                     *[step.id for step in steps],
                     told.id,
                     expected=record,
@@ -176,7 +182,8 @@ def one_master_ends_the_job(run: Run) -> Verdict:
                 )
         if job.entry.is_ok and (record is None or job.entry.value != dict(record.counters)):
             return broken(
-                f"the client of job {name} was told something else than the store says",
+                f"The client received a result for job {name!r} that does not match the outcome recorded "
+                "in the store.",
                 job.entry.ret,
                 expected=dict(record.counters) if record else "a record in the store",
                 got=job.entry.value,
@@ -198,18 +205,20 @@ def no_work_after_the_end(run: Run) -> Verdict:
         over = ends[attempt.job]
         if told is not None and event.id > told:
             return broken(
-                f"{event.node} said that job {attempt.job} is over, and ordered more of it",
+                f"{event.node} assigned a task of job {attempt.job!r} after it had sent JobOver for that "
+                "job.",
                 told,
                 event.id,
-                expected="no order",
+                expected="no new attempt",
                 got=name_of(attempt),
             )
         if over and started.get((event.node, event.incarnation), 0) > over:
             return broken(
-                f"{event.node} started after job {attempt.job} was over, and ordered more of it",
+                f"{event.node} assigned a task of job {attempt.job!r}, although the job had finished "
+                "before this master started.",
                 over,
                 event.id,
-                expected="no order",
+                expected="no new attempt",
                 got=name_of(attempt),
             )
     return kept()

@@ -27,21 +27,24 @@ def ends_in_time(run: Run) -> Verdict:
         kills, most = _kills_of_a_reduce_task(run, job.spec.name), _max_failures(run)
         if len(kills) > 2 * most:
             return broken(
-                f"a reduce task of job {job.spec.name} died {len(kills)} times, and the job was not given up",
+                f"A reduce task of job {job.spec.name!r} failed {len(kills)} times, but the master did "
+                "not abort the job in time.",
                 *kills[-3:],
-                expected=f"a job that fails after {most} deaths of a task (max_failures)",
+                expected=f"an aborted job after {most} failures of one task (max_failures)",
                 got=job.entry.outcome,
             )
         if job.entry.is_failed and len(kills) < most:
             failed = [e.id for e in run.trace.of(Kind.JOB_END) if isinstance(e.what[1], Failed)]
             return broken(
-                f"job {job.spec.name} was given up; it could have been done",
+                f"Job {job.spec.name!r} was aborted, although it could have been completed.",
                 *failed[-3:],
                 job.entry.ret,
                 expected="Ok",
                 got=job.entry.outcome,
             )
-        verdict = bounded_liveness(job.entry.ended, deadline, f"the end of job {job.spec.name}")
+        verdict = bounded_liveness(
+            job.entry.ended, deadline, f"The completion of job {job.spec.name!r}"
+        )
         if verdict.is_broken:
             events = (job.entry.call, *([job.entry.ret] if job.entry.ended is not None else []))
             return structs.replace(verdict, events=events)
@@ -83,7 +86,8 @@ def _poison_is_skipped(run: Run) -> Verdict:
         skipped = job.entry.value.get("skipped", 0)
         if skipped != poison:
             return broken(
-                f"{skipped} records were skipped, and {poison} are poison",
+                f"The job skipped {skipped} record(s), but its input contains {poison} poison record(s) "
+                "that crash the program.",
                 job.entry.ret,
                 expected=poison,
                 got=skipped,
@@ -110,8 +114,9 @@ def _few_deaths(run: Run) -> Verdict:
         for (_, task), count in deaths.items():
             if count > 1 + 2 * poison + forgotten:
                 return broken(
-                    f"map task {task} died {count} times of {poison} poison records",
-                    expected=f"at most {1 + 2 * poison} deaths",
+                    f"Map task {task} crashed {count} times on {poison} poison record(s), but a record "
+                    "must be skipped after it has caused two crashes.",
+                    expected=f"at most {1 + 2 * poison} crashes",
                     got=count,
                 )
     return kept()
@@ -142,8 +147,10 @@ def _stragglers_cost_little_time(run: Run) -> Verdict:
     if not run.scenario.shape.get("straggler"):
         return kept()
     within = run.scenario.shape.get("within")
-    why = f"{'a few slow workers make' if within else 'one slow worker makes'} the whole job slow"
-    return _takes_at_most(run, within or 1.5, why, ", the time it takes when all are well")
+    why = (
+        f"The job took too long because of {'a few slow workers' if within else 'one slow worker'}."
+    )
+    return _takes_at_most(run, within or 1.5, why, " (the time without slow workers)")
 
 
 def _backups_are_few(run: Run) -> Verdict:
@@ -156,7 +163,8 @@ def _backups_are_few(run: Run) -> Verdict:
         extra = len(done) - tasks
         if extra > run.scenario.shape["extra"]:
             return broken(
-                f"{extra} of {len(done)} executions were superfluous",
+                f"The master started too many backup attempts: {extra} of {len(done)} task executions "
+                "were duplicates.",
                 done[-1][0].id,
                 expected=f"at most {run.scenario.shape['extra']} for {tasks} tasks",
                 got=f"{extra}; the last was {phase_of(done[-1][1])}",
@@ -172,5 +180,5 @@ def kills_cost_little(run: Run) -> Verdict:
     """MR-L4, after the paper's figure 3 (c)."""
     if not run.scenario.shape.get("kills"):
         return kept()
-    why = "killing one worker in nine makes the job much slower"
+    why = "The job took too long after one worker in nine was killed."
     return _takes_at_most(run, 1.15, why)

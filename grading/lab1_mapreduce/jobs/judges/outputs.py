@@ -45,7 +45,7 @@ def in_order_and_in_place(run: Run) -> Verdict:
                 if _is_hashed(job) and zlib.crc32(key) % job.spec.reduces != part:
                     home = zlib.crc32(key) % job.spec.reduces
                     return broken(
-                        f"key {key!r} stands in output {part}, and belongs in {home}",
+                        f"Key {key!r} is in output {part}, but it belongs in output {home}.",
                         job.entry.ret,
                         expected=f"CRC-32 of the key, modulo {job.spec.reduces}: {home}",
                         got=part,
@@ -54,7 +54,8 @@ def in_order_and_in_place(run: Run) -> Verdict:
             for before, after in pairwise(keys):
                 if after < before or (after == before and _is_hashed(job)):
                     return broken(
-                        f"in output {part}, key {after!r} comes after {before!r}",
+                        f"The keys of output {part} are out of order or duplicated: {after!r} comes after "
+                        f"{before!r}.",
                         job.entry.ret,
                         expected="keys in ascending order, each once",
                         got=f"{before!r}, {after!r}",
@@ -81,17 +82,18 @@ def every_row_once(run: Run) -> Verdict:
         if got != expected:
             lost, extra = expected - got, got - expected
             return broken(
-                f"of {expected.total()} rows, {lost.total()} are lost and {extra.total()} come twice",
+                f"The outputs do not match the {expected.total()} input rows: {lost.total()} rows are "
+                f"missing and {extra.total()} are extra.",
                 job.entry.ret,
                 expected="every row once",
-                got=f"lost {sorted(lost)[:3]}, twice {sorted(extra)[:3]}",
+                got=f"missing {sorted(lost)[:3]}, extra {sorted(extra)[:3]}",
             )
         sizes = [len(rows) for rows in dealt]
         if max(sizes) - min(sizes) > job.maps:
             return broken(
-                "the rows are not dealt out evenly",
+                "The rows are not distributed evenly across the outputs.",
                 job.entry.ret,
-                expected=f"outputs that differ by at most one row for each of {job.maps} map tasks",
+                expected=f"output sizes that differ by at most {job.maps} (one row per map task)",
                 got=sizes,
             )
     return kept()

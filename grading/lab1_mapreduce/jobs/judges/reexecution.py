@@ -166,30 +166,33 @@ def done_stays_done(run: Run) -> Verdict:
         if done is not None:
             if attempt.phase == "reduce":
                 return broken(
-                    f"{event.node} ordered {phase_of(attempt)} again, whose output is in the store",
+                    f"{event.node} assigned {phase_of(attempt)} again, although the task had completed "
+                    "and its output is in the store.",
                     done.event.id,
                     event.id,
-                    expected="a completed reduce task is never executed again",
-                    got=f"an order to {event.peer}",
+                    expected="no new attempt of a completed reduce task",
+                    got=f"a new attempt on {event.peer}",
                 )
             if not master.may_be_lost(done, event.time, lease, starts):
                 return broken(
-                    f"{event.node} ordered {phase_of(attempt)} again, whose output {done.holder} holds; "
-                    f"{done.holder} was well, and nobody had missed it",
+                    f"{event.node} assigned the completed {phase_of(attempt)} again, although "
+                    f"{done.holder}, which holds its output, still had a lease and no reducer had "
+                    "reported the output lost.",
                     done.event.id,
                     event.id,
-                    expected="only output that is lost is made again",
-                    got=f"an order to {event.peer}",
+                    expected="no new attempt unless the output is lost",
+                    got=f"a new attempt on {event.peer}",
                 )
             del master.complete[task]
         else:
             for order in master.ordered[task]:
                 if _is_at_work(master, order, event.time, lease, starts):
                     return broken(
-                        f"{event.node} ordered {phase_of(attempt)} again, while {order.worker} was at it and said so",
+                        f"{event.node} assigned {phase_of(attempt)} again, although {order.worker} was "
+                        "still running it and its lease had not expired.",
                         event.id,
-                        expected="no second attempt before a lease has run out",
-                        got=f"an order to {event.peer}",
+                        expected="no second attempt before the lease expires",
+                        got=f"a new attempt on {event.peer}",
                     )
         master.ordered[task].append(Order(attempt, event.peer, event.time, event.what.request))
     return kept()
@@ -231,10 +234,11 @@ def first_completion_counts(run: Run) -> Verdict:
             lost = attempt.phase == "map" and master.may_be_lost(before, event.time, lease, starts)
             if not lost:
                 return broken(
-                    f"{event.node} accepted two executions of {phase_of(attempt)}",
+                    f"{event.node} accepted a second attempt of {phase_of(attempt)}, although the output "
+                    "of the first had not been lost.",
                     before.event.id,
                     event.id,
-                    expected=f"{name_of(before.attempt)} on {before.holder}, and no other",
+                    expected=f"only {name_of(before.attempt)} on {before.holder}",
                     got=f"{name_of(attempt)} on {event.peer} as well",
                 )
         if before is None or before.attempt != attempt:
@@ -264,11 +268,12 @@ def noted_is_remembered(run: Run) -> Verdict:
             )
             if attempt.phase == "reduce" or not is_lost:
                 return broken(
-                    f"{event.node} had noted that {phase_of(attempt)} is complete, was restarted, and ordered it again",
+                    f"{event.node} acknowledged the completion of {phase_of(attempt)} with Noted, but "
+                    "assigned the task again after a restart.",
                     noted.event.id,
                     event.id,
-                    expected="what was noted is on the master's disk",
-                    got=f"an order to {event.peer}",
+                    expected="the completion restored from the master's checkpoint",
+                    got=f"a new attempt on {event.peer}",
                 )
     return kept()
 
@@ -280,10 +285,11 @@ def names_are_new(run: Run) -> Verdict:
         before = first.setdefault(event.what.attempt, event)
         if before.incarnation != event.incarnation:
             return broken(
-                f"{event.node} was restarted, and named an attempt like one of an earlier life",
+                f"{event.node} restarted and then reused the name of an attempt that it had assigned "
+                "before the restart.",
                 before.id,
                 event.id,
-                expected="a new epoch at each start, on disk before it is used",
+                expected="a new epoch at each start, persisted before it is used",
                 got=f"{event.what.attempt.path}, twice",
             )
     return kept()

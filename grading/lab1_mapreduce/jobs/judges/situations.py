@@ -113,26 +113,32 @@ def _workers_were_killed(run: Run) -> bool:
     return bool(run.scenario.shape.get("kills")) and run.tally.get("crash", 0) > 0
 
 
-MEMORY_FULL = Situation("memory was full", _memory_was_full)
-PIECES = Situation("a partition travelled in several pieces", _several_pieces)
-DIED = Situation("a worker died", struck("crash"))
-PAUSED = Situation("a worker stood still", struck("pause"))
-TWIN = Situation("a worker ran twice at a time", struck("twin"))
-LOST_OUTPUT = Situation("finished map output was lost and made again", _accepted_twice)
+MEMORY_FULL = Situation("a split was larger than the memory limit", _memory_was_full)
+PIECES = Situation("a map output was fetched in several pieces", _several_pieces)
+DIED = Situation("a worker crashed", struck("crash"))
+PAUSED = Situation("a worker was paused", struck("pause"))
+TWIN = Situation("two incarnations of a worker ran concurrently", struck("twin"))
+LOST_OUTPUT = Situation("a completed map output was lost and re-created", _accepted_twice)
 TWICE = Situation("a task was executed twice", _two_attempts_ran)
-TOO_LATE = Situation("an attempt came too late to commit", _lost_the_race)
+TOO_LATE = Situation("an attempt finished after another had committed", _lost_the_race)
 AFTER_COMMIT = Situation(
-    "a worker died when some output had been committed", _worker_died_after_a_commit
+    "a worker crashed after an output had been committed", _worker_died_after_a_commit
 )
-STRAGGLER = Situation("it would be 1.3 times as long without backups", _straggler_matters)
+STRAGGLER = Situation(
+    "a straggler would make the job take 1.3 times as long without backups", _straggler_matters
+)
 KILLS = Situation("one worker in nine was killed", _workers_were_killed)
 TWO_MASTERS = Situation("two masters worked on one job", _two_masters_ordered)
-FENCED = Situation("a master tried to end a job that had ended", _end_was_refused)
-MASTER_BACK = Situation("a master came back in the midst of a job", _master_came_back)
+FENCED = Situation("a master tried to record the outcome of a finished job", _end_was_refused)
+MASTER_BACK = Situation("a master restarted during a job", _master_came_back)
 POISONED = Situation(
-    "an attempt died of a record", lambda run: _attempt_failed(run, "ZeroDivisionError")
+    "a poison record crashed an attempt", lambda run: _attempt_failed(run, "ZeroDivisionError")
 )
 BLAMELESS = Situation(
-    "an attempt died of something else", lambda run: _attempt_failed(run, "killed")
+    "an attempt was killed for a reason other than a record",
+    lambda run: _attempt_failed(run, "killed"),
 )
-DEALT_TWICE = Situation("rows were dealt twice", lambda run: _accepted_twice(run, "Repartition"))
+DEALT_TWICE = Situation(
+    "a task that distributes rows was executed twice",
+    lambda run: _accepted_twice(run, "Repartition"),
+)

@@ -36,10 +36,11 @@ def known_jobs_are_remembered(run: Run) -> Verdict:
                 for job, said in lives.get(event.node, {}).items():
                     if job not in jobs and not any(end.id < event.id for end in over[job]):
                         return broken(
-                            f"{event.node} had said that it works on {job}, was restarted, and knows nothing of it",
+                            f"{event.node} acknowledged job {job!r} with Working, but after a restart it "
+                            "no longer lists the job in Idle.",
                             said.id,
                             event.id,
-                            expected=f"{job} among the jobs that it works on",
+                            expected=f"{job!r} among the running jobs",
                             got=jobs,
                         )
     return kept()
@@ -76,10 +77,11 @@ def what_nobody_needs_is_stopped(run: Run) -> Verdict:
                 vain[*master, event.peer, attempt] += 1
                 if vain[*master, event.peer, attempt] > BEATS:
                     return broken(
-                        f"{event.peer} is at {phase_of(attempt)}, which is done, and {event.node} lets it go on",
+                        f"{event.peer} keeps sending heartbeats for {phase_of(attempt)}, which another "
+                        f"attempt has completed, but {event.node} does not reply with Abandon.",
                         event.id,
                         expected="Abandon",
-                        got=f"{BEATS} heartbeats without an answer",
+                        got=f"no reply to {BEATS} heartbeats",
                     )
             case Kind.DELIVER, p.Abandon(attempt):
                 # Of two incarnations, only the newer one hears it.
@@ -87,11 +89,12 @@ def what_nobody_needs_is_stopped(run: Run) -> Verdict:
                 end = ended.get(start.id) if start is not None else None
                 if end is not None and end.time > event.time + LEASE:
                     return broken(
-                        f"{event.node} was told to abandon {name_of(attempt)}, and went on",
+                        f"{event.node} received Abandon for {name_of(attempt)}, but kept running it for "
+                        "longer than a lease.",
                         event.id,
                         end.id,
-                        expected="a job that is cancelled",
-                        got="one that came to its end",
+                        expected="a canceled attempt",
+                        got="an attempt that kept running",
                     )
     return kept()
 
@@ -118,7 +121,8 @@ def who_works_says_so(run: Run) -> Verdict:
                 and not any(e.what.node == start.node for e in _pauses(run))
             ):
                 return broken(
-                    f"{start.node} was at {phase_of(attempt)} for longer than a lease, and never told {attempt.master}",
+                    f"{start.node} worked on {phase_of(attempt)} for longer than a lease without sending "
+                    f"{attempt.master} a heartbeat for that attempt.",
                     first.id,
                     end.id,
                     expected="a heartbeat that names the attempt",

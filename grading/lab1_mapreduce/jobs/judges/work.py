@@ -85,7 +85,8 @@ def one_output_of_each_map(run: Run) -> Verdict:
                 values_of = consumed.get(name, [])
                 if len(values_of) != 1:
                     return broken(
-                        f"output {part} consumed {len(values_of)} outputs of the map task of {name.decode()!r}",
+                        f"Reduce task {part} read {len(values_of)} outputs of the map task for input "
+                        f"{name.decode()!r}, but it must read exactly one.",
                         job.entry.ret,
                         *_how_it_came(run, key, job.maps),
                         expected="exactly one",
@@ -93,10 +94,11 @@ def one_output_of_each_map(run: Run) -> Verdict:
                     )
                 if int(values_of[0]) not in numbers:
                     return broken(
-                        f"output {part} consumed an output of the task of {name.decode()!r} that no master accepted",
+                        f"Reduce task {part} read the output of a map attempt (for input "
+                        f"{name.decode()!r}) that no master had accepted.",
                         job.entry.ret,
                         *_how_it_came(run, key, job.maps),
-                        expected=f"one of the accepted: {sorted(n for n in numbers if n is not None)}",
+                        expected=f"one of the accepted attempts: {sorted(n for n in numbers if n is not None)}",
                         got=int(values_of[0]),
                     )
     return kept()
@@ -130,7 +132,8 @@ def counters_of_accepted(run: Run) -> Verdict:
             expected = {name: value for name, value in job.answer.counters.items() if value}
             if got != expected:
                 return broken(
-                    "the job's counters are not those of one execution of each map task",
+                    "The job's counters differ from those of a sequential run, in which each map task is "
+                    "counted exactly once.",
                     job.entry.ret,
                     expected=expected,
                     got=got,
@@ -143,7 +146,8 @@ def counters_of_accepted(run: Run) -> Verdict:
             sums = {sum(choice) for choice in product(*(c[-4:] for c in choices))}
             if job.entry.value.get("number", 0) not in sums:
                 return broken(
-                    "the job's counters are not those of one accepted execution of each map task",
+                    "The job's counter 'number' is not the sum over one accepted attempt of each map "
+                    "task.",
                     job.entry.ret,
                     expected=sorted(sums)[:2],
                     got=job.entry.value.get("number"),
@@ -158,9 +162,10 @@ def no_record_counts_twice(run: Run) -> Verdict:
             most = job.answer.counters["records"] + job.answer.counters["skipped"]
             if (counted := job.entry.value.get("records", 0)) > most:
                 return broken(
-                    f"job {job.spec.name} has counted records more than once",
+                    f"The counters of job {job.spec.name!r} include more records than its input has, so "
+                    "some records were counted more than once.",
                     job.entry.ret,
-                    expected=f"at most {most} records: those of one attempt of each map task",
+                    expected=f"at most {most} records",
                     got=counted,
                 )
     return kept()
@@ -177,7 +182,8 @@ def once_without_deaths(run: Run) -> Verdict:
                 continue
             if task in first:
                 return broken(
-                    f"{phase_of(attempt)} was executed on {first[task].node} and on {event.node}; nobody had died",
+                    f"Although no node had failed, {phase_of(attempt)} was executed twice: on "
+                    f"{first[task].node} and then on {event.node}.",
                     first[task].id,
                     event.id,
                     expected="one execution",
@@ -211,7 +217,8 @@ def fetches_few(run: Run) -> Verdict:
     most = 3 * needed + 3 * lost + silence // (20 * MS) + 10
     if asked > most:
         return broken(
-            f"{needed} pieces had to be fetched, {lost} messages about them were lost, and {asked} were asked for",
+            f"The reducers sent too many Fetch requests: {asked} for {needed} pieces of map output, with "
+            f"{lost} requests or replies lost.",
             run.trace.sent(Fetch)[-1].id,
             expected=f"at most {most} requests",
             got=asked,
@@ -234,9 +241,10 @@ def idle_workers_rest(run: Run) -> Verdict:
         most = end // (8 * MS) + 3 * started[worker] + 4
         if len(asks) > most:
             return broken(
-                f"{worker} asked for work {len(asks)} times in {end // MS} ms",
+                f"{worker} asked for work {len(asks)} times in {end // MS} ms, but an idle worker must "
+                "wait between requests.",
                 asks[-1].id,
-                expected=f"at most {most} times, with a rest when there is nothing to do",
+                expected=f"at most {most} requests",
                 got=len(asks),
             )
     return kept()

@@ -41,7 +41,7 @@ def mapped_in_little_memory(solution: Solution) -> None:
         spec = JobSpec("job", app, ("in/0",), 1, 10_000_000)
         attempt = Attempt("job", "map", 0, "master-1", 1, 1)
         order = RunMap((1, 1), attempt, spec, Split("in/0", 0, len(text)), careful)
-        what = f"a {'careful ' if careful else ''}map attempt of {app}"
+        what = f"A {'careful ' if careful else ''}map attempt of {app}"
         _run_metered(MapAttempt(order, _LIMITS), solo, what, len(text))
 
 
@@ -58,7 +58,7 @@ def reduced_in_little_memory(solution: Solution) -> None:
     attempt = Attempt("job", "reduce", 0, "master-1", 1, 1)
     weight = sum(map(solo.disk.size, files))
     _run_metered(
-        ReduceAttempt(attempt, spec, files, _LIMITS), solo, "a reduce attempt of Sort", weight
+        ReduceAttempt(attempt, spec, files, _LIMITS), solo, "A reduce attempt of Sort", weight
     )
 
 
@@ -73,15 +73,17 @@ def _run_metered(job: Any, solo: Solo, what: str, weight: int) -> None:
     finish(job, meter)
     if meter.widest > _LIMITS.ways:
         raise Wrong(
-            f"{what} had {meter.widest} files open at once",
-            f"at most {_LIMITS.ways}, as limits.ways says",
+            f"{what} had {meter.widest} files open at the same time, which is more than limits.ways "
+            "allows.",
+            f"at most {_LIMITS.ways} files",
             meter.widest,
         )
     if meter.most > _MOST:
         raise Wrong(
-            f"{what} that may hold {_LIMITS.memory:,} bytes held {meter.most:,}",
-            f"at most {_MOST:,}: what does not fit is written away, or has been",
-            f"{meter.most:,} of {weight:,} bytes at once",
+            f"{what} held {meter.most:,} bytes in memory (read but not yet written), although "
+            f"limits.memory is {_LIMITS.memory:,} bytes.",
+            f"at most {_MOST:,} bytes",
+            f"{meter.most:,} of the input's {weight:,} bytes",
         )
 
 
@@ -97,7 +99,8 @@ def few_words_are_combined(solution: Solution) -> None:
     size = solo.disk.size(f"{attempt.path}/0")
     require(
         size <= len(text) // 4,
-        f"a map attempt of WordCount reads {len(text):,} bytes with five distinct words",
-        f"an output of at most {len(text) // 4:,} bytes: the program has a combiner",
+        f"A map attempt of WordCount wrote too much output for {len(text):,} bytes of input with only "
+        "five distinct words. It must apply the program's combiner.",
+        f"at most {len(text) // 4:,} bytes",
         f"{size:,}",
     )

@@ -75,7 +75,11 @@ class _Master(Bench):
             if isinstance(answer := self.answer(worker), kind):
                 attempt: p.Attempt = answer.attempt
                 return attempt
-        raise Wrong(f"a task is idle, and {worker} asks in vain", kind.__name__, answer)
+        raise Wrong(
+            f"{worker} asked for work ten times, but the master did not assign it the task that was waiting.",
+            kind.__name__,
+            answer,
+        )
 
     def report(self, worker: str, report: p.MapDone | p.ReduceDone | p.OutputLost) -> None:
         """The worker reports until that is noted."""
@@ -117,9 +121,10 @@ def missed_output_is_made_again(solution: Solution) -> None:
         if isinstance(answer, p.RunReduce):
             master.report(worker, p.OutputLost(answer.attempt, output))
     raise Wrong(
-        "reducers report again and again that they cannot fetch an output, whose holder sends heartbeats",
-        "RunMap: the output is made again",
-        "no such order",
+        "Reducers repeatedly sent OutputLost for a map output whose worker still sends heartbeats, but "
+        "the master never re-executed the map task.",
+        "a RunMap for the lost output",
+        "no RunMap",
     )
 
 
@@ -141,9 +146,10 @@ def any_message_renews_the_lease(solution: Solution) -> None:
             answer = master.answer(worker)
             require(
                 not isinstance(answer, p.RunMap) or answer.attempt.task != held.task,
-                f"worker-1 holds the output of map task {held.task}, and keeps sending {type(report).__name__}",
-                "the output counts: any message renews a worker's lease",
-                f"the task is ordered again, from {worker}",
+                f"The master re-executed map task {held.task}, although worker-1, which holds its output, "
+                f"kept sending {type(report).__name__}. Any message must renew a worker's lease.",
+                "no new attempt of the task",
+                f"a new attempt on {worker}",
             )
 
 
@@ -157,7 +163,8 @@ def returning_worker_gets_work(solution: Solution) -> None:
         while not isinstance(answer := master.answer("worker-1"), p.RunMap):
             require(
                 master.time < deadline,
-                f"The only worker is back after lease expiry number {expiries}, but gets no task",
+                f"The only worker returned after its lease had expired {expiries} time(s), but the master "
+                "did not assign it a task.",
                 f"RunMap within {BOUND // MS} ms",
                 answer,
             )
@@ -184,8 +191,8 @@ def rejected_counters_are_ignored(solution: Solution) -> None:
             total = dict(over.record.counters).get("matches")
             require(
                 total in accepted,
-                f"Two attempts of one map task completed, first on {order[0]} and then on {order[1]}. "
-                "The job's counter 'matches' is not that of the accepted attempt",
+                f"Two attempts of one map task completed, first on {order[0]} and then on {order[1]}. The "
+                "job's counter 'matches' does not have the value that the accepted attempt reported.",
                 " or ".join(map(str, sorted(accepted))),
                 total,
             )
@@ -199,7 +206,7 @@ def checkpoints_stay_small(solution: Solution) -> None:
         size = sum(map(master.files.size, master.files.files()))
         require(
             size <= MAX_CHECKPOINT_BYTES,
-            f"The master's files are too large after {completed} of 100 map tasks",
+            f"The master's checkpoint files are too large after {completed} of 100 map tasks.",
             f"at most {MAX_CHECKPOINT_BYTES:,} bytes",
             f"{size:,} bytes",
         )
@@ -227,7 +234,8 @@ def late_reports_are_noted(solution: Solution) -> None:
             master.tick()
         require(
             any(noted.attempt == report.attempt for noted in master.said(p.Noted)[before:]),
-            f"a job is over, and a worker repeats its {type(report).__name__} for a second",
+            f"A worker resent {type(report).__name__} for a second after the job had finished, but the "
+            "master never acknowledged it with Noted.",
             "Noted",
             "none",
         )
@@ -242,7 +250,12 @@ def ended_job_is_not_listed(solution: Solution) -> None:
         answer = master.answer("worker-1")
         if isinstance(answer, p.Idle) and not answer.jobs:
             return
-    raise Wrong("the only job has been over for a second", "Idle, which lists no job", answer)
+    raise Wrong(
+        "The only job finished more than a second ago, but the master still does not reply to Ask with an "
+        "Idle that lists no jobs.",
+        "an Idle that lists no jobs",
+        answer,
+    )
 
 
 class _Worker(Bench):
@@ -282,15 +295,15 @@ class _Worker(Bench):
             self.tick()
         return bool(holds())
 
-    def begins(self, task: int, situation: str = "a worker has nothing to do") -> p.Attempt:
+    def begins(self, task: int, situation: str = "A worker was idle") -> p.Attempt:
         """The attempt of that map task, once the worker has asked for it and runs its job."""
         attempt = p.Attempt("job", "map", task, _MASTER, 1, task + 1)
         self.waiting.append(attempt)
         require(
             self.comes_to(lambda: self.job_of(attempt)),
-            f"{situation}, and the master has a map task for it",
-            "an Ask, and then a job",
-            "no Ask in a second" if self.waiting else "no job in a second",
+            f"{situation}, but it did not request and start the map task that the master had available.",
+            "an Ask, followed by the start of the map attempt",
+            "no Ask within a second" if self.waiting else "no attempt started within a second",
         )
         return attempt
 
@@ -314,8 +327,9 @@ def files_of_ended_jobs_are_deleted(solution: Solution) -> None:
     worker.listed = ()
     require(
         worker.comes_to(lambda: not worker.disk.files(f"{attempt.path}/")),
-        "a worker has completed a map task, and for a second no Idle has listed the job",
-        "no file of the job",
+        "A worker kept its map output for a second after the master's Idle replies had stopped listing "
+        "the job.",
+        "no files of the finished job",
         worker.disk.files(f"{attempt.path}/"),
     )
 
@@ -330,14 +344,17 @@ def late_abandon_stops_nothing(solution: Solution) -> None:
     for _ in range(LEASE // TICK + 1):  # a worker may take so long to stop an attempt
         worker.tick()
     before = len(worker.said(p.Heartbeat))
-    situation = "a worker is at its second attempt, and is told to abandon the first one"
+    situation = (
+        "A worker received a late Abandon for its previous attempt, and then did not continue with its "
+        "current attempt."
+    )
     require(
         worker.comes_to(lambda: p.Heartbeat(second) in worker.said(p.Heartbeat)[before:]),
         situation,
-        "heartbeats that go on naming the second one",
+        "more heartbeats for the current attempt",
         "none",
     )
-    require(worker.completes(second), situation, "MapDone of the second one", "none")
+    require(worker.completes(second), situation, "a MapDone for the current attempt", "none")
 
 
 def works_again_after_abandon(solution: Solution) -> None:
@@ -350,4 +367,4 @@ def works_again_after_abandon(solution: Solution) -> None:
     worker.comes_to(lambda: not worker.job_of(first))
     if (job := worker.job_of(first)) is not None:  # that it goes on is for MR-S5 to say
         worker.finish_job(job)
-    worker.begins(1, "a worker was told to abandon its attempt")
+    worker.begins(1, "A worker received Abandon for its attempt")

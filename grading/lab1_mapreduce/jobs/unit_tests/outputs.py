@@ -35,7 +35,7 @@ def partition_values(solution: Solution) -> None:
         expect(
             partition_of(key, parts),
             expected,
-            f"partition_of({key!r}, {parts}) is not CRC-32 of the key, modulo {parts}",
+            f"partition_of({key!r}, {parts}) did not return the key's CRC-32 modulo {parts}.",
         )
 
 
@@ -45,16 +45,18 @@ def mean_of_means(solution: Solution) -> None:
     pairs = [pair for tenths in (10, 20, 90) for pair in mean.map(b"x;%d" % tenths, "in/0")]
     values = [value for _, value in pairs]
     ways = {
-        "none": values,
-        "all at once": mean.combine(b"x", list(values)),
-        "two and one": [*mean.combine(b"x", values[:2]), *values[2:]],
-        "twice": mean.combine(b"x", [*mean.combine(b"x", values[:2]), *values[2:]]),
+        "the combiner is not used": values,
+        "all three values are combined at once": mean.combine(b"x", list(values)),
+        "only the first two values are combined": [*mean.combine(b"x", values[:2]), *values[2:]],
+        "the first two values are combined, and the result is combined with the third": mean.combine(
+            b"x", [*mean.combine(b"x", values[:2]), *values[2:]]
+        ),
     }
     for how, combined in ways.items():
         expect(
             list(mean.reduce(b"x", list(combined))),
             [b"x\t40"],
-            f"the mean of 10, 20 and 90 comes out wrong when they are combined like this: {how}",
+            f"Mean computed the wrong mean of 10, 20 and 90 when {how}.",
         )
 
 
@@ -70,8 +72,17 @@ def every_line_in_one_split(solution: Solution) -> None:
         (got,), _ = run_alone(spec, {"in/0": text}, limits)
         expected = sorted(lines_of(text))
         if got != b"".join(line + b"\n" for line in expected):
-            how = f"cut every {spec.split_size} bytes and read {limits.batch} at a time"
-            found.append((len(text), Wrong(f"{text!r}, {how}", expected, lines_of(got))))
+            how = f"with a split size of {spec.split_size} bytes and a read size of {limits.batch}"
+            found.append(
+                (
+                    len(text),
+                    Wrong(
+                        f"Sorting the input {text!r} {how} did not output each line exactly once, in order.",
+                        expected,
+                        lines_of(got),
+                    ),
+                )
+            )
     if found:
         raise min(found, key=lambda each: each[0])[1]
 
@@ -91,7 +102,8 @@ def lines_go_by_their_first_byte(solution: Solution) -> None:
         expect(
             lines_of(solo.objects.get(key)) if solo.objects.exists(key) else [],
             [line for at, line in begins.items() if start <= at < start + 3],
-            f"bytes {start} to {start + 2} of {text!r}: a line belongs to the split with its first byte",
+            f"The map task for bytes {start} to {start + 2} of {text!r} read the wrong lines. A line "
+            "belongs to the split that contains its first byte.",
         )
 
 
@@ -102,7 +114,12 @@ def lines_longer_than_a_read(solution: Solution) -> None:
     limits = Limits(batch=5_000, memory=1_000_000, ways=8)
     (got,), _ = run_alone(spec, {"in/0": b"\n".join(lines)}, limits)
     sizes = sorted(map(len, lines_of(got)))
-    expect(sizes, sorted(map(len, lines)), "lines of up to 150,000 bytes, cut every 20,000")
+    expect(
+        sizes,
+        sorted(map(len, lines)),
+        "Sorting lines of up to 150,000 bytes with a split size of 20,000 bytes produced lines of the wrong "
+        "lengths.",
+    )
 
 
 _ODD = [line if len(line) < 20 else line[:12] for line in ODD]
@@ -125,7 +142,7 @@ def merge_of_many_runs(solution: Solution) -> None:
                 dict(zip(keys, answer, strict=True)), dict(zip(keys, got, strict=True))
             )
             if verdict.is_broken:
-                how = f"{app} with {memory} bytes of memory, {ways} runs at a time"
+                how = f"{app} produced the wrong output with {memory} bytes of memory and a {ways}-way merge"
                 raise Wrong(f"{how}: {verdict.reason}", verdict.expected, verdict.got)
 
 
@@ -146,8 +163,9 @@ def reported_is_durable(solution: Solution) -> None:
             left = solo.disk.read(path) if solo.disk.exists(path) else None
             if text is None or left != text:
                 raise Wrong(
-                    f"a map attempt had ended, then the power was cut, and {path} is not what it was",
-                    f"{len(text or b'')} bytes: the file synced, and the folder that holds its name",
+                    f"A map attempt finished, but its output file {path!r} did not survive a power "
+                    "failure. Both the file and its directory must be synced.",
+                    f"{len(text or b'')} bytes, as before the power failure",
                     "no such file" if left is None else f"{len(left)} bytes",
                 )
 
@@ -170,8 +188,9 @@ def reduced_more_than_once(solution: Solution) -> None:
     got = lines_of(solo.objects.get(part_key("job", 0)))
     require(
         got == lines,
-        "a reduce task was attempted three times, and the first attempt was cut short",
-        f"{len(lines)} lines, each once: written with commit.write, made visible by commit.commit",
+        "A reduce task produced the wrong output when its first attempt was interrupted and two more "
+        "attempts ran to completion.",
+        f"{len(lines)} lines, each once (written with commit.write, then commit.commit)",
         f"{len(got)} lines",
     )
 
@@ -196,8 +215,9 @@ def mapped_more_than_once(solution: Solution) -> None:
     got = lines_of(solo.objects.get(part_key("job", 0)))
     require(
         got == sorted(lines),
-        "a map task was attempted twice on one worker, and the first attempt was cut short",
-        f"{len(lines)} lines, each once: all files of an attempt lie below attempt.path",
+        "A map task produced the wrong output when its first attempt was interrupted and a second "
+        "attempt ran on the same worker.",
+        f"{len(lines)} lines, each once (every attempt uses only files under its own attempt.path)",
         f"{len(got)} lines",
     )
 
@@ -218,9 +238,10 @@ def no_record_is_blamed_for_the_disk(solution: Solution) -> None:
             progress = progress if reported is None else reported
         require(
             progress != 2 or not io.has_synced,
-            f"a careful map attempt of {app} syncs its output: if it dies now, its last record is taken for poison",
-            "NO_RECORD, yielded when the last record has been mapped",
-            f"{progress} is the last number that it has yielded",
+            f"A careful map attempt of {app} did not yield NO_RECORD before it synced its output, so a "
+            "crash during the sync would be blamed on its last record.",
+            "NO_RECORD, yielded after the last record is mapped",
+            f"record number {progress} as the last value yielded",
         )
 
 
@@ -247,7 +268,8 @@ def rows_dealt_twice(solution: Solution) -> None:
         got += lines_of(solo.objects.get(part_key("job", part)))
     if sorted(got) != sorted(rows):
         raise Wrong(
-            "half of the outputs came from one execution of the map task, half from another",
+            "Rows were lost or duplicated when the reducers read from two different attempts of one map "
+            "task. Every attempt must send each row to the same partition.",
             f"{len(rows):,} distinct rows",
             f"{len(set(got)):,}",
         )
@@ -260,12 +282,25 @@ def rows_are_dealt(solution: Solution) -> None:
     for memory in (300, 100_000):
         outputs, _ = run_alone(spec, {"in/0": b"\n".join(rows)}, Limits(50, memory, 4))
         dealt = [lines_of(output) for output in outputs]
-        how = f"Repartition of 60 rows, half of them equal, with {memory} bytes of memory"
-        expect([len(hand) for hand in dealt], [20, 20, 20], f"{how}: rows in each output")
-        expect(sorted(row for hand in dealt for row in hand), sorted(rows), how)
+        how = f"Repartitioning 60 rows, half of them identical, with {memory} bytes of memory"
+        expect(
+            [len(hand) for hand in dealt],
+            [20, 20, 20],
+            f"{how} did not put the same number of rows in each output.",
+        )
+        expect(
+            sorted(row for hand in dealt for row in hand),
+            sorted(rows),
+            f"{how} lost or duplicated rows.",
+        )
     spec = JobSpec("job", "Repartition", ("in/0",), 1, 4)
     outputs, _ = run_alone(spec, {"in/0": b"one row\n"}, Limits(50, 100_000, 4))
-    expect(b"".join(outputs), b"one row\n", "Repartition in two splits, one of them without a row")
+    expect(
+        b"".join(outputs),
+        b"one row\n",
+        "Repartitioning one row produced the wrong output when the input had two splits, one of which "
+        "contained no row.",
+    )
 
 
 def few_rows_of_many_tasks(solution: Solution) -> None:
@@ -281,8 +316,9 @@ def few_rows_of_many_tasks(solution: Solution) -> None:
     sizes = [len(lines_of(output)) for output in outputs]
     require(
         all(sizes),
-        f"{tasks} map tasks deal two rows each to {parts} outputs, and not evenly",
-        "rows in every output: not all tasks begin with the same partition",
+        f"Some outputs were empty after {tasks} map tasks distributed two rows each over {parts} outputs. "
+        "The tasks must not all start with the same partition.",
+        "rows in every output",
         sizes,
     )
 
@@ -293,7 +329,7 @@ def partition_law(solution: Solution) -> None:
 
     @law(st.binary(max_size=40), st.integers(1, 100), examples=30)
     def holds(key: bytes, parts: int) -> None:
-        why = f"partition_of({key!r}, {parts}) must be the key's CRC-32 modulo {parts}"
+        why = f"partition_of({key!r}, {parts}) did not return the key's CRC-32 modulo {parts}."
         expect(partition_of(key, parts), zlib.crc32(key) % parts, why)
 
     holds()

@@ -85,18 +85,23 @@ def under_lease(run: Run) -> Verdict:
         pod, last = start.node, _lease_at(run, start.time)
         if last.lease.holder != pod or start.time >= last.time + last.lease.duration:
             got = f"{last.lease}, written at {ms(last.time)}"
-            return broken(f"{pod} starts its app without a lease", last.event, start.id, got=got)
+            return broken(
+                f"{pod} started its app without holding an unexpired lease.",
+                last.event,
+                start.id,
+                got=got,
+            )
         for write in (w for w in writes(run) if last.time < w.time < end):
             due = after(run, pod, last.time, last.lease.duration)
             if write.lease.holder == pod and write.time <= due:
                 last = write
             elif write.by == pod and not write.lease.holder:
-                text = f"{pod} releases the lease before its app has stopped"
+                text = f"{pod} released the lease before its app had stopped."
                 return broken(text, start.id, write.event, expected=f"not before {ms(end)}")
             else:
                 break
         if end > (due := after(run, pod, last.time, last.lease.duration)):
-            text = f"the app of {pod} outlasts the lease that was written at {ms(last.time)}"
+            text = f"The app of {pod} had not stopped when the lease written at {ms(last.time)} expired."
             return never(text, start.id, last.event, expected=f"by {ms(due)}", got=ms(end))
     return kept()
 
@@ -105,8 +110,8 @@ def respected(run: Run) -> Verdict:
     for old, new in pairwise(writes(run)):
         due = old.time + old.lease.duration
         if old.lease.holder not in ("", new.by) and new.time < due:
-            text = f"{new.by} overwrites the lease that {old.by} wrote at {ms(old.time)}"
-            text += f" for {ms(old.lease.duration)}"
+            text = f"{new.by} overwrote the lease that {old.by} had written at {ms(old.time)}"
+            text += f", before its duration of {ms(old.lease.duration)} had passed."
             expected = f"not before {ms(due)}"
             return broken(text, old.event, new.event, expected=expected, got=ms(new.time))
     return kept()
@@ -115,7 +120,10 @@ def respected(run: Run) -> Verdict:
 def tokens_rise(run: Run) -> Verdict:
     for (old, _), (new, _) in combinations(terms(run), 2):
         if new.what.token < (least := old.what.token + (old.node != new.node)):
-            text = f"the token of {new.node} does not fence the earlier app of {old.node}"
+            text = (
+                f"{new.node} started its app with a fencing token that is too small, given that an earlier "
+                f"leader, {old.node}, used token {old.what.token}."
+            )
             return broken(text, old.id, new.id, expected=f"at least {least}", got=new.what.token)
     return kept()
 
@@ -132,12 +140,16 @@ def steps_down(run: Run) -> Verdict:
             if e.what.state == c.RUNNING and (e in last or e.time > told)
         ]
         if late and told < end_of(known.run, life(resign)):
-            return broken(f"{pod} has resigned, and lets its app run", resign.id, late[0].id)
+            return broken(
+                f"{pod} resigned, but then kept its app running or started it again.",
+                resign.id,
+                late[0].id,
+            )
         due = max(told, _reachable_from(run), *(e.time for e in states)) + RELEASE
         held = _lease_at(run, due)
         is_owed = resign.time >= _reachable_from(run) and due < end_of(known.run, life(resign))
         if is_owed and held.lease.holder == pod and due < held.time + held.lease.duration:
-            text = f"{pod} has resigned, and does not release the lease"
+            text = f"{pod} resigned, but did not release the lease in time."
             return never(text, held.event, resign.id, expected=f"by {ms(due)}")
     return kept()
 
@@ -159,7 +171,10 @@ def somebody_leads(run: Run) -> Verdict:
             if (resign := _resigned(run, e)) is None or resign.time > since
         ]
         if due < until and willing and not any(s.time <= due and since < t for s, t in terms(run)):
-            text = f"no app runs from {ms(since)} on, though {willing[0]} could lead"
+            text = (
+                f"No app was running for too long after {ms(since)}, although {willing[0]} was available to "
+                "become the leader."
+            )
             return never(text, held.event, expected=f"a leader by {ms(due)}")
     return kept()
 
@@ -178,7 +193,7 @@ def steady(run: Run) -> Verdict:
         )
         is_well = not well or stop.time > well + lease or (is_mild and lease >= LONG_LEASE)
         if is_well and (resign is None or resign.id > stop.id):
-            text = f"{stop.node} stops its app, though it could have kept the lease"
+            text = f"{stop.node} stopped its app, although it had not resigned and could have renewed its lease."
             return broken(text, _lease_at(run, stop.time).event, stop.id)
     return kept()
 
@@ -189,12 +204,12 @@ def frugal(run: Run) -> Verdict:
         own = [event for event in sent if event.node == pod]
         for first, last in zip(own, own[REQUESTS:], strict=False):
             if last.time - first.time < SECOND:
-                text = f"{pod} sends {REQUESTS + 1} requests in {ms(last.time - first.time)}"
-                return broken(text, first.id, last.id, expected=f"at most {REQUESTS} a second")
+                text = f"{pod} sent too many requests: {REQUESTS + 1} within {ms(last.time - first.time)}."
+                return broken(text, first.id, last.id, expected=f"at most {REQUESTS} per second")
     return kept()
 
 
 NEW_LEADER = Situation(
-    "the apps of two pods ran, one after the other",
+    "leadership passed from one pod to another",
     lambda run: len({start.node for start, _ in terms(run)}) > 1,
 )

@@ -46,11 +46,13 @@ def closed(run: Run) -> Verdict:
     signal, app = _first(run, p.Sigterm), _became(run, "app", p.RUNNING)
     for _, _, end in _asked(run, p.IsReady):
         if end.what == Ok(True) and (end.id < app.id or end.time > signal.time + MOMENT):
-            text = "before its app runs" if end.id < app.id else "after SIGTERM"
-            return broken(f"the pod says that it is ready {text}", *_ids(*sorted((signal, end))))
+            text = "before its app was running" if end.id < app.id else "after SIGTERM"
+            return broken(
+                f"The pod reported that it was ready {text}.", *_ids(*sorted((signal, end)))
+            )
     for task in noted(run, p.Task, state=p.RUNNING):
         if not task.incarnation and task.time > signal.time + MOMENT:
-            return broken("the app begins a request after SIGTERM", signal.id, task.id)
+            return broken("The pod started a new request after SIGTERM.", signal.id, task.id)
     return kept()
 
 
@@ -58,22 +60,26 @@ def accounted(run: Run) -> Verdict:
     for ticket, call, end in _asked(run, p.Serve):
         steps = [e for e in noted(run, p.Task, ticket=ticket) if e.id < end.id]
         last = steps[-1] if steps else call
-        state = last.what.state if steps else "not begun"
+        state = last.what.state if steps else "not started"
         if end is NEVER and steps and _exit(run) is not NEVER:
-            how = "is killed" if _exit(run).what == p.KILLED else "ends"
-            text = f"the pod {how}, and a request that it has begun has no answer"
+            how = "was killed" if _exit(run).what == p.KILLED else "exited"
+            text = f"The pod {how} without replying to a request that it had started."
             return never(text, call.id, last.id, _exit(run).id)
         if state != p.RUNNING and _is_late(run, end, last.time + MOMENT):
-            text = f"a request is {state.lower()}, and has no answer"
+            text = f"The pod did not reply promptly to a request whose state is {state.lower()!r}."
             return never(text, call.id, last.id, expected=f"by {ms(last.time + MOMENT)}")
         wanted: type = Ok if state == p.FINISHED else Fail
         is_run_later = len(steps) < len(noted(run, p.Task, ticket=ticket))
         if end is not NEVER and (
             is_run_later or state == p.RUNNING or not isinstance(end.what, wanted)
         ):
-            text = f"a request is answered with {type(end.what).__name__}, and is {state.lower()}"
+            text = f"The pod replied {type(end.what).__name__} to a request whose state was {state.lower()!r}."
             return broken(
-                text + ", to be run later" * (is_run_later and not steps), call.id, last.id, end.id
+                text
+                + " It then started the request after replying." * (is_run_later and not steps),
+                call.id,
+                last.id,
+                end.id,
             )
     return kept()
 
@@ -83,25 +89,39 @@ def sidecar_outlives(run: Run) -> Verdict:
     if app is NEVER:
         return kept()
     if app.id < _became(run, "sidecar", p.RUNNING).id:
-        return broken("the app starts before its sidecar runs: its first lines are lost", app.id)
+        return broken(
+            "The app started before the sidecar was running, so its first log lines are lost.",
+            app.id,
+        )
     if (stop := _became(run, "sidecar", p.STOPPING)).id < gone.id:
-        return broken("the sidecar is stopped before the app has exited", app.id, stop.id)
+        return broken(
+            "The pod stopped the sidecar before the app had exited, so the app's last log lines are lost.",
+            app.id,
+            stop.id,
+        )
     if _exit(run).id < _became(run, "sidecar", p.EXITED).id:
-        return broken("the pod ends before its sidecar has shipped the log", app.id, _exit(run).id)
+        return broken(
+            "The pod exited before its sidecar had shipped the log and exited.",
+            app.id,
+            _exit(run).id,
+        )
     return kept()
 
 
 def exits(run: Run) -> Verdict:
     signal, end, pod = _first(run, p.Sigterm), _exit(run), config(run, "pod")
     if end.id < signal.id:
-        return broken("the pod ends without a signal", end.id)
+        return broken("The pod exited without having received SIGTERM.", end.id)
     if end.what == p.KILLED:
-        text = "the pod has not ended within its grace period, and is killed"
-        return never(text, signal.id, end.id, expected=f"an end before {ms(end.time)}")
+        text = "The pod did not exit within the grace period after SIGTERM, so it was killed."
+        return never(text, signal.id, end.id, expected=f"an exit before {ms(end.time)}")
     tasks = [event.time for event in noted(run, p.Task) if not event.incarnation]
     idle = max(signal.time, pod.sidecar_start + MOMENT, *tasks)
     if _is_late(run, end, due := idle + pod.app_stop + pod.sidecar_stop + 3 * MOMENT):
-        text = f"the pod has no request from {ms(idle)} on, and does not end"
+        text = (
+            f"The pod had received SIGTERM and had no running requests after {ms(idle)}, but it did not exit "
+            "in time."
+        )
         return never(text, signal.id, expected=f"by {ms(due)}")
     return kept()
 
@@ -112,24 +132,38 @@ def serves(run: Run) -> Verdict:
     last_call = signal.time + pod.grace - pod.app_stop - pod.sidecar_stop - 4 * MOMENT
     for _, call, end in _asked(run, p.IsReady):
         if _is_late(run, end, call.time + MOMENT):
-            return never("IsReady has no answer", call.id, expected=f"by {ms(call.time + MOMENT)}")
+            return never(
+                "The pod did not reply to IsReady immediately.",
+                call.id,
+                expected=f"by {ms(call.time + MOMENT)}",
+            )
         owed = (Ok(True),) if up < call.time < signal.time - MOMENT else (Ok(True), Ok(False))
         if end is not NEVER and end.what not in owed:
             return broken(
-                "IsReady has the wrong answer", call.id, end.id, expected=owed, got=end.what
+                "The pod gave the wrong reply to IsReady. It must reply Ok(True) from the start of the "
+                "app until SIGTERM, and Ok(False) otherwise.",
+                call.id,
+                end.id,
+                expected=owed,
+                got=end.what,
             )
     for ticket, call, end in _asked(run, p.Serve):
         began = _first(run, p.Task, ticket=ticket, state=p.RUNNING)
         if began is NEVER and up < call.time < signal.time - MOMENT:
-            return broken("a request comes before the signal, and is not begun", *_ids(call, end))
+            return broken(
+                "The pod did not start a request that arrived before SIGTERM.", *_ids(call, end)
+            )
         aborted = _first(run, p.Task, ticket=ticket, state=p.ABORTED)
         if aborted is not NEVER and (done := began.time + call.what.takes) <= last_call:
-            text = f"a request is aborted that would have been done in time, at {ms(done)}"
+            text = (
+                f"The pod aborted a request that would have finished at {ms(done)}, early enough for a "
+                "graceful shutdown."
+            )
             return broken(text, began.id, aborted.id)
     return kept()
 
 
 BUSY_AT_SIGNAL = Situation(
-    "a request was finished after the signal",
+    "a request finished after SIGTERM",
     lambda run: any(e.id > _first(run, p.Sigterm).id for e in noted(run, p.Task, state=p.FINISHED)),
 )

@@ -60,9 +60,11 @@ def honest(run: Run) -> Verdict:
     for call, end, _, _, heard in fans(run):
         if end is None:
             continue
-        text = f"the answer for {call.what.term!r}"
+        text = f"The result of the search for {call.what.term!r}"
         if (got := _gathered(end)) is None:
-            return broken(f"{text} is no Ok(Gathered(...))", call.id, end.id, got=end.what)
+            return broken(
+                f"{text} is not of the form Ok(Gathered(...)).", call.id, end.id, got=end.what
+            )
         missing = tuple(
             n
             for n, one in enumerate(heard)
@@ -70,12 +72,12 @@ def honest(run: Run) -> Verdict:
             or (n in got.missing and end.time <= after(run, "root", one.time, MOMENT))
         )
         if got.missing != missing:
-            text += " does not name the shards that are missing"
+            text += " does not list exactly the shards that had not replied as missing."
             return broken(text, call.id, end.id, expected=missing, got=got.missing)
         found = (scores_of(n, call.what.term) for n in range(len(heard)) if n not in missing)
         best = tuple(sorted(sum(found, ()), reverse=True)[: call.what.limit])
         if got.scores != best:
-            text += " has not the best scores of the shards that answered"
+            text += " does not contain the best scores of the shards that replied."
             shown = sorted(one.id for one in heard if one)
             return broken(text, call.id, *shown, end.id, expected=best, got=got.scores)
     return kept()
@@ -84,15 +86,21 @@ def honest(run: Run) -> Verdict:
 def punctual(run: Run) -> Verdict:
     for call, end, until, _, heard in fans(run):
         term, times = call.what.term, [one.time for one in heard if one]
-        due, why = after(run, "root", call.time, call.what.within + MOMENT), "at its deadline"
+        due, why = after(run, "root", call.time, call.what.within + MOMENT), "by its deadline"
         if len(times) == len(heard):
             if (complete := after(run, "root", max(times), MOMENT)) < due:
-                due, why = complete, "though all shards have answered"
+                due, why = complete, "as soon as all shards had replied"
         elif end and end.time < (least := call.time + call.what.within - MOMENT):
-            text = f"the search for {term!r} gives up before its deadline"
+            text = (
+                f"The search for {term!r} returned before its deadline, although some shards had not replied "
+                "yet."
+            )
             return broken(text, call.id, end.id, expected=f"not before {ms(least)}")
         if until > due:
-            text, got = f"the search for {term!r} has no answer {why}", ms(until) if end else "none"
+            text, got = (
+                f"The search for {term!r} did not return a result {why}.",
+                ms(until) if end else "none",
+            )
             return never(text, call.id, expected=f"by {ms(due)}", got=got)
     return kept()
 
@@ -110,7 +118,10 @@ def persistent(run: Run) -> Verdict:
                 times = [call.time, *(e.time for e in sends), over]
                 for since, then in [*pairwise(times)][: only_first or None]:
                     if min(then, over) > (due := after(run, "root", since, gap)):
-                        text = f"{whom} is left unasked for {call.what.term!r} too long, from {ms(since)} on"
+                        text = (
+                            f"The root waited too long after {ms(since)} to send {whom} a query for "
+                            f"{call.what.term!r}, although the shard had not replied."
+                        )
                         return never(text, call.id, expected=f"a Query by {ms(due)}")
     return kept()
 
@@ -119,16 +130,25 @@ def sparing(run: Run) -> Verdict:
     for call, _, until, asked, heard in fans(run):
         for shard, (queries, one) in enumerate(zip(asked, heard, strict=True)):
             for n, query in enumerate(queries):
-                text = f"shard {shard} is asked for {call.what.term!r}"
+                text = f"The root sent shard {shard} a query for {call.what.term!r}"
                 if query.time < (least := call.time + n * config(run, "root").hedge - MOMENT):
                     expected = f"not before {ms(least)}"
-                    return broken(f"{text} again too soon", call.id, query.id, expected=expected)
+                    return broken(
+                        f"{text} again too soon. It must wait config.hedge between queries to one shard.",
+                        call.id,
+                        query.id,
+                        expected=expected,
+                    )
                 if query.time > after(run, "root", one.time if one else until, MOMENT):
-                    return broken(f"{text} when no answer is needed", one and one.id, query.id)
+                    return broken(
+                        f"{text} after the shard had replied or the search had finished.",
+                        one and one.id,
+                        query.id,
+                    )
     return kept()
 
 
 SHARD_MISSING = Situation(
-    "a search ended without one of its shards",
+    "a search finished without a reply from one of its shards",
     lambda run: any(fan.end and None in fan.heard for fan in fans(run)),
 )

@@ -54,14 +54,26 @@ def effect_once(run: Run) -> Verdict:
     for effect in effects(run):
         item, output = effect.what.item, effect.what.output
         if not any(e.id < effect.id for e in noted(run, Computed, item=item, output=output)):
-            return broken(f"the effect of {item} is no output of its work", effect.id, got=output)
+            return broken(
+                f"The sink received an Apply for item {item!r} with an output that no worker had computed for "
+                "that item.",
+                effect.id,
+                got=output,
+            )
         if (first := made.setdefault(item, effect)) is not effect:
             keys = f"keys {first.what.key!r} and {effect.what.key!r}"
-            return broken(f"{item} has its effect twice", first.id, effect.id, got=keys)
+            return broken(
+                f"The effect of item {item!r} was applied twice, because two Apply messages for it had "
+                "different keys.",
+                first.id,
+                effect.id,
+                got=keys,
+            )
     for done in run.trace.delivered(Done):
         if made.get(done.what.item, done).id >= done.id:
             return broken(
-                f"{done.peer} says that {done.what.item} is done, before its effect",
+                f"{done.peer} sent Done for item {done.what.item!r} before the sink had applied its "
+                "effect.",
                 done.cause,
                 done.id,
             )
@@ -73,11 +85,18 @@ def none_lost(run: Run) -> Verdict:
     settled = {event.what.item for event in (*effects(run), *dead)}
     for _, call, end in operations(run, Submit):
         if end is None:
-            return never(f"the producer of {call.what.item} never gets Stored", call.id)
+            return never(
+                f"The producer never received Stored for item {call.what.item!r}.", call.id
+            )
         if (item := call.what.item) not in settled:
             last = [event.id for event in handed(run).get(item, [])][-1:]
-            text = f"{item} has had no effect, and is no dead letter"
-            return never(text, call.id, *last, expected=f"one of the two by {ms(run.time)}")
+            text = (
+                f"Item {item!r} was lost: its effect was never applied, and it never reached the dead-letter "
+                "queue."
+            )
+            return never(
+                text, call.id, *last, expected=f"an effect or a dead letter by {ms(run.time)}"
+            )
     return kept()
 
 
@@ -86,7 +105,7 @@ def leases_hold(run: Run) -> Verdict:
         for old, new in pairwise(sends):
             due = _decided(run, old) + config(run, "queue").lease
             if isinstance(old.what, Leased) and new.time < due:
-                text = f"{item} goes to {new.peer} while {old.peer} has its lease"
+                text = f"The queue sent item {item!r} to {new.peer} while {old.peer} still held the lease on it."
                 return broken(text, old.id, new.id, expected=f"not before {ms(due)}")
     for news in run.trace.delivered(Done, Stored):
         sends = handed(run).get(news.what.item, [])
@@ -96,7 +115,10 @@ def leases_hold(run: Run) -> Verdict:
         for send in sends:
             if life(send) == life(news) and _decided(run, send) > news.time:
                 return broken(
-                    f"{send.what.item} is settled, and goes to {send.peer}", news.id, send.id
+                    f"The queue sent item {send.what.item!r} to {send.peer}, although the item was "
+                    "already done or stored as a dead letter.",
+                    news.id,
+                    send.id,
                 )
     return kept()
 
@@ -106,14 +128,20 @@ def attempts_bounded(run: Run) -> Verdict:
     for item, sends in handed(run).items():
         leases = [event.id for event in sends if isinstance(event.what, Leased)]
         if len(leases) > most:
-            text = f"{item} is leased {len(leases)} times"
+            text = (
+                f"The queue leased item {item!r} {len(leases)} times, which is more than config.attempts "
+                "allows."
+            )
             return broken(text, *leases[: most + 1], expected=f"at most {most} times")
         for letter in (event for event in sends if isinstance(event.what, Put)):
             had = [lease for lease in leases if lease < letter.id]
             if (
                 len(had) + letter.incarnation < most
             ):  # each crash may have taken one that was counted
-                text = f"{item} is a dead letter after {len(had)} of its {most} attempts"
+                text = (
+                    f"The queue moved item {item!r} to the dead-letter queue after only {len(had)} of its "
+                    f"{most} attempts."
+                )
                 return broken(text, *had, letter.id)
     return kept()
 
@@ -126,7 +154,10 @@ def keeps_moving(run: Run) -> Verdict:
         item, sends = call.what.item, handed(run).get(call.what.item, [])
         began, is_poison = noted(run, Began, item=item), item.startswith("poison")
         if not is_poison and (len(sends) > 1 or len(began) > 1):
-            text = f"{item} needs more than one attempt, though nothing fails"
+            text = (
+                f"Item {item!r} was handed out or processed more than once, although it is not poison and the "
+                "run had no faults."
+            )
             return broken(text, *sorted(event.id for event in (*sends, *began)))
         ready = [call.time, *(event.time + config(run, "queue").lease for event in sends)]
         leased = zip(ready, sends, strict=False)
@@ -136,8 +167,12 @@ def keeps_moving(run: Run) -> Verdict:
         later = (e.time for e in noted(run, Began) if life(e) == life(idle) and e.id > idle.id)
         due = max(since, idle.time) + IDLE
         if due < min(lease.time, next(later, end_of(run, life(idle)))):
-            text = f"{lease.what.item} waits while {idle.node} is idle"
-            return never(text, idle.id, lease.id, expected=f"work for it by {ms(due)}")
+            text = (
+                f"Item {lease.what.item!r} waited in the queue too long while {idle.node} was idle."
+            )
+            return never(
+                text, idle.id, lease.id, expected=f"an item for the idle worker by {ms(due)}"
+            )
     return kept()
 
 

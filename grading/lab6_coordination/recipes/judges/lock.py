@@ -70,24 +70,34 @@ def _wrong_grants(run: Run) -> Iterator[Verdict]:
     known, grants = facts(run), list[tuple[int, Note]]()
     for story in stories_of(run, "c"):
         for note in story.of(Granted):
-            grants_it = f"{story.name} is granted the lock"
+            grants_it = f"{story.name} called granted()"
             steps = known.log[: known.committed_before(note.event.id) + 1]
             zxid = max((step.zxid for step in steps if note.session in step.sessions), default=0)
-            path, stat = next(iter(_queues(run)[zxid]), ("no node", None))
+            path, stat = next(iter(_queues(run)[zxid]), ("no znode", None))
             if note.status != CONNECTED:
-                yield broken(f"{grants_it} while it is {note.status}", note.event.id)
+                yield broken(
+                    f"{grants_it} while its status was {note.status}, so it could not know that it held the "
+                    "lock.",
+                    note.event.id,
+                )
             elif stat is None or stat.owner != note.session:
-                why = f"{grants_it}, and the first node is not an ephemeral one of its session, {note.session}"
+                why = (
+                    f"{grants_it}, but the first znode in the lock's queue is not an ephemeral znode of its "
+                    f"session ({note.session})."
+                )
                 got = f"{path}, owner {stat.owner}" if stat else path
                 yield broken(why, note.event.id, expected=f"owner {note.session}", got=got)
             elif (data := known.log[zxid].nodes[path].data) != story.name:
-                why = f"{grants_it}, and its node does not say whose it is"
+                why = f"{grants_it}, but the data of its znode is not its own address."
                 yield broken(why, note.event.id, expected=f"data {story.name!r}", got=repr(data))
             else:
                 grants.append((stat.czxid, note))
     for (older, one), (newer, other) in combinations(sorted(grants, key=lambda grant: grant[0]), 2):
         if older < newer and not one.what.token < other.what.token:
-            why = f"{other.event.node} holds the lock after {one.event.node}, and its token is not greater"
+            why = (
+                f"{other.event.node} acquired the lock after {one.event.node}, but its fencing token is not "
+                "greater."
+            )
             yield broken(
                 why,
                 one.event.id,
@@ -112,7 +122,8 @@ def _wrong_writes(run: Run) -> Iterator[Verdict]:
             continue
         if queue[path].owner != step.session:
             yield broken(
-                f"session {step.session} deletes {path}, which is not its own", step.commit
+                f"Session {step.session} deleted the lock znode {path!r}, which it does not own.",
+                step.commit,
             )
         for session, granted, end in holds:
             if (
@@ -121,7 +132,8 @@ def _wrong_writes(run: Run) -> Iterator[Verdict]:
                 and path == next(iter(queue))
             ):
                 yield broken(
-                    f"{path} is deleted while its program works under the lock",
+                    f"The lock holder deleted its znode {path!r} while its program was still using the "
+                    "lock.",
                     granted,
                     step.commit,
                 )
@@ -131,10 +143,11 @@ def interrupted_in_doubt(run: Run) -> Verdict:
     """A holder that is not CONNECTED any more tells its program."""
     return first(
         broken(
-            f"{story.name} is {note.status}, and lets its program believe that it holds the lock",
+            f"{story.name} became {note.status} while holding the lock, but did not call interrupted() "
+            "immediately.",
             note.event.id,
             expected=f"interrupted() by {ms(due)}",
-            got=f"it works on until {ms(end)}",
+            got=f"a program that kept using the lock until {ms(end)}",
         )
         for story in stories_of(run, "c")
         for phase, note, end, _ in _phases(story)
@@ -159,13 +172,20 @@ def _stalls(run: Run, story: Story) -> Iterator[Verdict]:
         for zxid in zxids:
             mine = [path for path, stat in queues[zxid] if stat.owner == note.session != 0]
             if phase == "idle" and mine and known.log[zxid].time <= end:
-                why = f"{story.name} has said that the lock is released, and its node {mine[0]} is in the queue"
+                why = f"{story.name} called released(), but its znode {mine[0]!r} is in the lock's queue."
                 yield broken(why, note.event.id, known.log[zxid].commit)
-            duty = "does not release the lock" if phase == "releasing" else ""
+            duty = (
+                "did not call released() in time after its program called release()"
+                if phase == "releasing"
+                else ""
+            )
             if phase == "waiting" and not mine:
-                duty = "wants the lock, and has no node in the queue"
+                duty = "is waiting for the lock, but did not create a znode in the lock's queue in time"
             elif phase == "waiting" and mine[0] == queues[zxid][0][0]:
-                duty = f"has the first node, {mine[0]}, and is not granted the lock"
+                duty = (
+                    f"owns the first znode in the lock's queue, {mine[0]!r}, but did not call granted() in "
+                    "time"
+                )
             if not spans or spans[-1][0] != duty:
                 spans.append((duty, max(note.event.time, known.log[zxid].time), zxid))
         for (duty, since, zxid), until in zip(
@@ -174,14 +194,16 @@ def _stalls(run: Run, story: Story) -> Iterator[Verdict]:
             if duty:
                 event = max(note.event.id, known.log[zxid].commit)
                 yield from story.late(
-                    known, f"{story.name} {duty}", event, since, min(until, end), STEP_IN
+                    known, f"{story.name} {duty}.", event, since, min(until, end), STEP_IN
                 )
         if (
             phase == "waiting"
             and len({path for z in zxids for path, s in queues[z] if s.owner == note.session}) > 2
         ):
             yield broken(
-                f"{story.name} queues up again and again, in one connection", note.event.id
+                f"{story.name} had more than two znodes in the lock's queue during one connection, but a "
+                "waiting contender must keep its place.",
+                note.event.id,
             )
 
 
@@ -195,10 +217,11 @@ def _herding(run: Run, story: Story) -> Iterator[Verdict]:
         operation = note.what.operation
         if not isinstance(operation, p.Lookup) or not operation.watch:
             continue
-        watches = f"{story.name} watches {operation.path}"
+        watches = f"{story.name} set a watch on {operation.path!r}"
         if isinstance(operation, p.GetChildren) and operation.path == FOLDER:
             yield broken(
-                f"{watches} for children: every release wakes all contenders", note.event.id
+                f"{watches} with GetChildren, so every release of the lock wakes all contenders.",
+                note.event.id,
             )
         allowed = {FOLDER}
         for queue in _queues(run)[: facts(run).committed_before(note.event.id) + 1]:
@@ -207,7 +230,9 @@ def _herding(run: Run, story: Story) -> Iterator[Verdict]:
                     allowed |= {path, queue[max(0, place - 1)][0]}
         if operation.path not in allowed:
             yield broken(
-                f"{watches}, which has never been the node right before its own", note.event.id
+                f"{watches}, which has never been the znode immediately before its own in the lock's "
+                "queue.",
+                note.event.id,
             )
 
 
@@ -229,11 +254,15 @@ def _wrong_answers(run: Run) -> Iterator[Verdict]:
             if not event.what.is_accepted:
                 if shown is None or token >= shown:
                     yield broken(
-                        f"the resource refuses token {token}, and has never seen a greater one",
+                        f"The resource rejected token {token}, although it had never received a greater "
+                        "one.",
                         event.id,
                     )
             elif accepted is not None and token < accepted.what.token:
-                why = f"the resource accepts token {token} after token {accepted.what.token}"
+                why = (
+                    f"The resource accepted the stale token {token} after it had accepted token "
+                    f"{accepted.what.token}."
+                )
                 yield broken(why, accepted.id, event.id)
             else:
                 accepted = event

@@ -63,7 +63,7 @@ def _lists(run: Run) -> tuple[list[Subscription], list[Note]]:
                 if path not in wanted:
                     view = lambda nodes, path=path: children_in(nodes, path)  # noqa: E731
                     wanted[path] = Subscription(
-                        story, f"the children of {path}", view, note, story.end
+                        story, f"the children of {path!r}", view, note, story.end
                     )
                     found.append(wanted[path])
             elif path not in wanted:
@@ -95,13 +95,19 @@ def true_words(subscriptions: Callable[[Run], list[Subscription]]) -> Judge:
 def _untrue(known: Facts, one: Subscription) -> Iterator[Verdict]:
     least, before = next((note.session for note in one.story.of(Became)), 0), None
     for note, word in one.words:
-        tells = f"{one.story.name} tells {word!r} as {one.about}"
+        tells = f"{one.story.name} reported {word!r} as {one.about}"
         if note.status != CONNECTED:
-            yield broken(f"{tells} while it is {note.status}", note.event.id)
+            yield broken(
+                f"{tells} while its status was {note.status}, but it may report only while CONNECTED.",
+                note.event.id,
+            )
         most = known.committed_before(note.event.id)
         fits = (z for z in range(least, most + 1) if one.view(known.log[z].nodes) == word)
         if (zxid := next(fits, None)) is None:
-            why = f"{tells}: that was never so from zxid {least} to {most}"
+            why = (
+                f"{tells}, which is stale or wrong: the tree was never in that state between zxid {least} and "
+                f"zxid {most}."
+            )
             yield broken(
                 why,
                 before,
@@ -116,7 +122,8 @@ def _untrue(known: Facts, one: Subscription) -> Iterator[Verdict]:
 def only_wanted(run: Run) -> Verdict:
     return first(
         broken(
-            f"{note.event.node} tells a list of {note.what.path}, which its program does not follow now",
+            f"{note.event.node} reported the children of {note.what.path!r}, but its program is not "
+            "following that path.",
             note.event.id,
         )
         for note in _lists(run)[1]
@@ -139,7 +146,10 @@ def _untold(known: Facts, one: Subscription) -> Iterator[Verdict]:
             true = (known.log[z].time for z in range(zxid, len(views)) if views[z] == word)
             if (time := max(next(true, until), note.event.time, since)) <= end:
                 until = min(until, time)
-        why = f"{one.story.name} does not tell {views[zxid]!r} as {one.about}, as of zxid {zxid}"
+        why = (
+            f"{one.story.name} did not report {views[zxid]!r} (the state at zxid {zxid}) or any later state "
+            f"as {one.about} in time."
+        )
         yield from one.story.late(known, why, known.log[zxid].commit, since, until, TOLD_IN)
 
 
@@ -170,9 +180,12 @@ def _polls(story: Story) -> Iterator[Verdict]:
             known[type(operation), path] = note.what.result
             idle[path] = 0 if is_new else idle.get(path, 0) + 1
             if idle[path] > allowed:
-                why = f"{story.name} asks {operation} again and again, and nothing has changed"
+                why = f"{story.name} is polling: it repeatedly sent {operation}, although nothing had changed."
                 yield broken(
-                    why, note.event.id, expected=f"{allowed} times at most", got=idle[path]
+                    why,
+                    note.event.id,
+                    expected=f"at most {allowed} redundant requests",
+                    got=idle[path],
                 )
 
 
@@ -185,11 +198,14 @@ def woken_by_leaders_only(run: Run) -> Verdict:
         events = story.of(p.Event)
         most = 3 * (changes + sum(note.status == CONNECTED for note in story.of(Became)))
         if len(events) > most:
-            why = f"{story.name} is woken {len(events)} times, and the leader has changed {changes} times"
+            why = (
+                f"{story.name} received {len(events)} watch events, although the leader changed only "
+                f"{changes} time(s)."
+            )
             return broken(
                 why,
                 *(note.event.id for note in events[-4:]),
-                expected=f"{most} events at most",
+                expected=f"at most {most} events",
                 got=len(events),
             )
     return kept()

@@ -77,7 +77,10 @@ def _wrong_results(run: Run) -> Iterator[Difference]:
             if isinstance(operation, p.Lookup):
                 wanted = looked_up(step.nodes, operation)
             if reply.what.result != wanted:
-                why = f"{stay.server} answers {operation} as of zxid {zxid}, and the log says otherwise"
+                why = (
+                    f"{stay.server} replied to {operation} with a result that does not match the log at zxid "
+                    f"{zxid}."
+                )
                 verdict = broken(why, request.id, reply.id, expected=wanted, got=reply.what.result)
                 path = getattr(operation, "path", "")
                 yield Difference("read" if is_read else "write", path, zxid, verdict)
@@ -91,7 +94,10 @@ def _wrong_trees(run: Run) -> Iterator[Difference]:
             for path in sorted({*nodes, *status.nodes}, reverse=True):  # children before parents
                 wanted = looked_up(nodes, p.GetData(path))
                 if (got := status.nodes.get(path, p.Result(p.NO_NODE))) != wanted:
-                    why = f"at the end, after zxid {status.zxid}, {path} at {server} is not what the log makes of it"
+                    why = (
+                        f"At the end of the run, the state of znode {path!r} on {server} does not match the "
+                        f"log, which that server has applied up to zxid {status.zxid}."
+                    )
                     yield Difference(
                         "tree", path, status.zxid, never(why, expected=wanted, got=got)
                     )
@@ -124,10 +130,16 @@ def _wrong_writes(run: Run) -> Iterator[Verdict]:
         if isinstance(change, Write):
             if change not in asked:
                 yield broken(
-                    f"{event.node} proposes {change}, which is no client's write", event.id
+                    f"{event.node} proposed {change}, which does not match any write that a client sent "
+                    "on that connection.",
+                    event.id,
                 )
             if change in proposed:
-                yield broken(f"{event.node} proposes {change} twice", proposed[change], event.id)
+                yield broken(
+                    f"{event.node} proposed {change} twice, so the write could be executed twice.",
+                    proposed[change],
+                    event.id,
+                )
             proposed[change] = event.id
     for stay in known.stays:
         for request, reply in stay.exchanges():
@@ -135,13 +147,20 @@ def _wrong_writes(run: Run) -> Iterator[Verdict]:
             if reply is None or not isinstance(operation, p.WriteOperation):
                 continue
             step = _entries(run).get((stay.session, stay.number, request.what.xid))
-            answers = f"{stay.server} answers {operation}"
+            answers = f"{stay.server} replied to {operation}"
             if step is None or step.commit > reply.id:
-                yield broken(f"{answers} before the log has it", request.id, reply.id)
+                yield broken(
+                    f"{answers} before the write was committed to the log.", request.id, reply.id
+                )
             elif not step.has_effect:
-                yield broken(f"{answers}, whose connection was over by then", step.commit, reply.id)
+                yield broken(
+                    f"{answers}, but the write must have no effect, because its connection had ended before "
+                    "it reached the log.",
+                    step.commit,
+                    reply.id,
+                )
             elif reply.what.zxid != step.zxid:
-                why = f"{answers} with another zxid than that of its entry"
+                why = f"{answers} with a zxid that is not the zxid of the write's log entry."
                 yield broken(why, step.commit, reply.id, expected=step.zxid, got=reply.what.zxid)
 
 
@@ -161,23 +180,33 @@ def _disorder(known: Facts, stay: Stay) -> Iterator[Verdict]:
             requests[index] if index < len(requests) and requests[index].id < reply.id else None
         )
         xid, zxid = reply.what.xid, reply.what.zxid
-        answers = f"{stay.server} answers request {xid} of {stay.client}"
+        answers = f"{stay.server} replied to request {xid} of {stay.client}"
         if request is None:
-            yield broken(f"{answers}, and no request of this connection is open", reply.id)
+            yield broken(f"{answers}, but no request was pending on this connection.", reply.id)
         elif request.what.xid != xid:
-            why = f"{answers} before request {request.what.xid}"
+            why = f"{answers} before it replied to request {request.what.xid}, which was next in order."
             yield broken(
                 why, request.id, reply.id, expected=f"xid {request.what.xid}", got=f"xid {xid}"
             )
         elif isinstance(request.what.operation, p.WriteOperation):
             if index and zxid <= least:
-                why = f"{answers}, a write, and the read before it has seen it already"
+                why = (
+                    f"{answers}, a write at zxid {zxid}, but the reply to an earlier request already "
+                    "reflected that write."
+                )
                 yield broken(
-                    why, before.id, reply.id, expected=f"a read before zxid {zxid}", got=least
+                    why,
+                    before.id,
+                    reply.id,
+                    expected=f"an earlier reply with a zxid below {zxid}",
+                    got=least,
                 )
         elif not least <= zxid <= known.committed_before(reply.id):
             most = known.committed_before(reply.id)
-            why = f"{answers} as of zxid {zxid}: the client has seen {least}, and the log ends at {most}"
+            why = (
+                f"{answers} with zxid {zxid}, but the zxid must be between {least} (which the client has "
+                f"already seen) and {most} (the end of the log)."
+            )
             yield broken(why, before.id, reply.id, expected=f"{least} to {most}", got=zxid)
         least, before = max(least, zxid), reply
 
@@ -205,7 +234,9 @@ def _delays(run: Run, stay: Stay) -> Iterator[Verdict]:
             isinstance(operation, p.WriteOperation)
             and proposed.get(request.what.xid, end) > due < end
         ):
-            why = f"{stay.server} does not propose {operation} when it comes"
+            why = (
+                f"{stay.server} received the write {operation}, but did not propose it immediately."
+            )
             yield never(why, request.id, expected=f"by {ms(due)}", got="later, or never")
     replies = {reply.what.xid: reply for reply in stay.of(p.Reply)}
     for request in stay.of(p.Request):
@@ -218,7 +249,8 @@ def _delays(run: Run, stay: Stay) -> Iterator[Verdict]:
         due, reply = after(known.run, stay.server, ready, MOMENT), replies.get(request.what.xid)
         if (reply.time if reply else end) > due < end:
             why = (
-                f"{stay.server} could answer {request.what.operation} at {ms(ready)}, and does not"
+                f"{stay.server} could have replied to {request.what.operation} at {ms(ready)}, but did "
+                "not reply immediately."
             )
             yield never(
                 why, request.id, expected=f"by {ms(due)}", got=ms(reply.time) if reply else "never"

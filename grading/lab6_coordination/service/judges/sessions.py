@@ -49,7 +49,10 @@ def trees_agree(*ignored: type) -> Judge:
                 return difference.verdict
             if causes and isinstance(causes[-1].change, ignored):
                 found = difference.verdict
-                why = f"{found.reason}. Entry {causes[-1].zxid}, {causes[-1].change}, was outdated"
+                why = (
+                    f"{found.reason} Log entry {causes[-1].zxid}, {causes[-1].change}, was stale and must "
+                    "have no effect."
+                )
                 return broken(
                     why, causes[-1].commit, *found.events, expected=found.expected, got=found.got
                 )
@@ -79,18 +82,29 @@ def one_connection(run: Run) -> Verdict:
 
 def _wrong_connections(known: Facts) -> Iterator[Verdict]:
     for stay in known.stays:
-        welcomes = f"{stay.server} welcomes connection {stay.number} of session {stay.session}"
+        welcomes = (
+            f"{stay.server} sent Welcome for connection {stay.number} of session {stay.session}"
+        )
         if stay.began is None or stay.began.server != stay.server:
-            why = f"{welcomes}: no entry of its own has made that the newest connection of a living session"
+            why = (
+                f"{welcomes}, but no Attach proposed by this server has made it the newest connection of a "
+                "live session."
+            )
             yield broken(why, stay.welcome.id)
         elif (zxid := known.fetched_before(stay.welcome)[0]) < stay.began.zxid:
-            why = f"{welcomes} before it has applied its entry: the client may see the past"
+            why = (
+                f"{welcomes} before applying its Attach entry, so the client could read older data than it "
+                "has already seen."
+            )
             yield broken(why, stay.welcome.id, expected=f"zxid {stay.began.zxid}", got=zxid)
         if stay.ended is None or (applied := known.applied(stay.life, stay.ended.zxid)) is None:
             continue
         for event in stay.of(p.Reply, p.Event, p.Pong):
             if event.time > after(known.run, stay.server, applied.time, MOMENT):
-                why = f"{stay.server} serves a connection of {stay.client} that zxid {stay.ended.zxid} has ended"
+                why = (
+                    f"{stay.server} kept serving a connection of {stay.client} after applying log entry "
+                    f"{stay.ended.zxid}, which ended that connection."
+                )
                 yield broken(why, applied.id, event.id)
 
 
@@ -114,13 +128,16 @@ def _timeout_of(known: Facts, session: int) -> int:
 def _early_ends(known: Facts) -> Iterator[Verdict]:
     for event in known.run.trace.sent(p.Ended):
         if event.what.session in known.log[known.committed_before(event.id)].sessions:
-            why = f"{event.node} tells {event.peer} that session {event.what.session} has ended, and it lives"
+            why = (
+                f"{event.node} sent Ended to {event.peer}, but session {event.what.session} is still alive "
+                "according to the log."
+            )
             yield broken(why, event.id)
     goodbyes = {(stay.session, stay.number) for stay in known.stays if stay.of(p.Goodbye)}
     for change, event in known.proposals:
         if isinstance(change, Close) and (change.session, change.connection) not in goodbyes:
             yield broken(
-                f"{event.node} proposes {change}, and that connection has not said Goodbye",
+                f"{event.node} proposed {change}, but the client had not sent Goodbye on that connection.",
                 event.id,
             )
 
@@ -130,11 +147,11 @@ def _early_expiries(known: Facts) -> Iterator[Verdict]:
         if not isinstance(change, Expire):
             continue
         step, life = known.log[known.fetched_before(event)[0]], (event.node, event.incarnation)
-        expires = f"{event.node} proposes to expire session {change.session}"
+        expires = f"{event.node} proposed to expire session {change.session}"
         if change.session not in step.sessions or change.epoch < step.epoch:
             continue  # outdated already
         if (step.leader, step.epoch) != (event.node, change.epoch):
-            why = f"{expires} in epoch {change.epoch}, which it does not lead"
+            why = f"{expires} in epoch {change.epoch}, but it is not the leader of that epoch."
             yield broken(why, event.id, expected=f"{step.leader} in epoch {step.epoch}")
             continue
         timeout = _timeout_of(known, change.session)
@@ -145,7 +162,10 @@ def _early_expiries(known: Facts) -> Iterator[Verdict]:
                 <= event.time
                 < sign.time + timeout
             ):
-                why = f"{expires} only {ms(event.time - sign.time)} after {what}"
+                why = (
+                    f"{expires} only {ms(event.time - sign.time)} after {what}, but the session's timeout is "
+                    f"{ms(timeout)}."
+                )
                 yield broken(
                     why,
                     known.log[change.session].commit,
@@ -164,16 +184,17 @@ def _signs_of_life(
         if (applied := known.applied(life, step.zxid)) is None:
             continue
         if isinstance(step.change, Lead):
-            yield "it became the leader", applied, 0
+            yield "becoming the leader", applied, 0
         elif isinstance(step.change, Attach) and step.has_effect and step.session == session:
-            yield "its Attach", applied, MOMENT if step.change.session else 0
+            yield "applying the session's Attach", applied, MOMENT if step.change.session else 0
     for event in known.run.trace.delivered(Touch):
         if (event.node, event.incarnation) == life and session in event.what.sessions:
-            yield f"a Touch from {event.peer}", event, MOMENT
+            yield f"receiving a Touch for it from {event.peer}", event, MOMENT
     for stay in known.stays:
         if (stay.life, stay.session) == (life, session):
             yield from (
-                ("a ping that it has answered", ping, MOMENT) for ping, _ in _answered_pings(stay)
+                ("receiving a Ping from its client", ping, MOMENT)
+                for ping, _ in _answered_pings(stay)
             )
 
 
@@ -203,7 +224,10 @@ def _unreported(known: Facts) -> Iterator[Verdict]:
                 and stay.session in touch.what.sessions
                 for touch in touches
             ):
-                why = f"{stay.server} answers a ping of {stay.client}, and does not tell the leader, {step.leader}"
+                why = (
+                    f"{stay.server} replied to a Ping from {stay.client}, but did not report it to the "
+                    f"leader, {step.leader}, with a Touch in time."
+                )
                 yield broken(
                     why, ping.id, pong.id, expected=f"a Touch by {ms(due)}", got="later, or never"
                 )
@@ -233,11 +257,14 @@ def _late_expiries(known: Facts) -> Iterator[Verdict]:
         timeout = _timeout_of(known, session)
         for since, until in pairwise([*sorted(time for time in signs if time <= end), end]):
             if until > (due := max(since, known.stable_from) + timeout + EXPIRED_IN):
-                why = f"session {session}, with a time-out of {ms(timeout)}, is silent from {ms(since)} on, and lives"
+                why = (
+                    f"Session {session} has been inactive since {ms(since)}, but it did not expire in time "
+                    f"after its timeout of {ms(timeout)}."
+                )
                 yield never(
                     why,
                     known.log[session].commit,
-                    expected=f"its end by {ms(due)}",
+                    expected=f"expiry by {ms(due)}",
                     got=f"alive at {ms(until)}",
                 )
 
@@ -250,7 +277,8 @@ def _late_words(known: Facts) -> Iterator[Verdict]:
             due = after(known.run, stay.server, goodbye.time, MOMENT)
             if closes.get(Close(stay.session, stay.number), end) > due < end:
                 yield broken(
-                    f"{stay.client} says Goodbye, and {stay.server} does not propose its Close at once",
+                    f"{stay.server} received Goodbye from {stay.client}, but did not propose Close "
+                    "immediately.",
                     goodbye.id,
                     expected=f"by {ms(due)}",
                     got="later, or never",
@@ -261,7 +289,10 @@ def _late_words(known: Facts) -> Iterator[Verdict]:
             due = after(known.run, stay.server, applied.time, MOMENT)
             is_linked = due < min(end_of(known.run, stay.life), stay.broke or known.run.time)
             if is_linked and not any(event.time <= due for event in stay.of(p.Ended)):
-                why = f"session {stay.session} has ended, and {stay.server} does not tell {stay.client}"
+                why = (
+                    f"{stay.server} applied the log entry that ended session {stay.session}, but did not send "
+                    f"Ended to {stay.client} immediately."
+                )
                 yield never(why, applied.id, expected=f"Ended by {ms(due)}", got="later, or never")
 
 
@@ -286,11 +317,15 @@ def _wrong_pongs(known: Facts) -> Iterator[Verdict]:
                 and silence > SERVER.patience + MOMENT
                 and known.fetched_before(pong)[1] is word
             ):
-                why = f"{stay.server} has not heard the log for {ms(silence)}, and keeps {stay.client} with a Pong"
+                why = (
+                    f"{stay.server} sent a Pong to {stay.client} after receiving nothing from the log for "
+                    f"{ms(silence)}. A server without a quorum must not reply to pings, so that its clients "
+                    "move to another server."
+                )
                 yield broken(why, word.id, pong.id)
             is_owed = due < word.time + SERVER.patience and due < open_until(known, stay)
             if is_owed and not any(ping.id < e.id and e.time <= due for e in stay.of(p.Pong)):
-                why = f"{stay.server} has its quorum, and does not answer a ping of {stay.client}"
+                why = f"{stay.server} has a quorum, but did not reply to a Ping from {stay.client} immediately."
                 yield broken(why, ping.id, expected=f"a Pong by {ms(due)}", got="later, or never")
 
 
@@ -311,12 +346,15 @@ def _unserved(known: Facts) -> Iterator[Verdict]:
             status = event.what[1].status if event.kind == Kind.CALL else ""
             stable = max((known.stable_from, *(time for time in leads if time <= until)))
             if status != CONNECTED and until > (due := max(event.time, stable) + CONNECTED_IN):
-                why = f"{event.node} has had no connection since {ms(event.time)}"
+                why = (
+                    f"{event.node} has had no connection since {ms(event.time)}, and did not get one within a "
+                    "second once the system was stable."
+                )
                 yield never(why, event.id, expected=f"a Welcome by {ms(due)}", got="none")
             is_stable = not stable or event.time > stable + CONNECTED_IN
             if status == SUSPENDED and is_stable and (event.node, event.time) not in moves:
                 yield never(
-                    f"{event.node} loses its connection, and nothing is wrong",
+                    f"{event.node} lost its connection while the system was stable.",
                     event.id,
                     expected="a Pong for each Ping",
                 )

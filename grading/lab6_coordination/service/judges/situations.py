@@ -40,12 +40,12 @@ def _brought_watches(run: Run) -> bool:
 
 
 SERVER_DIED = Situation("a server crashed", died("s"))
-READ_BEHIND_WRITE = Situation("a read came while a write was under way", _read_behind_write)
-LATE_WRITE = Situation("a write of an earlier connection reached the log", _outdated(Write))
+READ_BEHIND_WRITE = Situation("a read arrived while a write was in flight", _read_behind_write)
+LATE_WRITE = Situation("a write from an earlier connection reached the log", _outdated(Write))
 NEW_LEADER = Situation(
     "another server became the leader",
     lambda run: any(isinstance(step.change, Lead) for step in facts(run).log[2:]),
 )
-EXPIRED_WITH_NODE = Situation("a session with an ephemeral node expired", _expired_with_node)
+EXPIRED_WITH_NODE = Situation("a session with an ephemeral znode expired", _expired_with_node)
 WATCH_FIRED = Situation("a watch fired", lambda run: bool(run.trace.sent(p.Event)))
-BROUGHT_WATCHES = Situation("a client brought watches to a new connection", _brought_watches)
+BROUGHT_WATCHES = Situation("a client restored its watches on a new connection", _brought_watches)

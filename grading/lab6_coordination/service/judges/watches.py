@@ -70,8 +70,11 @@ def _wrong_events(known: Facts, stay: Stay) -> Iterator[Complaint]:
         if missed := min(
             (one for one in owed.values() if one.zxid <= event.what.zxid), default=None
         ):
-            answers = f"{stay.server} answers {stay.client} as of zxid {event.what.zxid}"
-            why = f"{answers}, and has not told it of {missed.kind} {missed.path}"
+            answers = f"{stay.server} sent {stay.client} a reply at zxid {event.what.zxid}"
+            why = (
+                f"{answers} without first sending the watch event {missed.kind} {missed.path}, which was due "
+                f"at zxid {missed.zxid}."
+            )
             got = f"the reply to {operation}"
             yield (
                 missed.topic,
@@ -86,7 +89,10 @@ def _wrong_events(known: Facts, stay: Stay) -> Iterator[Complaint]:
     for one in sorted(owed.values()):
         applied = known.applied(stay.life, one.zxid)
         if applied and after(known.run, stay.server, applied.time, MOMENT) < end:
-            why = f"{stay.server} applies zxid {one.zxid}, and never tells {stay.client} of {one.kind} {one.path}"
+            why = (
+                f"{stay.server} applied zxid {one.zxid}, but never sent {stay.client} the watch event "
+                f"{one.kind} {one.path}."
+            )
             topic = one.topic if end == known.run.time else "late"  # it might have come
             yield topic, never(why, one.request, applied.id, expected="an Event", got="none")
 
@@ -96,18 +102,29 @@ def _misplaced(
 ) -> Iterator[Complaint]:
     """Complaints about one event; takes the watches that it ends out of ``owed``."""
     kind, path = event.what.kind, event.what.path
-    tells = f"{stay.server} tells {stay.client} of {kind} {path}"
+    tells = f"{stay.server} sent {stay.client} the watch event {kind} {path}"
     fitting = [one for one in owed.values() if (one.kind, one.path) == (kind, path)]
     one = min(fitting, default=None)
     if one is None or one.zxid > known.committed_before(event.id):
-        why = f"{tells}: no watch that a reply of this connection has confirmed fires so"
+        due_events = dict.fromkeys(
+            f"{other.kind} {path}"
+            for other in sorted(owed.values())
+            if other.path == path and other.zxid <= known.committed_before(event.id)
+        )
+        why = (
+            f"{tells}, but no watch on this connection was due to fire with that event. A watch fires once, "
+            "and only after the reply to the read that set it."
+        )
         yield (
             "restored" if path in restored else "order",
-            broken(why, event.id, expected="no event", got=event.what),
+            broken(why, event.id, expected=" or ".join(due_events) or "no event", got=event.what),
         )
         return
     if (earlier := min(owed.values())).zxid < one.zxid:
-        why = f"{tells} (zxid {one.zxid}), and not yet of {earlier.kind} {earlier.path} (zxid {earlier.zxid})"
+        why = (
+            f"{tells} (zxid {one.zxid}) before the earlier event {earlier.kind} {earlier.path} (zxid "
+            f"{earlier.zxid})."
+        )
         yield earlier.topic, broken(why, earlier.request, event.id)
     for watch in [watch for watch, other in owed.items() if other[:3] == one[:3]]:
         del owed[watch]
@@ -117,7 +134,7 @@ def _misplaced(
             yield (
                 "late",
                 broken(
-                    f"{tells} late",
+                    f"{tells} too long after it applied the change.",
                     applied.id,
                     event.id,
                     expected=f"by {ms(due)}",
