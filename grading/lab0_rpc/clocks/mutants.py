@@ -20,31 +20,33 @@ received = clocks.received
 
 @mutant("RPC-S7", replaces="clocks:received", source=LAMPORT)
 def lamport_without_max(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
-    """A receiver only counts its own events: what it does next may have a smaller number than what made it do so."""
+    """The receiver ignores the Lamport timestamp of a message, so an effect can have a smaller timestamp than its
+    cause.
+    """
     return Stamp(clock.lamport + 1, received(clock, stamp, node).vector)
 
 
 @mutant("RPC-S7", replaces="clocks:received", source=LAMPORT)
 def lamport_taken_over(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
-    """A receiver takes the sender's number over, also where its own was greater: its clock goes back."""
+    """The receiver adopts the sender's Lamport timestamp even if its own was greater, so its clock goes backward."""
     return Stamp(stamp.lamport + 1, received(clock, stamp, node).vector)
 
 
 @mutant("RPC-S9", replaces="clocks:received", source=LAMPORT)
 def receipt_does_not_count(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
-    """The greater of the two numbers, and no step beyond: the clock stands still over a receipt."""
+    """The receiver takes the maximum of the two Lamport timestamps, but does not increment it."""
     return Stamp(max(clock.lamport, stamp.lamport), received(clock, stamp, node).vector)
 
 
 @mutant("RPC-S8", replaces="clocks:received", source=FIDGE)
 def vector_not_merged(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
-    """A receiver counts its own events in the vector, and learns nothing of the others'."""
+    """The receiver increments its own vector entry, but does not merge in the sender's vector."""
     return Stamp(received(clock, stamp, node).lamport, ticked(clock, node).vector)
 
 
 @mutant("RPC-S8", replaces="clocks:received", source=FIDGE)
 def vector_replaced(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
-    """A receiver takes the sender's vector for its own, and forgets what only it had known."""
+    """The receiver replaces its vector with the sender's, and so loses entries that only it had."""
     own = dict(clock.vector).get(node, 0)
     counts = {**dict(stamp.vector), node: own + 1}
     return Stamp(received(clock, stamp, node).lamport, tuple(sorted(counts.items())))
@@ -52,7 +54,7 @@ def vector_replaced(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
 
 @mutant("RPC-S8", replaces="clocks:received")
 def vector_added_up(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
-    """Components are added and not compared: what both knew counts twice."""
+    """The receiver adds the two vectors instead of taking their maximum, so shared events count twice."""
     mine, theirs = dict(clock.vector), dict(stamp.vector)
     counts = {n: mine.get(n, 0) + theirs.get(n, 0) for n in mine | theirs}
     merged = Stamp(max(clock.lamport, stamp.lamport), tuple(sorted(counts.items())))
@@ -61,7 +63,7 @@ def vector_added_up(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
 
 @mutant("RPC-S8", replaces="clocks:ticked")
 def ticks_everybody(clock: Stamp, node: str) -> Stamp:
-    """Every component goes up with every event: a node claims to know of things that have not happened."""
+    """Every event increments all entries of the vector instead of only the node's own."""
     counts = {n: count + 1 for n, count in clock.vector} | {
         node: dict(clock.vector).get(node, 0) + 1
     }
@@ -70,14 +72,14 @@ def ticks_everybody(clock: Stamp, node: str) -> Stamp:
 
 @mutant("RPC-S9", replaces="clocks:happened_before")
 def missing_is_not_zero(a: Stamp, b: Stamp) -> bool:
-    """A zero that is written down and one that is left out are taken for different."""
+    """The vector comparison treats an explicit zero and a missing entry as different."""
     known = dict(b.vector)
     return a.vector != b.vector and all(n <= known.get(node, -1) for node, n in a.vector)
 
 
 @mutant("RPC-S9", replaces="clocks:happened_before")
 def only_common_nodes(a: Stamp, b: Stamp) -> bool:
-    """Compares the nodes that both vectors list; one that is missing should count as 0."""
+    """The vector comparison uses only the nodes that both vectors list, instead of treating a missing entry as 0."""
     mine, theirs = dict(a.vector), dict(b.vector)
     common = mine.keys() & theirs.keys()
     return a.vector != b.vector and all(mine[n] <= theirs[n] for n in common)
@@ -85,44 +87,46 @@ def only_common_nodes(a: Stamp, b: Stamp) -> bool:
 
 @mutant("RPC-S9", replaces="clocks:happened_before", source=LAMPORT)
 def before_by_number(a: Stamp, b: Stamp) -> bool:
-    """Takes a smaller Lamport number for proof of an earlier event."""
+    """happened_before compares Lamport timestamps, but a smaller timestamp does not imply an earlier event."""
     return a.lamport < b.lamport
 
 
 @mutant("RPC-S9", replaces="clocks:happened_before", source=FIDGE)
 def less_everywhere(a: Stamp, b: Stamp) -> bool:
-    """Wants every component to be less, not at most equal and one of them less."""
+    """happened_before requires every vector entry to be smaller, instead of none greater and at least one smaller."""
     known = dict(b.vector)
     return bool(a.vector) and all(count < known.get(node, 0) for node, count in a.vector)
 
 
 @mutant("RPC-S9", replaces="clocks:happened_before")
 def before_itself(a: Stamp, b: Stamp) -> bool:
-    """An event happened before itself."""
+    """happened_before returns True when an event is compared with itself."""
     return a.vector == b.vector or happened_before(a, b)
 
 
 @mutant("RPC-S9", replaces="clocks:concurrent")
 def concurrent_by_number(a: Stamp, b: Stamp) -> bool:
-    """Takes events for concurrent only if their Lamport numbers are equal."""
+    """concurrent returns True only for events with equal Lamport timestamps."""
     return a.lamport == b.lamport and a.vector != b.vector
 
 
 @mutant("RPC-S9", replaces="clocks:total_order", source=LAMPORT)
 def order_with_ties(a: Stamp, node: str) -> tuple[int, str]:
-    """Sorts by number alone: two nodes may sort the same events differently."""
+    """total_order does not break ties between equal timestamps, so two nodes may sort the same events differently."""
     return a.lamport, ""
 
 
 @mutant("RPC-S9", replaces="clocks:total_order")
 def order_by_address(a: Stamp, node: str) -> tuple[str, int]:
-    """Sorts by address first: what happened before may come after."""
+    """total_order sorts by address first, so an event can come after one that it caused."""
     return node, a.lamport
 
 
 @mutant("RPC-S7", source="last-write-wins by client clocks in Cassandra (Jepsen, 2013)")
 class WallClock(Clocked):
-    """The Lamport number is the time of day; a clock that is set back, or merely slow, makes effects precede causes."""
+    """The node uses its wall clock as the Lamport timestamp, so a slow or reset clock puts effects before their
+    causes.
+    """
 
     def send(self, to: Address, message: Message) -> None:
         self.clock = Stamp(self.now(), ticked(self.clock, self.address).vector)
@@ -131,7 +135,9 @@ class WallClock(Clocked):
 
 @mutant("RPC-S7", source="S. Kulkarni et al., 'Logical physical clocks', 2014, get it right")
 class HybridClockGoesBack(Clocked):
-    """The greater of wall clock and received number, without its own last one: a jump back shows."""
+    """The node takes the maximum of the wall clock and the received timestamp, but ignores its own previous
+    timestamp. If the wall clock jumps backward, so does the timestamp.
+    """
 
     def on_stamped(self, stamped: Stamped, sender: Address) -> None:
         super().on_stamped(stamped, sender)
@@ -140,7 +146,7 @@ class HybridClockGoesBack(Clocked):
 
 @mutant("RPC-S7", source=LAMPORT)
 class SendingIsNoEvent(Clocked):
-    """Two sends in a row have one stamp."""
+    """Sending does not increment the clock, so two consecutive sends have the same timestamp."""
 
     def send(self, to: Address, message: Message) -> None:
         if not self.clock.lamport:
@@ -150,7 +156,9 @@ class SendingIsNoEvent(Clocked):
 
 @mutant("RPC-S8")
 class StampedTooEarly(Clocked):
-    """The message carries the clock before the send: an empty vector, the first time, which is before everything."""
+    """A message carries the clock's value from before the send. The first message therefore has an empty vector,
+    which appears to precede every other event.
+    """
 
     def send(self, to: Address, message: Message) -> None:
         super(Clocked, self).send(to, Stamped(self.clock, message))  # type: ignore[arg-type]
@@ -159,7 +167,9 @@ class StampedTooEarly(Clocked):
 
 @mutant("RPC-S7")
 class HandlesBeforeLearning(Clocked):
-    """What a message causes is sent before the clock has heard of the message."""
+    """The layer dispatches a message before it updates the clock, so messages sent by the handler have stale
+    timestamps.
+    """
 
     def on_stamped(self, stamped: Stamped, sender: Address) -> None:
         self.dispatch(stamped.message, sender)
@@ -168,7 +178,7 @@ class HandlesBeforeLearning(Clocked):
 
 @mutant("RPC-S8")
 class AnswersTeachNothing(Clocked):
-    """Stamps of answers are not looked at."""
+    """The layer ignores the timestamps of replies."""
 
     def on_stamped(self, stamped: Stamped, sender: Address) -> None:
         if type(stamped.message).__name__ == "Answer":
@@ -182,7 +192,9 @@ class AnswersTeachNothing(Clocked):
     source="ordering mistaken for freshness; cf. total-order broadcast, which waits and does not drop",
 )
 class DropsOldNews(Clocked):
-    """Drops a message whose number is not greater than the clock: it is concurrent, not out of date."""
+    """The layer drops a message whose timestamp is not greater than the local clock, although it may simply be
+    concurrent.
+    """
 
     def on_stamped(self, stamped: Stamped, sender: Address) -> None:
         if stamped.stamp.lamport > self.clock.lamport:
@@ -191,7 +203,7 @@ class DropsOldNews(Clocked):
 
 @mutant("RPC-S8", kind="cost")
 class OneComponentPerEvent(Clocked):
-    """The vector has a component for every event: it tells before and after, and grows without end."""
+    """The vector has one entry per event instead of one per node, so it grows without bound."""
 
     events: int
 
@@ -207,7 +219,9 @@ class OneComponentPerEvent(Clocked):
 
 @mutant("RPC-S8")
 class OneComponentForAllClients(Clocked):
-    """Components are kept by role, not by node: clients that never met seem to know of each other."""
+    """The vector has one entry per role instead of one per node, so concurrent events of different clients appear
+    ordered.
+    """
 
     def send(self, to: Address, message: Message) -> None:
         name = self.address.rstrip("0123456789")
@@ -217,7 +231,7 @@ class OneComponentForAllClients(Clocked):
 
 @mutant("RPC-S8", replaces="clocks:received")
 def vector_of_ten(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
-    """Keeps the ten greatest components: in a larger cluster it forgets what it had known."""
+    """The vector keeps only its ten greatest entries, so it loses information in a larger cluster."""
     after = received(clock, stamp, node)
     greatest = sorted(after.vector, key=lambda each: (each[0] != node, -each[1]))[:10]
     return Stamp(after.lamport, tuple(sorted(greatest)))
@@ -225,13 +239,15 @@ def vector_of_ten(clock: Stamp, stamp: Stamp, node: str) -> Stamp:
 
 @mutant("RPC-S9", replaces="clocks:total_order")
 def order_by_initial(a: Stamp, node: str) -> tuple[int, str]:
-    """Breaks ties by the first letter of the address, which all clients share."""
+    """total_order breaks ties by the first letter of the address, which is the same for all clients."""
     return a.lamport, node[0]
 
 
 @mutant("RPC-L4")
 class DropsTheOvertaken(Clocked):
-    """Takes a message whose stamp tells nothing new for a copy: it may only have been overtaken."""
+    """The layer drops a message whose timestamp contains nothing new as a duplicate, although it may only have been
+    reordered.
+    """
 
     def on_stamped(self, stamped: Stamped, sender: Address) -> None:
         if not clocks.is_known(stamped.stamp, self.clock):

@@ -25,7 +25,7 @@ unseal = framing.unseal
     source="J. Stone, C. Partridge, SIGCOMM 2000; Google SRE, 'That couldn't happen to us... could it?'",
 )
 def sixteen_bit_sum(data: bytes) -> int:
-    """The checksum is TCP's sum of 16-bit words: words that change places leave it as it was."""
+    """The checksum is TCP's sum of 16-bit words, which does not change when two words are swapped."""
     data += bytes(len(data) % 2)
     total = sum(data[at] << 8 | data[at + 1] for at in range(0, len(data), 2))
     while total >> 16:
@@ -35,7 +35,7 @@ def sixteen_bit_sum(data: bytes) -> int:
 
 @mutant("RPC-S1", replaces="framing:crc32c", source="RFC 3720, appendix B.4")
 def zlibs_crc(data: bytes) -> int:
-    """zlib.crc32 is at hand and as strong, but it is another polynomial: no other CRC-32C can read the frames."""
+    """The checksum is zlib.crc32, which uses a different polynomial than CRC-32C."""
     return zlib.crc32(data)
 
 
@@ -45,7 +45,7 @@ def zlibs_crc(data: bytes) -> int:
     source="RFC 3720: the register must begin as all ones, and be complemented",
 )
 def crc_without_ones(data: bytes) -> int:
-    """The register starts at zero and is not inverted: leading zeros do not count, and zeros are a valid frame."""
+    """The CRC register starts at zero and is not inverted at the end, so a packet of zeros is a valid frame."""
     register = 0
     for byte in data:
         register = register >> 8 ^ framing.remainders()[(register ^ byte) & 0xFF]
@@ -54,9 +54,7 @@ def crc_without_ones(data: bytes) -> int:
 
 @mutant("OP-S3", replaces="framing:crc32c")
 def crc_of_the_body(data: bytes) -> int:
-    """The checksum covers the body, and not the id before it: a damaged id brings a good answer to the wrong
-    question.
-    """
+    """The checksum covers the body but not the ID, so a corrupted ID delivers a response to the wrong question."""
     return crc32c(data[BEHIND_IT.size :])
 
 
@@ -64,14 +62,14 @@ def crc_of_the_body(data: bytes) -> int:
     "OP-S3", replaces="framing:crc32c", source="Google SRE: IP's checksum covers only the header"
 )
 def crc_of_the_beginning(data: bytes) -> int:
-    """Only the first bytes are covered, for speed; the end of a long body is not."""
+    """The checksum covers only the first bytes of a frame, so corruption at the end of a long body goes undetected."""
     return crc32c(data[:20])
 
 
 @mutant("OP-S3", replaces="framing:unseal", source="RFC 768: UDP's optional checksum")
 def zero_means_unchecked(data: bytes) -> Frame | None:
-    """A checksum of zero means that the sender computed none, so it is not checked; a buffer that was never filled has
-    it, too.
+    """unseal skips the check if the checksum field is zero, so it accepts a corrupted frame whose checksum was
+    zeroed.
     """
     if len(data) >= HEADER_BYTES and data[:4] == bytes(4):
         length, number = BEHIND_IT.unpack_from(data, CHECKSUM.size)
@@ -82,7 +80,7 @@ def zero_means_unchecked(data: bytes) -> Frame | None:
 
 @mutant("OP-S3", replaces="framing:unseal")
 def ignores_what_follows(data: bytes) -> Frame | None:
-    """Takes as many bytes as the length says, and does not ask what the rest is."""
+    """unseal reads as many bytes as the length field specifies and ignores any extra bytes after them."""
     if len(data) < HEADER_BYTES:
         return None
     (length,) = Layout("<I").unpack_from(data, CHECKSUM.size)
@@ -91,7 +89,7 @@ def ignores_what_follows(data: bytes) -> Frame | None:
 
 @mutant("RPC-S1", replaces="framing:unseal")
 def length_not_checked(data: bytes) -> Frame | None:
-    """Takes all there is for the body, whatever the length field says."""
+    """unseal does not check the length field against the actual size of the body."""
     if len(data) < HEADER_BYTES or CHECKSUM.unpack_from(data)[0] != crc32c(data[CHECKSUM.size :]):
         return None
     return Frame(BEHIND_IT.unpack_from(data, CHECKSUM.size)[1], data[HEADER_BYTES:])
@@ -99,9 +97,7 @@ def length_not_checked(data: bytes) -> Frame | None:
 
 @mutant("OP-S3", replaces="framing:unseal")
 def half_compared(data: bytes) -> Frame | None:
-    """Compares 16 of the 32 bits (a field of the wrong width): one damaged frame in 65,536 gets through, and any damage
-    to the others.
-    """
+    """unseal compares only 16 of the checksum's 32 bits, so it accepts some corrupted frames."""
     if len(data) < HEADER_BYTES or int.from_bytes(data[:2], "little") != crc32c(data[4:]) & 0xFFFF:
         return None
     length, number = BEHIND_IT.unpack_from(data, CHECKSUM.size)
@@ -110,14 +106,16 @@ def half_compared(data: bytes) -> Frame | None:
 
 @mutant("OP-S3", replaces="framing:unseal", kind="liveness")
 def short_frame_raises(data: bytes) -> Frame | None:
-    """Unpacks the header before looking whether there is one: a packet of three bytes ends the process."""
+    """unseal unpacks the header without checking the packet's size, so a short packet crashes the node."""
     BEHIND_IT.unpack_from(data, CHECKSUM.size)
     return unseal(data)
 
 
 @mutant("OP-S3", replaces="framing:unseal", kind="liveness")
 def damage_raises(data: bytes) -> Frame | None:
-    """A damaged frame is an exception that nobody catches: one flipped bit, and the node is gone."""
+    """unseal raises an exception for a corrupted frame instead of returning None, so one flipped bit crashes the
+    node.
+    """
     frame = unseal(data)
     if frame is None:
         raise ValueError("bad checksum")
@@ -126,7 +124,7 @@ def damage_raises(data: bytes) -> Frame | None:
 
 @mutant("RPC-L1", replaces="framing:unseal")
 def long_bodies_lost(data: bytes) -> Frame | None:
-    """Refuses bodies of 20 bytes and more, whole as they are."""
+    """unseal rejects intact frames whose body has 20 bytes or more."""
     frame = unseal(data)
     return frame if frame is not None and len(frame.body) < 20 else None
 
@@ -136,7 +134,7 @@ def long_bodies_lost(data: bytes) -> Frame | None:
     source="Google SRE: 'if frames are modified as they pass through a device, the CRC is recomputed'",
 )
 class TrustingEcho(Echo):
-    """The server answers damaged questions, and seals the answer afresh: the damage now has a good checksum."""
+    """The echo server replies to corrupted queries, so the corrupted data comes back with a valid checksum."""
 
     def on_query(self, query: Query, sender: Address) -> None:
         frame = unseal(query.frame)
@@ -151,7 +149,7 @@ class TrustingEcho(Echo):
 
 @mutant("RPC-S2", source="HTTP/1.1 pipelining over a connection that loses responses")
 class FirstComeFirstServed(Asker):
-    """Takes answers in the order of the questions, as if nothing could be lost or overtaken."""
+    """The asker matches responses to questions by arrival order instead of by ID."""
 
     def on_response(self, response: Response) -> None:
         frame = framing.unseal(response.frame)
@@ -162,7 +160,7 @@ class FirstComeFirstServed(Asker):
 
 @mutant("RPC-S2")
 class LatestQuestion(Asker):
-    """Every answer is taken for that of the newest question."""
+    """The asker treats every response as the answer to its newest question."""
 
     def on_response(self, response: Response) -> None:
         frame = framing.unseal(response.frame)
@@ -172,7 +170,7 @@ class LatestQuestion(Asker):
 
 @mutant("RPC-S2", source="DNS resolvers with small transaction ids (RFC 5452, section 4.3)")
 class IdsUsedAgain(Asker):
-    """Uses the least free id: an answer that comes twice, or late, ends the next question that has it."""
+    """The asker reuses the smallest free ID, so a late or duplicate response is matched to a newer question."""
 
     def on_ask(self, ask: Ask, ticket: Ticket) -> None:
         free = next(n for n in range(1, 1 << 20) if n not in self.asked)
@@ -182,8 +180,8 @@ class IdsUsedAgain(Asker):
 
 @mutant("RPC-L1")
 class IdsWrapRound(Asker):
-    """Ids are counted modulo 256: of three hundred questions, some take the place of others, which nobody answers any
-    more.
+    """The asker's IDs wrap around at 256, so a new question can replace a pending one, which is then never
+    answered.
     """
 
     def on_ask(self, ask: Ask, ticket: Ticket) -> None:
@@ -193,9 +191,7 @@ class IdsWrapRound(Asker):
 
 @mutant("RPC-S2", source="predictable ids of 16 bits in DNS (RFC 5452)")
 class IdsOfFourBits(Asker):
-    """Ids are counted modulo 16, for a few questions at a time: a late copy of an answer finds another question under
-    its id.
-    """
+    """The asker's IDs wrap around at 16, so a late duplicate of a response is matched to a newer question."""
 
     def on_ask(self, ask: Ask, ticket: Ticket) -> None:
         super().on_ask(ask, ticket)
@@ -207,9 +203,7 @@ class IdsOfFourBits(Asker):
     source="TCP's sequence numbers wrap too, which is why it has timestamps (RFC 7323, section 5)",
 )
 class IdsComeRound(Asker):
-    """No two open questions share an id, but after 256 of them ids are used again: a late copy of an answer finds a
-    question that it does not belong to.
-    """
+    """The asker reuses IDs after 256 questions, so a late duplicate of a response is matched to a newer question."""
 
     def on_ask(self, ask: Ask, ticket: Ticket) -> None:
         ids = chain(range(self.last_id + 1, 256), range(1 << 16))
@@ -220,7 +214,9 @@ class IdsComeRound(Asker):
 
 @mutant("RPC-L1", source="ZeroMQ's REQ socket, whose send and receive must alternate")
 class OneAtATime(Asker):
-    """Asks the next question when the last one is answered: a lost packet is the end of all asking."""
+    """The asker sends a question only after the previous one is answered, so one lost packet blocks all later
+    questions.
+    """
 
     waiting: list[tuple[Ask, Ticket]]
 
@@ -242,7 +238,7 @@ class OneAtATime(Asker):
 
 @mutant("RPC-L1")
 class GivesUpOnDamage(Asker):
-    """A damaged response makes the asker forget all that it had asked."""
+    """The asker discards all pending questions when it receives a corrupted response."""
 
     def on_response(self, response: Response) -> None:
         if framing.unseal(response.frame) is None:
@@ -252,7 +248,7 @@ class GivesUpOnDamage(Asker):
 
 @mutant("RPC-S2")
 class FinishesTwice(Asker):
-    """Does not forget a question that has been answered: an answer that comes twice ends it twice."""
+    """The asker keeps a question after it is answered, so a duplicate response finishes the operation twice."""
 
     def on_response(self, response: Response) -> None:
         frame = framing.unseal(response.frame)
@@ -262,7 +258,9 @@ class FinishesTwice(Asker):
 
 @mutant("RPC-L1")
 class AnswersFromACache(Echo):
-    """Keeps sealed answers by question: the second to ask it gets the answer under the first one's id."""
+    """The echo server caches encoded responses by question text, so a repeated question is answered with the first
+    one's ID.
+    """
 
     cache: dict[bytes, Response]
 
@@ -279,7 +277,7 @@ class AnswersFromACache(Echo):
 
 @mutant("RPC-L1", kind="cost")
 class AnswersThreeTimes(Echo):
-    """Once it has seen damage, it sends every answer three times, so that one gets through."""
+    """After it has received a corrupted query, the echo server sends every response three times."""
 
     is_alarmed: bool
 
@@ -295,7 +293,7 @@ class AnswersThreeTimes(Echo):
 
 @mutant("RPC-L1", kind="cost")
 class AsksTwice(Asker):
-    """Sends a question twice if another one is still open: the network must be bad."""
+    """The asker sends a query twice if another question is still pending."""
 
     def on_ask(self, ask: Ask, ticket: Ticket) -> None:
         super().on_ask(ask, ticket)
@@ -306,7 +304,9 @@ class AsksTwice(Asker):
 
 @mutant("RPC-L1")
 class AnswersOnlyOnce(Echo):
-    """The server drops a question that it has answered before; if that answer was lost, so is this one."""
+    """The echo server drops a duplicate of a query that it has answered, even though the first response may have
+    been lost.
+    """
 
     seen: set[int]
 
@@ -323,7 +323,7 @@ class AnswersOnlyOnce(Echo):
 
 @mutant("OP-S3")
 class TextAsUtf8(Asker):
-    """Has a text encoding of its own: in UTF-8 a letter may be two bytes, and backwards they are none."""
+    """The asker uses UTF-8 instead of to_body and to_text, so reversing the bytes breaks multi-byte characters."""
 
     def on_ask(self, ask: Ask, ticket: Ticket) -> None:
         self.last_id += 1
@@ -339,9 +339,7 @@ class TextAsUtf8(Asker):
 
 @mutant("RPC-L1")
 class NothingIsNoQuestion(Echo):
-    """Asks whether there is a body where it should ask whether there is a frame: an empty question is never
-    answered.
-    """
+    """The code tests for an empty body instead of a missing frame, so an empty question is never answered."""
 
     def on_query(self, query: Query, sender: Address) -> None:
         frame = framing.unseal(query.frame)
@@ -351,13 +349,13 @@ class NothingIsNoQuestion(Echo):
 
 @mutant("RPC-S1", replaces="framing:unseal")
 def no_more_than_a_datagram(data: bytes) -> Frame | None:
-    """Takes a frame of 64 KiB or more for damaged, though its length has four bytes."""
+    """unseal rejects intact frames of 64 KiB or more, although the length field allows them."""
     return unseal(data) if len(data) < 1 << 16 else None
 
 
 @mutant("RPC-S1", replaces="framing:crc32c")
 def crc_of_a_datagram(data: bytes) -> int:
-    """Covers the first 64 KiB only. Its own two ends agree with each other, and damage further on does not show."""
+    """The checksum covers only the first 64 KiB of a frame, so corruption after that goes undetected."""
     return crc32c(data[: 1 << 16])
 
 
@@ -367,7 +365,7 @@ class Forget(Timer, frozen=True):
 
 @mutant("RPC-L1")
 class ForgetsOldQuestions(Asker):
-    """Takes a question for lost after two seconds: an answer that was only slow finds nobody."""
+    """The asker discards a pending question after two seconds, so it ignores a slow response."""
 
     def on_ask(self, ask: Ask, ticket: Ticket) -> None:
         super().on_ask(ask, ticket)

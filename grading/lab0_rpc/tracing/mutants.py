@@ -16,7 +16,7 @@ mutant = Mutants("C")
     source="B. Sigelman et al., 'Dapper', 2010, section 2.2; OpenTelemetry, context propagation",
 )
 class TimerLosesId(Tracing):
-    """What a timer sets off belongs to no request: retries vanish from the story."""
+    """Timer handlers run without a request ID, so retries are missing from the trace."""
 
     def on_carried(self, carried: Carried) -> None:
         self.set_by[carried.timer] = None
@@ -25,7 +25,7 @@ class TimerLosesId(Tracing):
 
 @mutant("RPC-S6")
 class TimerIsANewRequest(Tracing):
-    """A timer begins a request of its own, since there is no message to take one from."""
+    """Each timer starts a new request instead of continuing the request that set it."""
 
     def on_carried(self, carried: Carried) -> None:
         self.context = self.new_span(f"{self.address}/timer/{self.spans}")
@@ -35,7 +35,9 @@ class TimerIsANewRequest(Tracing):
 
 @mutant("RPC-S6", source="thread-local contexts in thread pools")
 class StickyContext(Tracing):
-    """The context is not restored for timers: what fires is booked to whoever was served last."""
+    """The layer does not restore the context when a timer fires, so the timer's work is attributed to the most
+    recent request.
+    """
 
     def on_carried(self, carried: Carried) -> None:
         if self.context is not None:
@@ -46,7 +48,7 @@ class StickyContext(Tracing):
 
 @mutant("RPC-S6")
 class FirstSetterWins(Tracing):
-    """A kind of timer belongs to the request that set it first."""
+    """The layer attributes all timers of a class to the first request that set one."""
 
     def set_timer(self, timer: Timer, after: int) -> None:
         context = self.context
@@ -63,7 +65,7 @@ class FirstSetterWins(Tracing):
 
 @mutant("RPC-S6")
 class AnswersUntraced(Tracing):
-    """Requests are traced and answers are not: the way back is missing."""
+    """The layer traces calls but not replies."""
 
     def on_traced(self, traced: Traced, sender: Address) -> None:
         super().on_traced(traced, sender)
@@ -78,7 +80,7 @@ class AnswersUntraced(Tracing):
 
 @mutant("OP-S1")
 class NewRequestPerHop(Tracing):
-    """Each node names requests for itself: no two logs speak of the same one."""
+    """Each node assigns its own request ID, so the logs of different nodes cannot be correlated."""
 
     def on_traced(self, traced: Traced, sender: Address) -> None:
         self.context = self.new_span(f"{self.address}:{self.spans}")
@@ -88,7 +90,7 @@ class NewRequestPerHop(Tracing):
 
 @mutant("OP-S1")
 class SpanNamesRepeat(Tracing):
-    """Span names are counted per node and do not say which node."""
+    """Span IDs do not include the node's address, so different nodes use the same IDs."""
 
     def new_span(self, request: str) -> Span:
         self.spans += 1
@@ -97,7 +99,7 @@ class SpanNamesRepeat(Tracing):
 
 @mutant("OP-S1")
 class SpansOfEveryLife(Tracing):
-    """Spans are numbered from 1 in every life of a node: after a crash their names are given a second time."""
+    """Span numbering starts at 1 after every restart, so a node reuses its span IDs."""
 
     def new_span(self, request: str) -> Span:
         self.spans += 1
@@ -106,9 +108,7 @@ class SpansOfEveryLife(Tracing):
 
 @mutant("OP-S1", source="access logs, which are written when the answer has been sent")
 class LogsAfterwards(Tracing):
-    """A span enters the log when its work is done: whatever it led to stands before it, and what failed in between is
-    not there at all.
-    """
+    """The layer logs a span after the handler has run, so the span appears after the work that it caused."""
 
     def on_traced(self, traced: Traced, sender: Address) -> None:
         self.context = self.new_span(traced.span.request)
@@ -118,7 +118,7 @@ class LogsAfterwards(Tracing):
 
 @mutant("OP-S2")
 class TimersUnspoken(Tracing):
-    """No line says that a timer is set, however closely the operator looks."""
+    """The layer never logs that a timer was set, even at level DEBUG."""
 
     def set_timer(self, timer: Timer, after: int) -> None:
         self.set_by[timer] = self.context
@@ -127,7 +127,7 @@ class TimersUnspoken(Tracing):
 
 @mutant("OP-S2")
 class LinesForNobody(Tracing):
-    """The operator looks closer, and sees that something was sent: not for which request."""
+    """The layer's DEBUG lines do not include the request ID."""
 
     def send(self, to: Address, message: Message) -> None:
         if self.context is None:
@@ -139,7 +139,7 @@ class LinesForNobody(Tracing):
 
 @mutant("RPC-L3", kind="cost")
 class KeepsWhoSet(Tracing):
-    """What is kept for a timer stays when the timer is cancelled: a leak, one line per request."""
+    """The layer keeps a timer's saved context after the timer is canceled, which leaks memory on every request."""
 
     def cancel_timer(self, timer: Timer) -> None:
         Node.cancel_timer(self, Carried(timer))
@@ -147,7 +147,7 @@ class KeepsWhoSet(Tracing):
 
 @mutant("OP-S1", source="X-Request-Id alone")
 class SpanIsTheRequest(Tracing):
-    """One id for everything: one can find the lines of a request, and not what led to what."""
+    """The layer uses the request ID as the span ID, so the logs do not show which step caused which."""
 
     def new_span(self, request: str) -> Span:
         return Span(request, request)
@@ -155,7 +155,7 @@ class SpanIsTheRequest(Tracing):
 
 @mutant("OP-S1")
 class OwnParent(Tracing):
-    """A span is its own parent: the story is a heap of loops."""
+    """The layer logs each span as its own parent."""
 
     def log_span(self, subsystem: str, text: str, parent: str) -> None:
         super().log_span(subsystem, text, self.context.span if self.context and parent else parent)
@@ -163,7 +163,9 @@ class OwnParent(Tracing):
 
 @mutant("OP-S1")
 class RootAsParent(Tracing):
-    """All spans hang from the request; which retry reached the server cannot be told."""
+    """The layer logs the request's root as the parent of every span, so the logs do not show which retry reached
+    the server.
+    """
 
     def log_span(self, subsystem: str, text: str, parent: str) -> None:
         if parent and self.context is not None:
@@ -173,7 +175,7 @@ class RootAsParent(Tracing):
 
 @mutant("OP-S1", source="Zipkin's shared spans, which OpenTelemetry gave up")
 class ReceiverKeepsSpan(Tracing):
-    """The receiver goes on in the sender's span, and two nodes work under one name."""
+    """The receiver continues in the sender's span instead of starting a new one."""
 
     def on_traced(self, traced: Traced, sender: Address) -> None:
         self.context = traced.span
@@ -183,7 +185,7 @@ class ReceiverKeepsSpan(Tracing):
 
 @mutant("RPC-S6")
 class EveryRequestIsOne(Tracing):
-    """All operations of a client are one request."""
+    """A client uses the same request ID for all its operations."""
 
     def begin_request(self, ticket: Ticket) -> None:
         super().begin_request(Ticket(1))
@@ -191,7 +193,7 @@ class EveryRequestIsOne(Tracing):
 
 @mutant("OP-S2", code="m2", source="T. Hoff, 'Log everything all the time', High Scalability")
 class GlobalLevel(Tracing):
-    """There is one level for the whole process: to see one subsystem is to drown in all."""
+    """SetLevel changes the log level of every subsystem instead of only one."""
 
     def on_set_level(self, message: SetLevel, sender: Address) -> None:
         for subsystem in ("op", "net", "timer"):
@@ -202,7 +204,7 @@ class GlobalLevel(Tracing):
 
 @mutant("OP-S2", kind="liveness")
 class LevelAfterRestart(Tracing):
-    """The level is stored, to be used after the next restart: by which time what one wanted to see is over."""
+    """A new log level takes effect only after the node restarts."""
 
     levels: dict[str, int]
 
@@ -218,7 +220,7 @@ class LevelAfterRestart(Tracing):
 
 @mutant("OP-S2", kind="cost")
 class LevelOnlyGoesDown(Tracing):
-    """A subsystem can be made to say more, and never less again."""
+    """SetLevel can make a subsystem log more, but never less."""
 
     def on_set_level(self, message: SetLevel, sender: Address) -> None:
         if message.level <= self.log.level(message.subsystem):
@@ -235,7 +237,7 @@ class Later(Timer, frozen=True):
 
 @mutant("OP-S2", kind="liveness")
 class LevelTakesItsTime(Tracing):
-    """The level changes a little later, though the node says that it has."""
+    """The node acknowledges SetLevel immediately, but changes the level only later."""
 
     def on_set_level(self, message: SetLevel, sender: Address) -> None:
         self.context = None
@@ -248,7 +250,7 @@ class LevelTakesItsTime(Tracing):
 
 @mutant("RPC-L3")
 class OneTimerPerKind(Tracing):
-    """Timers are known by their class: the retry of one request cancels that of another."""
+    """The layer identifies timers by their class, so one request's retry timer replaces another's."""
 
     latest: dict[str, Timer]
 
@@ -266,7 +268,7 @@ class OneTimerPerKind(Tracing):
 
 @mutant("RPC-L3")
 class DropsRepeatedRequests(Tracing):
-    """A request that has been seen is not passed on: retries never arrive."""
+    """The layer drops messages with a request ID that it has seen before, so retries never arrive."""
 
     seen: set[str]
 
@@ -284,7 +286,7 @@ class DropsRepeatedRequests(Tracing):
 
 @mutant("RPC-S6", kind="cost")
 class SendsPlainToo(Tracing):
-    """Sends each message traced and plain: twice the traffic, and half of it belongs to nobody."""
+    """The layer sends each message twice, once with a span and once without."""
 
     def send(self, to: Address, message: Message) -> None:
         super().send(to, message)
@@ -294,7 +296,7 @@ class SendsPlainToo(Tracing):
 
 @mutant("OP-S2", kind="liveness")
 class NoWordOfIt(Tracing):
-    """The level changes, and the operator never learns."""
+    """The node changes the log level, but never replies with LevelSet."""
 
     def on_set_level(self, message: SetLevel, sender: Address) -> None:
         self.log.set_level(message.subsystem, Level(message.level))
@@ -302,7 +304,7 @@ class NoWordOfIt(Tracing):
 
 @mutant("OP-S2")
 class WordOnBehalfOfTheLast(Tracing):
-    """The answer to the operator goes out in the context that the last request left behind."""
+    """The node sends LevelSet in the context of the most recent request, although it belongs to no request."""
 
     def on_set_level(self, message: SetLevel, sender: Address) -> None:
         self.log.set_level(message.subsystem, Level(message.level))
@@ -311,7 +313,7 @@ class WordOnBehalfOfTheLast(Tracing):
 
 @mutant("OP-S2", kind="cost")
 class CannotBeSilenced(Tracing):
-    """Logs every span at ERROR: whoever wants silence has to stop the process."""
+    """The layer logs every span at level ERROR, so raising the log level does not silence it."""
 
     def log_span(self, subsystem: str, text: str, parent: str) -> None:
         if (span := self.context) is not None:
@@ -320,7 +322,7 @@ class CannotBeSilenced(Tracing):
 
 @mutant("OP-S2", kind="cost")
 class DebugIsSilent(Tracing):
-    """DEBUG is accepted, and nothing more is logged."""
+    """The layer logs nothing extra at level DEBUG."""
 
     def send(self, to: Address, message: Message) -> None:
         level = self.log.level("net")
@@ -331,7 +333,7 @@ class DebugIsSilent(Tracing):
 
 @mutant("OP-S1")
 class CancelledTimerFires(Tracing):
-    """The layer sets a timer of its own for each of the program's, and cancels the program's: it fires all the same."""
+    """cancel_timer cancels the program's timer instead of the layer's wrapper, so the timer still fires."""
 
     def cancel_timer(self, timer: Timer) -> None:
         if type(timer).__name__ == "Retry":
@@ -342,7 +344,7 @@ class CancelledTimerFires(Tracing):
 
 @mutant("OP-S1")
 class SpanNumbersWrapRound(Tracing):
-    """Spans are counted in one byte: a busy node uses its names again."""
+    """The span counter wraps around after one byte, so a busy node reuses its span IDs."""
 
     def new_span(self, request: str) -> Span:
         self.spans %= 256
@@ -351,7 +353,7 @@ class SpanNumbersWrapRound(Tracing):
 
 @mutant("RPC-L3", kind="cost")
 class FiredTimersStay(Tracing):
-    """Notes the span of each timer that fires, for ever: it grows only where requests go unanswered."""
+    """The layer keeps state for every timer that has fired, which leaks memory when requests time out."""
 
     fired: dict[Timer, Span | None]
 
@@ -366,7 +368,7 @@ class FiredTimersStay(Tracing):
 
 @mutant("RPC-S6")
 class MovedTimerKeepsItsSpan(Tracing):
-    """A timer that is set again before it fires stays with the request that set it first."""
+    """A timer that is set again before it fires keeps the context of the request that set it first."""
 
     def set_timer(self, timer: Timer, after: int) -> None:
         first = self.set_by.get(timer, self.context)
@@ -376,7 +378,7 @@ class MovedTimerKeepsItsSpan(Tracing):
 
 @mutant("RPC-S6")
 class IdleTimersInherit(Tracing):
-    """A timer that no request has set runs in the context that the last handler left behind."""
+    """A timer that was set outside any request runs in the context left by the previous handler."""
 
     def on_carried(self, carried: Carried) -> None:
         self.set_by[carried.timer] = self.set_by[carried.timer] or self.context
@@ -385,7 +387,7 @@ class IdleTimersInherit(Tracing):
 
 @mutant("RPC-S6")
 class IdleTimersAreLost(Tracing):
-    """A timer that no request has set has no span to run in, and its handler is not called."""
+    """The layer never calls the handler of a timer that was set outside any request."""
 
     def on_carried(self, carried: Carried) -> None:
         if self.set_by[carried.timer] is not None:

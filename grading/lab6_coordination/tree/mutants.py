@@ -13,7 +13,7 @@ mutant = Mutants("A1")
 
 @mutant("ZK-S9")
 class LeavesOrphans(Tree):
-    """Deletes a node that has children."""
+    """The tree allows deleting a znode that has children."""
 
     def _delete(self, delete, zxid):
         if delete.path != p.ROOT and not self._refusal(delete.path, delete.version):
@@ -23,7 +23,9 @@ class LeavesOrphans(Tree):
 
 @mutant("ZK-S9")
 class StillOwnsTheDeleted(Tree):
-    """Keeps a deleted node among its session's: at the session's end, another client's node of that path goes."""
+    """The tree still lists a deleted ephemeral znode under its session. When the session ends, another client's
+    znode at that path is deleted.
+    """
 
     def _disown(self, session, path):
         pass
@@ -31,7 +33,7 @@ class StillOwnsTheDeleted(Tree):
 
 @mutant("ZK-S9")
 class ChildrenByPrefix(Tree):
-    """Takes every path that begins with a node's path for its child: grandchildren, and /ab under /a."""
+    """The tree finds children by path prefix, so it lists grandchildren, and lists /ab as a child of /a."""
 
     def read(self, operation):
         result, path = super().read(operation), operation.path
@@ -43,7 +45,7 @@ class ChildrenByPrefix(Tree):
 
 @mutant("ZK-S10")
 class VersionZeroIsAny(Tree):
-    """Asks ``if version > 0``: the first compare-and-set of every node succeeds twice."""
+    """The tree checks the version only ``if version > 0``, so a compare-and-set with version 0 always succeeds."""
 
     def _refusal(self, path, version):
         return super()._refusal(path, version or p.ANY)
@@ -51,7 +53,7 @@ class VersionZeroIsAny(Tree):
 
 @mutant("ZK-S10")
 class DeletesAnyVersion(Tree):
-    """Compares versions in SetData, and not in Delete."""
+    """The tree checks the version in SetData but not in Delete."""
 
     def _delete(self, delete, zxid):
         return super()._delete(p.Delete(delete.path), zxid)
@@ -59,7 +61,9 @@ class DeletesAnyVersion(Tree):
 
 @mutant("ZK-S10")
 class SameDataIsNoChange(Tree):
-    """Does not count a write of the data that is there: two clients win the same compare-and-set."""
+    """The tree does not increment the version if the data is unchanged, so two clients can win the same
+    compare-and-set.
+    """
 
     def _set_data(self, change, zxid):
         if (
@@ -72,7 +76,7 @@ class SameDataIsNoChange(Tree):
 
 @mutant("ZK-S6")
 class NumbersByCount(Tree):
-    """Numbers a node by how many children there are now: after a deletion a number comes again."""
+    """The tree uses the current number of children as the sequence number, so numbers repeat after a delete."""
 
     def _number(self, parent):
         return f"{len(parent.children):010}"
@@ -80,7 +84,7 @@ class NumbersByCount(Tree):
 
 @mutant("ZK-S6")
 class NumbersByCversion(Tree):
-    """Counts deletions, too: the numbers rise, and are not those of the other servers' trees."""
+    """The tree's sequence number also counts deletes, so it skips numbers."""
 
     def _number(self, parent):
         return f"{parent.cversion:010}"
@@ -88,7 +92,7 @@ class NumbersByCversion(Tree):
 
 @mutant("ZK-S10")
 class CountsEntriesNotChanges(Tree):
-    """Counts one change of children for each zxid: the end of a session with two nodes is one."""
+    """The tree increments cversion once per zxid, so a log entry that deletes two children counts as one change."""
 
     def _count_change(self, parent, zxid):
         if parent.pzxid != zxid or not parent.cversion:

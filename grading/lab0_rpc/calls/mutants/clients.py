@@ -17,7 +17,7 @@ mutant = Mutants("B")
     source="Stripe's and AWS's advice on idempotency keys: the key is of the operation, not of the request",
 )
 class FreshIdPerAttempt(Client):
-    """Each attempt gets an id of its own, so the server cannot see that it is the same wish."""
+    """The client uses a new ID for each attempt, so the server cannot recognize a retry as a duplicate."""
 
     def attempt(self, asked: Asked) -> None:
         if asked.attempts:
@@ -32,7 +32,7 @@ class FreshIdPerAttempt(Client):
 
 @mutant("RPC-S4", source="Jepsen: an operation that timed out is indeterminate (:info)")
 class UnknownIsFailed(Client):
-    """A time-out is reported as a failure; whoever asked will ask again, and pay twice."""
+    """The client reports a timeout as Fail, although the operation may have taken effect."""
 
     def settle(self, asked: Asked, outcome: Ok | Fail | Info) -> None:
         super().settle(asked, Fail("timed out") if isinstance(outcome, Info) else outcome)
@@ -40,7 +40,7 @@ class UnknownIsFailed(Client):
 
 @mutant("RPC-S4")
 class UnknownIsDone(Client):
-    """A time-out is reported as done: it was sent, after all."""
+    """The client reports a timeout as Ok, although the operation may not have taken effect."""
 
     def settle(self, asked: Asked, outcome: Ok | Fail | Info) -> None:
         super().settle(asked, Ok(0) if isinstance(outcome, Info) else outcome)
@@ -48,7 +48,7 @@ class UnknownIsDone(Client):
 
 @mutant("RPC-S4")
 class RefusedIsUnknown(Client):
-    """Everything that is not a success is Info: never wrong, and of no use."""
+    """The client reports a refusal as Info instead of Fail."""
 
     def settle(self, asked: Asked, outcome: Ok | Fail | Info) -> None:
         super().settle(asked, Info("no") if isinstance(outcome, Fail) else outcome)
@@ -56,7 +56,7 @@ class RefusedIsUnknown(Client):
 
 @mutant("RPC-S4")
 class RefusedIsDone(Client):
-    """An answer came, so it is Ok; what the answer says is not read."""
+    """The client reports Ok for every reply, including refusals."""
 
     def settle(self, asked: Asked, outcome: Ok | Fail | Info) -> None:
         super().settle(asked, Ok(0) if isinstance(outcome, Fail) else outcome)
@@ -67,7 +67,7 @@ class RefusedIsDone(Client):
     source="Kafka KIP-98: a producer id must not be used again after a restart without a new epoch",
 )
 class IdUsedAfterRestart(Client):
-    """A restarted client counts from 1 again under the same name: the server takes its new calls for old ones."""
+    """A restarted client reuses its old request IDs, so the server treats its new calls as duplicates."""
 
     def on_start(self) -> None:
         super().on_start()
@@ -76,7 +76,7 @@ class IdUsedAfterRestart(Client):
 
 @mutant("RPC-S3")
 class LifeNotSynced(Client):
-    """The life's number is written and not synced; a crash takes it back, and the next life has it again."""
+    """The client does not sync its incarnation number, so it can reuse that number after a crash."""
 
     def on_start(self) -> None:
         self.last_number = 0
@@ -87,7 +87,9 @@ class LifeNotSynced(Client):
 
 @mutant("RPC-S3", source="T. Pillai et al., 'All file systems are not created equal', OSDI 2014")
 class LifeWithoutAName(Client):
-    """The file of lives is synced and its name is not: after a power failure it never existed."""
+    """The client syncs the file with its incarnation number but not the directory, so a power failure loses the
+    file.
+    """
 
     def on_start(self) -> None:
         self.last_number = 0
@@ -99,7 +101,9 @@ class LifeWithoutAName(Client):
 
 @mutant("RPC-L2")
 class SettledTooFar(Client):
-    """Says that all but the newest call is settled: the server drops what is still asked for."""
+    """The client marks all calls but the newest as settled, so the server drops retries of calls that are still
+    pending.
+    """
 
     def settled(self) -> int:
         return self.last_number
@@ -107,7 +111,9 @@ class SettledTooFar(Client):
 
 @mutant("RPC-L2")
 class UnknownNeverSettles(Client):
-    """What ended as unknown is never settled: the window fills up with it, and the rest is turned away."""
+    """The client never settles operations that ended with Info, so they fill its window and new operations are
+    rejected.
+    """
 
     lowest_unknown: int
 
@@ -126,7 +132,7 @@ class UnknownNeverSettles(Client):
 
 @mutant("RPC-L2", kind="cost")
 class WindowOfOne(Client):
-    """Turns everything away while anything is under way."""
+    """The client rejects every new operation while another one is pending."""
 
     def on_add(self, add: Add, ticket: Ticket) -> None:
         if self.asked:
@@ -137,8 +143,8 @@ class WindowOfOne(Client):
 
 @mutant("RPC-C1", source="TCP's window is one of numbers, not a count of what is unacknowledged")
 class WindowByCount(Client):
-    """Counts what is under way. While one call is stuck, any number of later ones are used and answered, and the server
-    must remember them all.
+    """The client limits the count of pending calls instead of the range of their numbers. While one call is stuck,
+    the server must keep the replies to all later ones.
     """
 
     def on_add(self, add: Add, ticket: Ticket) -> None:
@@ -154,9 +160,7 @@ class WindowByCount(Client):
 
 @mutant("RPC-C1")
 class OneOverTheWindow(Client):
-    """Uses number n while n - window is still asked for: a server with room for a window has forgotten one of the
-    two.
-    """
+    """The client uses number n while call n - window is still pending, which exceeds its window by one."""
 
     def on_add(self, add: Add, ticket: Ticket) -> None:
         config = self.config
@@ -167,8 +171,8 @@ class OneOverTheWindow(Client):
 
 @mutant("RPC-L2", source="D. Mills, RFC 5905: clocks are stepped when they are far off")
 class LifeByTheClock(Client):
-    """A life's number is the time at which it began: when the clock has been set back, the server takes the new life
-    for an earlier one.
+    """The client uses the wall clock as its incarnation number. If the clock is set back, the server treats the new
+    incarnation as an old one.
     """
 
     def on_start(self) -> None:
@@ -179,7 +183,9 @@ class LifeByTheClock(Client):
 
 @mutant("RPC-L2")
 class RandomLife(Client):
-    """Each life draws its number: another, but not a greater one, so that the server takes it for an earlier life."""
+    """The client picks a random incarnation number. If it is smaller than the last one, the server treats the new
+    incarnation as an old one.
+    """
 
     def on_start(self) -> None:
         super().on_start()
@@ -188,7 +194,7 @@ class RandomLife(Client):
 
 @mutant("RPC-C2")
 class HardlyAnyJitter(Client):
-    """Two per cent of jitter: it was asked for, and it does not help."""
+    """The client's waits have only 2% jitter, so clients that failed together still retry together."""
 
     def wait_after(self, attempts: int) -> int:
         wait = min(self.config.first_wait << attempts - 1, self.config.longest_wait)
@@ -197,7 +203,7 @@ class HardlyAnyJitter(Client):
 
 @mutant("RPC-C2", source="AWS Builders' Library, 'Timeouts, retries and backoff with jitter'")
 class NoBackoff(Client):
-    """Tries again at the same short intervals, for as long as it takes: a server in trouble stays there."""
+    """The client retries at a short fixed interval, which keeps an overloaded server overloaded."""
 
     def wait_after(self, attempts: int) -> int:
         return super().wait_after(1)
@@ -205,9 +211,7 @@ class NoBackoff(Client):
 
 @mutant("RPC-C2")
 class SteadyWait(Client):
-    """The wait is drawn, but does not grow: a server that is slow because it has too much to do is asked as often as
-    before.
-    """
+    """The client's waits have jitter but no backoff, so the load on an overloaded server never drops."""
 
     def wait_after(self, attempts: int) -> int:
         return 100 * MS + int(self.random.random() * 100 * MS)
@@ -215,7 +219,7 @@ class SteadyWait(Client):
 
 @mutant("RPC-C2", code="m8", source="M. Brooker, 'Exponential backoff and jitter', 2015")
 class NoJitter(Client):
-    """Waits grow, but are the same for everybody: clients that failed together come back together."""
+    """The client's waits have backoff but no jitter, so clients that failed together retry together."""
 
     def wait_after(self, attempts: int) -> int:
         return int(min(self.config.first_wait << attempts - 1, self.config.longest_wait))
@@ -223,7 +227,7 @@ class NoJitter(Client):
 
 @mutant("RPC-L2")
 class EndlessBackoff(Client):
-    """Waits grow without limit: the network heals, and the client sleeps on until its deadline."""
+    """The client's waits grow without limit, so it may not retry before its deadline even after the network heals."""
 
     def wait_after(self, attempts: int) -> int:
         return super().wait_after(attempts) << 3 * attempts
@@ -231,7 +235,7 @@ class EndlessBackoff(Client):
 
 @mutant("RPC-L2")
 class NoRetry(Client):
-    """Sends once, and waits for an answer until time is up."""
+    """The client sends each call once and never retries."""
 
     def on_retry(self, retry: Retry) -> None:
         """Somebody else will see to it."""
@@ -239,7 +243,7 @@ class NoRetry(Client):
 
 @mutant("RPC-C2")
 class RetriesForEver(Client):
-    """Reports Info, and goes on trying: what nobody waits for any more happens in the end."""
+    """The client keeps retrying an operation after it has reported Info for it."""
 
     given_up: dict[int, Asked]
 
@@ -259,7 +263,9 @@ class RetriesForEver(Client):
 
 @mutant("RPC-C2", source="go-back-N against selective repeat")
 class AllAgain(Client):
-    """When one call is due, all that is under way is sent again: the square of what is needed."""
+    """The client resends all pending calls whenever any retry timer fires, so the number of attempts grows
+    quadratically.
+    """
 
     def on_retry(self, retry: Retry) -> None:
         super().on_retry(retry)
@@ -272,7 +278,7 @@ class AllAgain(Client):
 
 @mutant("RPC-L2", source="gRPC: a deadline is of the call, a time-out of the attempt")
 class DeadlineMoves(Client):
-    """Each attempt starts the deadline anew: while the network is down the operation never ends."""
+    """The client resets the deadline on each attempt, so an operation never ends while the network is down."""
 
     def attempt(self, asked: Asked) -> None:
         super().attempt(asked)
@@ -281,7 +287,7 @@ class DeadlineMoves(Client):
 
 @mutant("RPC-L2")
 class GivesUpEarly(Client):
-    """Three attempts, then no more, however much time is left."""
+    """The client gives up after three attempts, even if the deadline is still far away."""
 
     def on_retry(self, retry: Retry) -> None:
         asked = self.asked[retry.number]
@@ -293,7 +299,7 @@ class GivesUpEarly(Client):
 
 @mutant("RPC-S4")
 class NumberWithoutLife(Client):
-    """An answer to an earlier life's call of the same number is taken for an answer to this one's."""
+    """The client matches replies by call number only, so it accepts a reply to a call from an earlier incarnation."""
 
     def on_answer(self, answer: Answer) -> None:
         ours = RequestId(self.address, self.incarnation, answer.id.number)
@@ -302,7 +308,7 @@ class NumberWithoutLife(Client):
 
 @mutant("RPC-L2")
 class JitterOnTop(Client):
-    """Jitter is added to a wait, not taken off it: waits are longer than the config allows."""
+    """The client adds jitter to a wait instead of subtracting it, so it waits longer than the config allows."""
 
     def wait_after(self, attempts: int) -> int:
         wait = self.config.first_wait << attempts - 1
@@ -311,7 +317,7 @@ class JitterOnTop(Client):
 
 @mutant("RPC-L2")
 class NoLongestWait(Client):
-    """Waits go on doubling beyond the longest one."""
+    """The client keeps doubling its wait beyond longest_wait."""
 
     def wait_after(self, attempts: int) -> int:
         return int((self.config.first_wait << attempts - 1) * (1 + self.random.random()) / 2)
@@ -319,7 +325,7 @@ class NoLongestWait(Client):
 
 @mutant("RPC-L2")
 class AlwaysTwoSeconds(Client):
-    """The deadline is the usual one, whatever the config says."""
+    """The client always uses the default deadline instead of the one in its config."""
 
     def on_add(self, add: Add, ticket: Ticket) -> None:
         self.config = structs.replace(self.config, deadline=2 * SECOND)
@@ -328,7 +334,7 @@ class AlwaysTwoSeconds(Client):
 
 @mutant("RPC-L2")
 class AlwaysTheUsualWaits(Client):
-    """Waits are those of the usual config, whatever its own says."""
+    """The client always uses the default waits instead of the ones in its config."""
 
     def wait_after(self, attempts: int) -> int:
         self.config = structs.replace(self.config, first_wait=50 * MS, longest_wait=800 * MS)

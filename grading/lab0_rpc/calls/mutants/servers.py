@@ -17,7 +17,7 @@ ANSWER = msgspec.json.Decoder(Answer)
 
 @mutant("RPC-S3")
 class NoTable(Server):
-    """No table: each attempt is applied. At least once."""
+    """The server does not detect duplicates, so it applies every retry again."""
 
     def on_call(self, call: Call, sender: Address) -> None:
         session = self.session_of(call)
@@ -28,7 +28,9 @@ class NoTable(Server):
 
 @mutant("RPC-S3", source="payment systems that drop 'the same amount within a minute'")
 class DedupByValue(Server):
-    """Two equal wishes of one client in a row are taken for one that came twice."""
+    """The server detects duplicates by content instead of by ID, so it applies only one of two identical
+    consecutive operations.
+    """
 
     latest: dict[str, Answer]
     wishes: dict[str, tuple[str, int]]
@@ -53,7 +55,7 @@ class DedupByValue(Server):
 
 @mutant("RPC-S3", source="D. Ongaro, 'Consensus: bridging theory and practice', section 6.3")
 class TableInMemory(Server):
-    """The table is not recovered: after a crash every retry is new."""
+    """The server does not recover its saved replies after a crash, so it applies retries again."""
 
     def on_start(self) -> None:
         super().on_start()
@@ -69,7 +71,9 @@ class Note(Struct, frozen=True):
 
 @mutant("RPC-S3", source="P. Helland, 'Life beyond distributed transactions', 2007")
 class TableAfterEffect(Server):
-    """Effect and table are two records in two files; a crash between them forgets that the effect had happened."""
+    """The server writes the effect and the record of the call to two files. After a crash between the writes, it
+    applies the retry again.
+    """
 
     noted: set[RequestId]
 
@@ -93,7 +97,7 @@ class TableAfterEffect(Server):
 
 @mutant("RPC-S3")
 class AnswerBeforeSync(Server):
-    """Answers first, and makes the effect durable then: a crash between the two loses what was promised."""
+    """The server replies before it syncs, so a crash can lose an operation that it has acknowledged."""
 
     def on_call(self, call: Call, sender: Address) -> None:
         session = self.session_of(call)
@@ -111,7 +115,7 @@ class AnswerBeforeSync(Server):
 
 @mutant("RPC-S3", source="T. Pillai et al., 'All file systems are not created equal', OSDI 2014")
 class NameNotSynced(Server):
-    """Syncs the file and not the folder: after a power failure there is no file of that name."""
+    """The server syncs its file but not the directory, so a power failure loses the file."""
 
     def on_call(self, call: Call, sender: Address) -> None:
         session = self.session_of(call)
@@ -127,8 +131,8 @@ class NameNotSynced(Server):
 
 @mutant("RPC-S4")
 class RefusalForgotten(Server):
-    """Only effects are remembered. A refused call that comes again later may be granted, long after the client was told
-    no.
+    """The server does not remember refusals, so a duplicate of a refused call can succeed after the client has
+    reported Fail.
     """
 
     def on_call(self, call: Call, sender: Address) -> None:
@@ -142,7 +146,7 @@ class RefusalForgotten(Server):
 
 @mutant("RPC-S4")
 class RefusalNotSynced(Server):
-    """A refusal changes nothing, so it is not synced; a crash forgets it, and a copy of the call is granted."""
+    """The server does not sync refusals, so after a crash a duplicate of a refused call can succeed."""
 
     def on_call(self, call: Call, sender: Address) -> None:
         session = self.session_of(call)
@@ -159,7 +163,9 @@ class RefusalNotSynced(Server):
 
 @mutant("RPC-L2")
 class BoundFromAnyLife(Server):
-    """What an earlier life had settled is taken for what this one has: its first calls are dropped."""
+    """The server applies the settled bound of a client's earlier incarnation to the current one, and drops its
+    first calls.
+    """
 
     def session_of(self, call: Call) -> Session | None:
         session = super().session_of(call)
@@ -170,7 +176,7 @@ class BoundFromAnyLife(Server):
 
 @mutant("RPC-C1")
 class UnboundedTable(Server):
-    """Remembers every answer for ever."""
+    """The server never discards saved replies."""
 
     def session_of(self, call: Call) -> Session | None:
         session = self.sessions.setdefault(call.id.client, Session())
@@ -181,7 +187,7 @@ class UnboundedTable(Server):
 
 @mutant("RPC-C1")
 class UnboundedBytes(Server):
-    """Remembers every answer for ever, all in one field of bytes, which looks like one thing."""
+    """The server never discards saved replies, and stores them all in a single bytes value."""
 
     answered: bytes
 
@@ -208,7 +214,9 @@ class UnboundedBytes(Server):
 
 @mutant("RPC-S3", source="Kafka's brokers remember the last five batches of each producer")
 class EvictsTheOldest(Server):
-    """A full table forgets its oldest answer, settled or not; when that call comes again it is new."""
+    """When its table is full, the server discards the oldest reply even if it is not settled, so a retry of that
+    call is applied again.
+    """
 
     def session_of(self, call: Call) -> Session | None:
         session = self.sessions.setdefault(call.id.client, Session())
@@ -221,7 +229,9 @@ class EvictsTheOldest(Server):
 
 @mutant("RPC-S3")
 class ForgetsTheBound(Server):
-    """Forgets settled answers and that they were settled: a straggler from the network is applied again."""
+    """The server discards settled replies without keeping the settled bound, so a delayed duplicate is applied
+    again.
+    """
 
     def session_of(self, call: Call) -> Session | None:
         session = super().session_of(call)
@@ -233,9 +243,7 @@ class ForgetsTheBound(Server):
 
 @mutant("RPC-S3")
 class BoundNotRecovered(Server):
-    """A crash forgets what was settled, though not what was answered: a straggler that comes before the client's next
-    call is applied again.
-    """
+    """The server does not recover the settled bound after a crash, so a delayed duplicate is applied again."""
 
     def on_start(self) -> None:
         super().on_start()
@@ -245,8 +253,8 @@ class BoundNotRecovered(Server):
 
 @mutant("RPC-S3")
 class OldLivesLiveOn(Server):
-    """Any change of incarnation starts a session anew, a change back as well: stragglers of an earlier life wipe the
-    table.
+    """The server resets a client's session whenever the incarnation number differs, so a delayed call from an
+    earlier incarnation erases the saved replies.
     """
 
     def session_of(self, call: Call) -> Session | None:
@@ -259,8 +267,8 @@ class OldLivesLiveOn(Server):
 
 @mutant("RPC-S3", source="Kafka's OutOfOrderSequence is there for this")
 class LastNumberOnly(Server):
-    """Everything below the highest number is taken for a repetition: calls that overtook each other are lost, and
-    answered Ok.
+    """The server treats every call below the highest number as a duplicate, so a reordered call gets Ok without
+    being applied.
     """
 
     def on_call(self, call: Call, sender: Address) -> None:
@@ -276,7 +284,7 @@ class LastNumberOnly(Server):
 
 @mutant("RPC-S3", source="idempotency keys with a time to live (Stripe keeps them for 24 hours)")
 class ForgetsAfterAWhile(Server):
-    """Answers expire after half a second, while calls may come again for as long as any queue holds them."""
+    """The server discards saved replies after half a second, so a later duplicate is applied again."""
 
     written: dict[RequestId, int]
 
@@ -298,7 +306,7 @@ class ForgetsAfterAWhile(Server):
 
 @mutant("RPC-S3", source="MySQL's innodb_flush_log_at_trx_commit=2")
 class SyncsNowAndThen(Server):
-    """Syncs every second record, and answers every one."""
+    """The server syncs only every second record, but replies to every call."""
 
     calls: int
 
@@ -322,7 +330,7 @@ class SyncsNowAndThen(Server):
 
 @mutant("RPC-L2")
 class SilentOnRepeats(Server):
-    """A repeated call is dropped, not answered: if the answer was lost, the client never learns."""
+    """The server drops duplicate calls without replying, so a client whose reply was lost never gets one."""
 
     def on_call(self, call: Call, sender: Address) -> None:
         session = self.session_of(call)
@@ -332,7 +340,7 @@ class SilentOnRepeats(Server):
 
 @mutant("RPC-S5")
 class CurrentBalanceOnRepeats(Server):
-    """Remembers that a call was applied and not what was answered: a repetition is told today's balance."""
+    """The server replies to a duplicate call with the current balance instead of the original reply."""
 
     def on_call(self, call: Call, sender: Address) -> None:
         session = self.session_of(call)
@@ -344,7 +352,9 @@ class CurrentBalanceOnRepeats(Server):
 
 @mutant("RPC-L2")
 class BoundOfAnEarlierLife(Server):
-    """A client's new life inherits the bound of its earlier one: its first calls are dropped as settled."""
+    """A client's new incarnation inherits the settled bound of the previous one, so the server drops its first
+    calls.
+    """
 
     def session_of(self, call: Call) -> Session | None:
         session = self.sessions.setdefault(call.id.client, Session())
@@ -354,7 +364,7 @@ class BoundOfAnEarlierLife(Server):
 
 @mutant("RPC-L2")
 class OneSessionForAll(Server):
-    """The table is keyed by number alone: one client's call is answered with what another's came to."""
+    """The server keys saved replies by call number only, so one client can get the reply to another client's call."""
 
     def session_of(self, call: Call) -> Session | None:
         session = super().session_of(call)
@@ -367,9 +377,7 @@ class OneSessionForAll(Server):
 
 @mutant("RPC-S4")
 class BelowZero(Server):
-    """Does whatever it is told, and accounts fall below zero: each effect happens once, and some should not have
-    happened.
-    """
+    """The server never refuses a withdrawal, so balances can become negative."""
 
     def decide(self, call: Call) -> Answer:
         return Answer(call.id, self.balances.get(call.account, 0) + call.amount)
@@ -377,7 +385,7 @@ class BelowZero(Server):
 
 @mutant("RPC-S4")
 class KeepsTheLastCoin(Server):
-    """Refuses what would leave nothing, as if zero were below zero."""
+    """The server refuses a withdrawal that would leave a balance of exactly zero."""
 
     def decide(self, call: Call) -> Answer:
         before = self.balances.get(call.account, 0)
@@ -388,7 +396,7 @@ class KeepsTheLastCoin(Server):
 
 @mutant("RPC-S4")
 class EmptyAccountTakesDepositsOnly(Server):
-    """Refuses all but a deposit to an empty account: an amount of zero too, which takes nothing away."""
+    """The server refuses an amount of zero on an empty account, although the balance would not become negative."""
 
     def decide(self, call: Call) -> Answer:
         if call.amount <= 0 and not self.balances.get(call.account):

@@ -16,7 +16,7 @@ class Silent(Timer, frozen=True):
 
 @mutant("RPC-S3")
 class SessionsExpire(Server):
-    """Forgets a client that was silent for five seconds: a copy that took longer is a new call."""
+    """The server discards a client's session after five idle seconds, so a later duplicate is applied again."""
 
     def on_call(self, call: Call, sender: Address) -> None:
         self.set_timer(Silent(call.id.client), 5 * SECOND)
@@ -28,7 +28,7 @@ class SessionsExpire(Server):
 
 @mutant("RPC-S3")
 class RoomForSixteenClients(Server):
-    """The seventeenth client takes the place of the first, whose calls are new from then on."""
+    """The server keeps sessions for only 16 clients, so duplicates from an evicted client are applied again."""
 
     def session_of(self, call: Call) -> Session | None:
         if call.id.client not in self.sessions and len(self.sessions) == 16:
@@ -38,7 +38,9 @@ class RoomForSixteenClients(Server):
 
 @mutant("RPC-S3")
 class SnapshotWithoutSessions(Server):
-    """Of each full hundred records only the balances are recovered, as from a snapshot that lacks the table."""
+    """The server recovers only the balances from each full block of 100 records, so duplicates of those calls are
+    applied again.
+    """
 
     def on_start(self) -> None:
         super().on_start()
@@ -51,7 +53,9 @@ class SnapshotWithoutSessions(Server):
 
 @mutant("RPC-S3")
 class CompactsByAccount(Server):
-    """Of a long ledger only the last record of each account is recovered: all balances, and few of the clients."""
+    """The server recovers only each account's last record from a long ledger, so it loses most clients' saved
+    replies.
+    """
 
     def on_start(self) -> None:
         super().on_start()
@@ -65,7 +69,9 @@ class CompactsByAccount(Server):
 
 @mutant("RPC-S3")
 class ShortensItsLedger(Server):
-    """Reads a long ledger, and writes one with only the last record of each account: the next life lacks the rest."""
+    """The server compacts a long ledger to each account's last record, so the next restart loses most clients'
+    saved replies.
+    """
 
     def on_start(self) -> None:
         super().on_start()

@@ -43,14 +43,15 @@ records_batches = records.batches
     source="Python's PYTHONHASHSEED; PYSPARK refuses to run with hash randomisation on for this reason",
 )
 def hash_of_the_process(key: bytes, parts: int) -> int:
-    """Partitions by Python's hash(), which is another one in every process: a key lands in two outputs."""
+    """The partitioner uses Python's hash(), which differs between processes, so one key can end up in two outputs."""
     return hash(key) % parts
 
 
 @mutant("MR-S1", replaces="records:batches")
 def skips_first_line(store: Store, split: Split, batch: int) -> Iterator[tuple[int, list[bytes]]]:
-    """A split begins behind the first line end in its range, also where its first byte begins a line: that line is
-    nobody's."""
+    """A map task always skips to the first newline in its split, so a line that starts exactly at the split
+    boundary is lost.
+    """
     skipped = 1 if split.start else 0
     shorter = Split(split.key, split.start + skipped, split.length - skipped)
     yield from records_batches(store, shorter, batch)
@@ -58,7 +59,7 @@ def skips_first_line(store: Store, split: Split, batch: int) -> Iterator[tuple[i
 
 @mutant("MR-S1", replaces="records:line_start")
 def reads_ahead_once(store: Store, key: str, at: int, size: int) -> int:
-    """Looks for the end of a line in the next 4,096 bytes, and takes a longer line for the last one."""
+    """The reader searches only 4,096 bytes ahead for a newline, and treats a longer line as the last one."""
     if at == 0:
         return 0
     found = store.get(key, at - 1, 4096).find(b"\n")
@@ -67,20 +68,20 @@ def reads_ahead_once(store: Store, key: str, at: int, size: int) -> int:
 
 @mutant("MR-S1", replaces="records:batches")
 def numbers_each_batch(store: Store, split: Split, batch: int) -> Iterator[tuple[int, list[bytes]]]:
-    """Counts records from 0 in each batch, not within the split: what is left out is another record."""
+    """The map task numbers records within each batch instead of within the split, so it skips the wrong record."""
     for _, lines in records_batches(store, split, batch):
         yield 0, lines
 
 
 @mutant("MR-S1", replaces="records:line_start")
 def cuts_lines(store: Store, key: str, at: int, size: int) -> int:
-    """A split begins and ends at its bytes, in the midst of lines."""
+    """A map task reads exactly the bytes of its split, which cuts lines in two."""
     return min(at, size)
 
 
 @mutant("MR-S1", replaces="records:batches", name="splitlines")
 def splits_like_text(store: Store, split: Split, batch: int) -> Iterator[tuple[int, list[bytes]]]:
-    """Uses splitlines(): a carriage return or a form feed in a record makes two of it."""
+    """The reader uses splitlines(), so a carriage return or form feed splits a record in two."""
     size = store.size(split.key)
     at = line_start(store, split.key, split.start, size)
     end = line_start(store, split.key, split.start + split.length, size)
@@ -91,7 +92,7 @@ def splits_like_text(store: Store, split: Split, batch: int) -> Iterator[tuple[i
 
 @mutant("MR-S1", replaces="records:batches")
 def forgets_the_rest(store: Store, split: Split, batch: int) -> Iterator[tuple[int, list[bytes]]]:
-    """Where a read ends in the midst of a line, the first half of the line is dropped."""
+    """When a read ends in the middle of a line, the reader drops the first part of that line."""
     size = store.size(split.key)
     at = line_start(store, split.key, split.start, size)
     end = line_start(store, split.key, split.start + split.length, size)
@@ -108,7 +109,7 @@ def forgets_the_rest(store: Store, split: Split, batch: int) -> Iterator[tuple[i
 
 @mutant("MR-S6", replaces="runs:merge", code="m11")
 def groups_neighbours(disk: Any, paths: list[str]) -> Iterator[list[Group]]:
-    """Runs are read one after the other, and neighbours with equal keys grouped: right as long as there is one run."""
+    """The merge concatenates the runs and groups adjacent equal keys, which is correct only for a single run."""
     for path in paths:
         for block in read_blocks(disk, path):
             yield list(zip(block.keys, block.values, strict=True))
@@ -116,7 +117,9 @@ def groups_neighbours(disk: Any, paths: list[str]) -> Iterator[list[Group]]:
 
 @mutant("MR-S6", replaces="runs:merge")
 def merges_too_far(disk: Any, paths: list[str]) -> Iterator[list[Group]]:
-    """Takes out all blocks in hand, not only what no other run can add to: keys come twice, and out of order."""
+    """The merge outputs all current blocks in full, although later blocks may have smaller keys, so keys are
+    repeated and out of order.
+    """
     heads = [Head(read_blocks(disk, path)) for path in paths]
     while heads := [head for head in heads if head.keys]:
         bound = max(head.keys[-1] for head in heads)
@@ -132,13 +135,13 @@ def merges_too_far(disk: Any, paths: list[str]) -> Iterator[list[Group]]:
 def forgets_runs(
     disk: Any, paths: list[str], ways: int, block_size: int, folder: str
 ) -> Iterator[list[Group] | None]:
-    """Opens as many runs as it may, and forgets those that are left."""
+    """The merge opens as many runs as it is allowed to, and ignores the rest."""
     yield from merge(disk, paths[:ways])
 
 
 @mutant("MR-S1", replaces="runs:merge")
 def last_run_first(disk: Any, paths: list[str]) -> Iterator[list[Group]]:
-    """Goes through the runs from the last one to the first: the keys are in order, and the values of each are not."""
+    """The merge reads the runs in reverse, so each key's values are in the wrong order."""
     yield from merge(disk, paths[::-1])
 
 
@@ -146,7 +149,7 @@ def last_run_first(disk: Any, paths: list[str]) -> Iterator[list[Group]]:
 def passes_in_front(
     disk: Any, paths: list[str], ways: int, block_size: int, folder: str
 ) -> Iterator[list[Group] | None]:
-    """Each longer run goes in front of those that were made before it: values come in another order in each pass."""
+    """A multi-pass merge puts each merged run before the earlier ones, which changes the order of a key's values."""
     made: list[str] = []
     while len(paths) > ways:
         longer: list[str] = []
@@ -165,13 +168,13 @@ def passes_in_front(
 def opens_all_runs(
     disk: Any, paths: list[str], ways: int, block_size: int, folder: str
 ) -> Iterator[list[Group] | None]:
-    """Merges all runs in one pass, however many there are: an open file and a block for each."""
+    """The merge opens all runs at once, regardless of limits.ways."""
     yield from merge(disk, paths)
 
 
 @mutant("MR-S1", code="m12", source="paper §4.3: combiners must be commutative and associative")
 class MeanOfMeans(Mean):
-    """Combines measurements to their mean, and takes the mean of the means."""
+    """The combiner replaces values with their mean, so the reducer computes a mean of means."""
 
     def combine(self, key: bytes, values: list[Any]) -> list[Any]:
         total, count = super().combine(key, values)[0]
@@ -180,7 +183,7 @@ class MeanOfMeans(Mean):
 
 @mutant("MR-C1")
 class NeverSpills(MapSide):
-    """Holds the whole output of a map task in memory, as one does while all inputs are small."""
+    """The map task keeps all its output in memory and never spills."""
 
     @property
     def is_full(self) -> bool:
@@ -189,7 +192,7 @@ class NeverSpills(MapSide):
 
 @mutant("MR-C1")
 class CombinesAndHopes(MapSide):
-    """Spills only what cannot be combined: words that are all different do not get fewer by it."""
+    """The map task never spills if the program has a combiner, but combining saves nothing when all keys differ."""
 
     @property
     def is_full(self) -> bool:
@@ -199,7 +202,7 @@ class CombinesAndHopes(MapSide):
 
 @mutant("MR-S1", source="Pillai et al., All file systems are not created equal, OSDI 2014")
 class SyncsNoName(MapSide):
-    """Syncs the files of its output, and not the folder: a power cut takes their names, and the bytes with them."""
+    """The map task syncs its output files but not their directory, so a power failure loses them."""
 
     def finish(self, task: int) -> Iterator[int]:
         disk, self.disk = self.disk, without_names(self.disk)
@@ -209,7 +212,7 @@ class SyncsNoName(MapSide):
 
 @mutant("MR-S1")
 class ForgetsSpills(MapSide):
-    """What was spilled is left out of the final files; only what was in memory at the end counts."""
+    """The map task leaves its spills out of its final output."""
 
     def merge_into(self, path: str, runs: list[str]) -> Iterator[int]:
         yield from super().merge_into(path, runs[-1:])
@@ -217,14 +220,14 @@ class ForgetsSpills(MapSide):
 
 @mutant("MR-S1", replaces="map_side:run", source="paper §4.6: skipping bad records")
 def leaves_nothing_out(order: RunMap, limits: Limits, io: JobContext) -> Steps:
-    """Does not read what the order says of records: it dies of the same one for ever."""
+    """The map task ignores the list of records to skip, so it keeps crashing on the same record."""
     result = yield from map_run(structs.replace(order, careful=False, skip=()), limits, io)
     return result
 
 
 @mutant("MR-S7", replaces="map_side:run", source="paper §4.9: counters")
 def forgets_own_counters(order: RunMap, limits: Limits, io: JobContext) -> Steps:
-    """Reports how many records it read, and not what the program counted."""
+    """The map task reports the number of records that it read, but not the program's own counters."""
     result = yield from map_run(order, limits, io)
     ours = tuple(pair for pair in result.counters if pair[0] in ("records", "skipped"))
     return MapResult(result.sizes, ours)
@@ -232,14 +235,16 @@ def forgets_own_counters(order: RunMap, limits: Limits, io: JobContext) -> Steps
 
 @mutant("MR-S1", replaces="map_side:run")
 def sizes_of_memory(order: RunMap, limits: Limits, io: JobContext) -> Steps:
-    """Reports no more bytes of a partition than fit into memory: reducers fetch a part of it, and die of that."""
+    """The map task caps the reported size of each partition at the memory limit, so reducers fetch truncated files
+    and crash.
+    """
     result = yield from map_run(order, limits, io)
     return MapResult(tuple(min(size, limits.memory) for size in result.sizes), result.counters)
 
 
 @mutant("MR-S1", replaces="reduce_side:run")
 def no_empty_output(attempt: Any, spec: Any, files: Collection[str], limits: Any, io: Any) -> Steps:
-    """Writes no object where there is no line to write: the reader of the outputs finds one missing."""
+    """The reduce task creates no output object if its partition is empty."""
     if any(io.disk.size(path) for path in files):
         yield from reduce_run(attempt, spec, files, limits, io)  # type: ignore[arg-type]
     yield NO_RECORD
@@ -247,7 +252,7 @@ def no_empty_output(attempt: Any, spec: Any, files: Collection[str], limits: Any
 
 @mutant("MR-C1", replaces="reduce_side:run")
 def reduces_at_once(attempt: Any, spec: Any, files: Collection[str], limits: Any, io: Any) -> Steps:
-    """Reads all of its input, then writes all of its output: memory for everything, which is not there."""
+    """The reduce task reads all its input into memory before it writes any output."""
     groups: list[Group] = []
     for some in merge(io.disk, list(files)):
         groups += some
@@ -259,7 +264,7 @@ def reduces_at_once(attempt: Any, spec: Any, files: Collection[str], limits: Any
 
 @mutant("MR-S1", replaces="reduce_side:run")
 def joins_pieces(attempt: Any, spec: Any, files: Collection[str], limits: Any, io: Any) -> Steps:
-    """Joins the lines of a piece by line ends, and so leaves out the last one: the next piece goes on in that line."""
+    """The reduce task omits the newline after the last line of each batch, so two lines are joined."""
     app = find(spec.app)(spec.params, io.random)
     commit.write(io.store, attempt, b"")
     pieces = 0
@@ -273,7 +278,7 @@ def joins_pieces(attempt: Any, spec: Any, files: Collection[str], limits: Any, i
 
 @mutant("MR-C1")
 class NeverCombines(MapSide):
-    """Leaves all adding up to the reducers: every pair that was mapped crosses the network."""
+    """The map task never calls the combiner, so every mapped pair is sent over the network."""
 
     def __init__(self, io: JobContext, app: App, folder: str, parts: int, limits: Limits) -> None:
         super().__init__(io, app, folder, parts, limits)
@@ -282,7 +287,7 @@ class NeverCombines(MapSide):
 
 @mutant("MR-S6")
 class DealsNothing(MapSide):
-    """Takes rows without keys for keys, and hashes them: all copies of a row are in one output."""
+    """The map task partitions rows without keys by hash, so all copies of a row go to the same output."""
 
     def __init__(self, io: JobContext, app: App, folder: str, parts: int, limits: Limits) -> None:
         super().__init__(io, app, folder, parts, limits)
@@ -291,7 +296,7 @@ class DealsNothing(MapSide):
 
 @mutant("MR-S1")
 class SpillsByName(MapSide):
-    """Merges its spills in the order of their names: the values of spill 10 come before those of spill 2."""
+    """The map task merges its spills in name order, so the values of spill 10 come before those of spill 2."""
 
     def merge_into(self, path: str, runs: list[str]) -> Iterator[int]:
         return super().merge_into(path, sorted(runs))
@@ -299,7 +304,7 @@ class SpillsByName(MapSide):
 
 @mutant("MR-C1")
 class HoldsAllRows(MapSide):
-    """Never spills rows that are to be spread: they wait in memory until all are there."""
+    """The map task keeps all rows without keys in memory and never spills them."""
 
     @property
     def is_full(self) -> bool:
@@ -308,7 +313,7 @@ class HoldsAllRows(MapSide):
 
 @mutant("MR-C1", replaces="map_side:run")
 def careful_reads_all(order: RunMap, limits: Limits, io: JobContext) -> Steps:
-    """Reads the whole split when it is to be careful, and then takes record after record."""
+    """A careful map attempt reads its whole split into memory before it maps the first record."""
     if order.careful:
         limits = structs.replace(limits, batch=order.split.length)
     return map_run(order, limits, io)
@@ -323,7 +328,7 @@ def careful_reads_all(order: RunMap, limits: Limits, io: JobContext) -> Steps:
 def final_name(
     attempt: Attempt, spec: JobSpec, files: Sequence[str], limits: Limits, io: JobContext
 ) -> Steps:
-    """Writes under the final name from the first line on, for all to see."""
+    """The reduce task writes directly to the output's final key, so partial output is visible."""
     app = find(spec.app)(spec.params, io.random)
     target = part_key(attempt.job, attempt.task)
     for groups in merge_all(io.disk, list(files), limits.ways, limits.block, attempt.path):
@@ -335,7 +340,7 @@ def final_name(
 
 @mutant("MR-S1")
 class NeverSyncs(MapSide):
-    """Reports map output that is still in the page cache: a power failure takes it, or parts of it."""
+    """The map task does not sync its output, so a power failure can lose output that it has reported."""
 
     def finish(self, task: int) -> Iterator[int]:
         disk, self.disk = self.disk, unsynced(self.disk)
@@ -345,7 +350,9 @@ class NeverSyncs(MapSide):
 
 @mutant("MR-S1", replaces="map_side:run")
 def blames_the_last(order: RunMap, limits: Limits, io: JobContext) -> Steps:
-    """Does not say when it has left the program's code: whoever dies while it writes has died of the last record."""
+    """The map task does not yield NO_RECORD after its last record, so a crash while writing is blamed on that
+    record.
+    """
     steps = map_run(order, limits, io)
     while True:
         try:
@@ -357,7 +364,9 @@ def blames_the_last(order: RunMap, limits: Limits, io: JobContext) -> Steps:
 
 @mutant("MR-S1", source="SPARK-7829")
 class SpillsOfTheTask(MapSide):
-    """Names its spills after the task, not the attempt: it appends to what an attempt before it has left."""
+    """Spill files are named after the task instead of the attempt, so a retry appends to the files of an earlier
+    attempt.
+    """
 
     def new_runs(self, count: int) -> list[str]:
         paths = super().new_runs(count)
@@ -368,13 +377,13 @@ class SpillsOfTheTask(MapSide):
 
 @mutant("MR-S1", replaces="records:line_start")
 def first_split_takes_all(store: Store, key: str, at: int, size: int) -> int:
-    """Finds no line start but the first: one map task reads the whole input, and the others nothing."""
+    """The first map task reads the whole input, and the other map tasks read nothing."""
     return size if at else 0
 
 
 @mutant("MR-C1")
 class WeighsKeysOnly(MapSide):
-    """Takes values for weightless: where keys are few and nothing combines, it never spills."""
+    """The map task counts only keys toward its memory limit, so it never spills when a few keys have many values."""
 
     def add(self, lines: list[bytes], source: str) -> None:
         super().add(lines, source)
@@ -383,7 +392,7 @@ class WeighsKeysOnly(MapSide):
 
 @mutant("MR-S6")
 class NeedsARow(MapSide):
-    """Leaves no files where there is no row to deal: a split may lie within one line."""
+    """The map task writes no output files if its split contains no rows."""
 
     def finish(self, task: int) -> Iterator[int]:
         if self.app.spreads and not self.pairs and not self.spills:

@@ -30,7 +30,7 @@ shuffle_take = shuffle.take
     source="FileOutputCommitter's algorithm 2: MAPREDUCE-4815, SPARK-33019",
 )
 def piece_by_piece(store: Store, attempt: p.Attempt) -> bool:
-    """Commits by copying the private object into the final one, piece by piece."""
+    """The commit copies the private object to the final key piece by piece, so partial output is visible."""
     source, target = p.private_key(attempt), p.part_key(attempt.job, attempt.task)
     text = store.get(source)
     for start in range(0, len(text) or 1, 100):
@@ -41,7 +41,9 @@ def piece_by_piece(store: Store, attempt: p.Attempt) -> bool:
 
 @mutant("MR-S3", replaces="commit:commit", source="time of check to time of use (CWE-367)")
 def looks_then_appends(store: Store, attempt: p.Attempt) -> bool:
-    """Appends the whole output if it sees that there is none: two attempts may both look before either appends."""
+    """The commit checks that the output does not exist and then appends it, so two attempts can both pass the
+    check.
+    """
     source, target = p.private_key(attempt), p.part_key(attempt.job, attempt.task)
     is_first = not store.exists(target)
     if is_first:
@@ -57,7 +59,7 @@ def looks_then_appends(store: Store, attempt: p.Attempt) -> bool:
     source="SPARK-24589: commit authority without the attempt",
 )
 def last_commit_wins(store: Store, attempt: p.Attempt) -> bool:
-    """Commits in place of what is there: the right to commit belongs to the task, not to one attempt of it."""
+    """The commit replaces an existing output, so the last attempt wins instead of the first."""
     target = p.part_key(attempt.job, attempt.task)
     if store.exists(target):
         store.delete(target)
@@ -68,7 +70,7 @@ def last_commit_wins(store: Store, attempt: p.Attempt) -> bool:
     "MR-S5", code="m4", source="SPARK-39195: the commit lock released for a task that has committed"
 )
 class ReleasesTheCommitted(Master):
-    """A lease that runs out behind a task gives the task back, completed or not."""
+    """The master makes a task idle when its attempt's lease expires, even if the task has completed."""
 
     def on_attempt_silent(self, timer: AttemptSilent) -> None:
         super().on_attempt_silent(timer)
@@ -84,7 +86,7 @@ class ReleasesTheCommitted(Master):
     source="paper §3.3: completed map tasks are re-executed on a failure",
 )
 def completed_is_completed(table: JobTable, attempt: p.Attempt) -> bool:
-    """Completed is completed: nobody executes a map task again, and the reducers wait for its output for ever."""
+    """The master never re-executes a completed map task, so reducers wait forever for a lost output."""
     return False
 
 
@@ -95,7 +97,7 @@ def completed_is_completed(table: JobTable, attempt: p.Attempt) -> bool:
     source="paper §3.3: completed reduce tasks do not need to be re-executed",
 )
 def redoes_reduces(table: JobTable, worker: Address) -> bool:
-    """Takes all that the dead worker ever completed for lost, reduce tasks too, whose output is in the store."""
+    """The master re-executes a failed worker's completed reduce tasks, although their output is in the store."""
     died = recovery_worker_died(table, worker)
     for task in table.reduces:
         if task.accepted is not None and task.accepted.holder == worker:
@@ -106,7 +108,7 @@ def redoes_reduces(table: JobTable, worker: Address) -> bool:
 
 @mutant("MR-S5", replaces="recovery:worker_died", kind="cost")
 def redoes_all_maps(table: JobTable, worker: Address) -> bool:
-    """One worker is dead, and the whole map phase is executed again."""
+    """The master re-executes all map tasks when one worker fails."""
     recovery_worker_died(table, worker)
     for task in table.maps:
         if task.accepted is not None:
@@ -116,13 +118,13 @@ def redoes_all_maps(table: JobTable, worker: Address) -> bool:
 
 @mutant("MR-S3", replaces="commit:private_name", code="m8")
 def one_private_name(attempt: p.Attempt) -> str:
-    """Private names without the attempt: a zombie and its successor write into one object."""
+    """The private key does not include the attempt, so two attempts of a task write to the same object."""
     return f"private/{attempt.job}/{attempt.phase}-{attempt.task}"
 
 
 @mutant("MR-S5", kind="cost")
 class NeverRenews(Master):
-    """A task's lease runs from its order on, however often its worker says that it is at it."""
+    """The master does not renew an attempt's lease on heartbeats, so long tasks are assigned again."""
 
     def on_heartbeat(self, beat: p.Heartbeat, worker: Address) -> None:
         self.heard(worker)
@@ -130,7 +132,7 @@ class NeverRenews(Master):
 
 @mutant("MR-S3", replaces="recovery:accept")
 def last_completion_wins(task: Task, done: Accepted, counters: p.Counters, now: int) -> bool:
-    """Accepts every completion: a zombie's report replaces the one that reducers have begun to fetch."""
+    """The master accepts every completion, so a late report replaces an output that reducers are already fetching."""
     if done.attempt not in task.lost:
         task.accepted, task.counters = done, counters
         task.running.clear()
@@ -139,7 +141,9 @@ def last_completion_wins(task: Task, done: Accepted, counters: p.Counters, now: 
 
 @mutant("MR-S5", replaces="recovery:accept", kind="cost")
 def refusal_ends_all(task: Task, done: Accepted, counters: p.Counters, now: int) -> bool:
-    """A late report of an output that is lost is refused, and ends those who make it again all the same."""
+    """The master rejects a late report of a lost output, but also ends the attempts that are re-creating that
+    output.
+    """
     is_accepted = recovery_accept(task, done, counters, now)
     task.running.clear()
     return is_accepted
@@ -147,7 +151,7 @@ def refusal_ends_all(task: Task, done: Accepted, counters: p.Counters, now: int)
 
 @mutant("MR-L1")
 class NeverForgives(Master):
-    """A worker that was dead once never gets work again."""
+    """The master never assigns work to a worker whose lease has expired once."""
 
     graveyard: set[Address]
 
@@ -165,13 +169,13 @@ class NeverForgives(Master):
 
 @mutant("MR-L1", replaces="shuffle:given_up")
 def waits_for_ever(fetching: shuffle.Shuffle, patience: int, now: int) -> p.Attempt | None:
-    """A reducer waits for its inputs as long as it takes, and keeps the slot that a map task would need."""
+    """A reducer waits forever for a lost input, and so occupies the worker that could re-create it."""
     return None
 
 
 @mutant("MR-S1", replaces="shuffle:given_up")
 def does_without(fetching: shuffle.Shuffle, patience: int, now: int) -> p.Attempt | None:
-    """A reducer that cannot have an input does without it."""
+    """A reducer that cannot fetch an input continues without it."""
     for source in list(fetching.missing):
         if source.progress_at is not None and now - source.progress_at > patience:
             fetching.missing.remove(source)
@@ -180,7 +184,7 @@ def does_without(fetching: shuffle.Shuffle, patience: int, now: int) -> p.Attemp
 
 @mutant("MR-L1")
 class OrdersAsBefore(Master):
-    """Finds out which record kills, and orders the task as if nothing had been learnt."""
+    """The master identifies the poison record, but does not tell the next attempt to skip it."""
 
     def send(self, to: Address, message: Message) -> None:
         if isinstance(message, p.RunMap):
@@ -190,7 +194,7 @@ class OrdersAsBefore(Master):
 
 @mutant("MR-L1", source="paper §4.6: the last gasp")
 class NoLastGasp(Worker):
-    """Reports that an attempt died, and never of which record."""
+    """The worker reports that an attempt crashed, but not on which record."""
 
     def send(self, to: Address, message: Message) -> None:
         if isinstance(message, p.AttemptFailed):
@@ -200,7 +204,7 @@ class NoLastGasp(Worker):
 
 @mutant("MR-L1")
 class KnowsOneMaster(Worker):
-    """Asks the first master, and no other, however long that one has been dead."""
+    """The worker contacts only the first master, even after that master has failed."""
 
     def on_start(self) -> None:
         self.config = structs.replace(self.config, masters=self.config.masters[:1])
@@ -209,8 +213,9 @@ class KnowsOneMaster(Worker):
 
 @mutant("MR-S1")
 class BeginsFromNothing(Master):
-    """Does not look whether it has lived before: its attempts are called like those of its first life, whose reports
-    and files are still about."""
+    """A restarted master does not start a new epoch, so it reuses the names of earlier attempts whose files and
+    reports still exist.
+    """
 
     def on_start(self) -> None:
         self.config = structs.replace(self.config, durable=False)
@@ -219,7 +224,7 @@ class BeginsFromNothing(Master):
 
 @mutant("MR-S3")
 class OneNumber(Master):
-    """Numbers the attempts of each epoch, and forgets to count: all attempts of a task are called the same."""
+    """The master never increments the attempt number, so all attempts of a task have the same name."""
 
     def order(
         self, table: JobTable, task: Task, worker: Address, request: p.Request
@@ -230,7 +235,7 @@ class OneNumber(Master):
 
 @mutant("MR-L1")
 class ForgetsItsIncarnation(Worker):
-    """Counts its wishes from 1 in every life: the master takes them for old ones, and never answers."""
+    """A restarted worker numbers its requests from 1 again, so the master ignores them as outdated."""
 
     def on_start(self) -> None:
         self.disk.delete("incarnations")
@@ -239,7 +244,7 @@ class ForgetsItsIncarnation(Worker):
 
 @mutant("MR-L1")
 class ForgetsTheReducer(Master):
-    """Has the lost map output made again, but believes that the reducer that missed it is still at it."""
+    """The master re-executes a lost map task, but does not reassign the reduce task that reported the loss."""
 
     def on_output_lost(self, lost: p.OutputLost, worker: Address) -> None:
         table = self.table_of(lost.attempt)
@@ -257,7 +262,7 @@ class ForgetsTheReducer(Master):
 
 @mutant("MR-S5", kind="cost")
 class TooQuick(Master):
-    """Takes whoever has not said for half a heartbeat that he is at it for dead."""
+    """The master declares an attempt dead after half a heartbeat interval instead of a full lease."""
 
     def renew(self, attempt: p.Attempt) -> None:
         if self.config.lease is not None:
@@ -266,7 +271,9 @@ class TooQuick(Master):
 
 @mutant("MR-S1")
 class BlamesTwice(Master):
-    """An old heartbeat revives an attempt that has failed: its death, told again, counts twice, and a record goes."""
+    """A delayed heartbeat revives a failed attempt, so the master counts its failure twice and skips a healthy
+    record.
+    """
 
     def on_attempt_failed(self, failed: p.AttemptFailed, worker: Address) -> None:
         super().on_attempt_failed(failed, worker)
@@ -276,13 +283,13 @@ class BlamesTwice(Master):
 
 @mutant("MR-L1", replaces="recovery:worker_died")
 def left_to_reducers(table: JobTable, worker: Address) -> bool:
-    """Leaves it to reducers to miss a dead worker's outputs, one after the other."""
+    """The master does not re-execute a failed worker's map tasks until reducers report each output as lost."""
     return False
 
 
 @mutant("MR-S5")
 class NeverSaves(Master):
-    """Has nothing on its disk when it comes back, and orders again what it had noted."""
+    """The master never saves a checkpoint, so after a restart it reassigns tasks that it had acknowledged."""
 
     def save(self) -> None:
         pass
@@ -290,7 +297,9 @@ class NeverSaves(Master):
 
 @mutant("MR-L1")
 class WaitsForTheLastReport(Master):
-    """Ends a job when a report comes: of one that was complete when it came back, none will."""
+    """The master finishes a job only when a report arrives, so a job that is already complete at a restart never
+    finishes.
+    """
 
     def resume(self, table: JobTable) -> None:
         pass
@@ -298,7 +307,9 @@ class WaitsForTheLastReport(Master):
 
 @mutant("MR-L1", replaces="recovery:attempt_died")
 def blames_the_task(table: JobTable, attempt: p.Attempt) -> bool:
-    """Counts dead workers among the failures of the task that they had, and gives up a job that could be done."""
+    """The master counts a worker's failure as a failure of its task, and aborts a job that could have been
+    completed.
+    """
     died = recovery_attempt_died(table, attempt)
     table.task(attempt).failures += died
     return died
@@ -306,7 +317,9 @@ def blames_the_task(table: JobTable, attempt: p.Attempt) -> bool:
 
 @mutant("MR-L1")
 class BlamesForSilence(Master):
-    """Counts an attempt whose lease has ended among the failures of its task, though its order may never have come."""
+    """The master counts an expired lease as a failure of the task, although the worker may never have received the
+    task.
+    """
 
     def on_attempt_silent(self, timer: AttemptSilent) -> None:
         if self.is_running(timer.attempt):
@@ -318,7 +331,7 @@ class BlamesForSilence(Master):
 def patience_from_the_first_piece(
     fetching: shuffle.Shuffle, piece: p.Piece, disk: Disk, now: int
 ) -> None:
-    """Takes an output for lost that comes in many pieces: the patience runs from the first one on."""
+    """The reducer measures its fetch timeout from the first piece, so it reports a large output as lost."""
     source = shuffle.source_of(fetching, piece)
     since = source.progress_at if source is not None else None
     shuffle_take(fetching, piece, disk, now)
@@ -328,7 +341,7 @@ def patience_from_the_first_piece(
 
 @mutant("MR-S5")
 class PromisesTooMuch(Master):
-    """Says that it works on a job, and writes that down when the first task is done: until then a crash forgets it."""
+    """The master sends Working before it has saved the job, so a crash before the first completion loses the job."""
 
     def on_submit(self, submit: p.Submit, client: Address) -> None:
         usual, self.config = self.config, structs.replace(self.config, durable=False)
@@ -338,7 +351,7 @@ class PromisesTooMuch(Master):
 
 @mutant("MR-S5", kind="cost")
 class LetsThemWork(Master):
-    """Never says that nobody needs an attempt any more: whoever is slow works to the end."""
+    """The master never sends Abandon, so workers finish attempts that are no longer needed."""
 
     def send(self, to: Address, message: Message) -> None:
         if not isinstance(message, p.Abandon):
@@ -347,7 +360,7 @@ class LetsThemWork(Master):
 
 @mutant("MR-S5", kind="cost")
 class ForgetsAndGoesOn(Worker):
-    """Told that nobody needs an attempt, it turns to the next one, and the job of the old one goes on beside it."""
+    """On Abandon, the worker asks for a new task but leaves the old attempt running."""
 
     def on_abandon(self, abandon: p.Abandon, master: Address) -> None:
         self.job = None
@@ -356,7 +369,7 @@ class ForgetsAndGoesOn(Worker):
 
 @mutant("MR-L1")
 class BeatsForTheFirst(Worker):
-    """Sends its heartbeats to the first master only: the second one takes everybody for dead who works long."""
+    """The worker sends heartbeats only to the first master, so a second master treats its long attempts as dead."""
 
     def on_beat(self, _: Beat) -> None:
         usual, self.config = (
@@ -369,7 +382,9 @@ class BeatsForTheFirst(Worker):
 
 @mutant("MR-L1")
 class FetchesInSilence(Worker):
-    """Names its attempt in heartbeats only while a job runs: a long shuffle outlasts the attempt's lease."""
+    """The worker's heartbeats do not name its attempt during the shuffle, so the lease expires during a long
+    shuffle.
+    """
 
     def send(self, to: Address, message: Message) -> None:
         if isinstance(message, p.Heartbeat) and self.job is None:
@@ -379,7 +394,7 @@ class FetchesInSilence(Worker):
 
 @mutant("MR-S5", kind="cost")
 class AbandonsOnlyJobs(Worker):
-    """Told that nobody needs an attempt, it finds no job to cancel, and goes on fetching."""
+    """The worker ignores Abandon during the shuffle and keeps fetching."""
 
     def on_abandon(self, abandon: p.Abandon, master: Address) -> None:
         if self.job is not None:
@@ -388,13 +403,13 @@ class AbandonsOnlyJobs(Worker):
 
 @mutant("MR-S3", replaces="commit:private_name")
 def private_to_any_master(attempt: p.Attempt) -> str:
-    """Leaves the master out of the private name: attempts of two masters have the same numbers."""
+    """The private key does not include the master, so attempts assigned by two masters write to the same object."""
     return f"private/{attempt.job}/{attempt.task}.{attempt.epoch}.{attempt.number}"
 
 
 @mutant("MR-S5")
 class ConfirmsFirst(Master):
-    """Confirms a completion, and writes it down when it has accepted the next one."""
+    """The master acknowledges a completion immediately, but saves it only when it accepts the next one."""
 
     def completed(self, done: Accepted, counters: p.Counters) -> None:
         durable, self.config = self.config, structs.replace(self.config, durable=False)
@@ -409,7 +424,7 @@ class ConfirmsFirst(Master):
     source="paper §4.9: duplicate executions from backup tasks",
 )
 def counts_backups(task: Task, done: Accepted, counters: p.Counters, now: int) -> bool:
-    """Adds the counters of a completion that comes second, a backup's or a zombie's, to those of the first."""
+    """The master adds the counters of a task's second completion to those of the first."""
     is_accepted = recovery_accept(task, done, counters, now)
     if not is_accepted and task.accepted is not None:
         sums = Counter(dict(task.counters or ())) + Counter(dict(counters))
@@ -419,20 +434,22 @@ def counts_backups(task: Task, done: Accepted, counters: p.Counters, now: int) -
 
 @mutant("MR-S3", replaces="commit:private_name")
 def private_to_any_epoch(attempt: p.Attempt) -> str:
-    """Leaves the epoch out of the private name: a restarted master counts its attempts from 1 again."""
+    """The private key does not include the epoch, so attempts from before and after a master restart write to the
+    same object.
+    """
     return f"private/{attempt.job}/{attempt.task}.{attempt.master}.{attempt.number}"
 
 
 @mutant("MR-S4", replaces="scheduling:next_task")
 def barrier_stays_open(table: JobTable) -> Task | None:
-    """Hands out reduce tasks once every map task has been completed, though an output was lost since."""
+    """The master keeps assigning reduce tasks while a lost map output is being re-created."""
     is_open = all(task.counters is not None for task in table.maps)
     return next((task for task in (table.tasks if is_open else table.maps) if task.is_idle), None)
 
 
 @mutant("MR-S5")
 class DeafToReducers(Master):
-    """Believes in an output as long as its holder sends heartbeats, whatever reducers say."""
+    """The master ignores OutputLost as long as the output's worker sends heartbeats."""
 
     def on_output_lost(self, lost: p.OutputLost, worker: Address) -> None:
         self.heard(worker)
@@ -441,7 +458,7 @@ class DeafToReducers(Master):
 
 @mutant("MR-S5", kind="cost")
 class BadNewsIsNoNews(Master):
-    """Does not take the report of a failure for a sign of life."""
+    """The master does not renew a worker's lease when the worker reports a failure."""
 
     is_deaf: bool = False
 
@@ -457,7 +474,9 @@ class BadNewsIsNoNews(Master):
 
 @mutant("MR-L1")
 class NoLeasesForOldHolders(Master):
-    """After a restart only workers that speak get a lease: the outputs of a dead one are missed one by one."""
+    """A restarted master starts leases only for workers that contact it, so it does not detect that a holder of map
+    output has failed.
+    """
 
     def on_start(self) -> None:
         super().on_start()
@@ -469,7 +488,7 @@ class NoLeasesForOldHolders(Master):
 
 @mutant("MR-S5", kind="cost")
 class AbandonsAnything(Worker):
-    """Stops what it is at, whichever attempt ``Abandon`` names."""
+    """The worker stops its current attempt on any ``Abandon``, even one that names a different attempt."""
 
     def on_abandon(self, abandon: p.Abandon, master: Address) -> None:
         super().on_abandon(p.Abandon(self.order.attempt) if self.order else abandon, master)
@@ -477,7 +496,7 @@ class AbandonsAnything(Worker):
 
 @mutant("MR-S5", kind="cost")
 class SilentAfterAnyAbandon(Worker):
-    """Keeps its job running when ``Abandon`` names an earlier attempt, and no longer says that it is at it."""
+    """After an ``Abandon`` for an earlier attempt, the worker stops sending heartbeats for its current attempt."""
 
     disowned: p.Attempt | None = None
 
@@ -493,7 +512,7 @@ class SilentAfterAnyAbandon(Worker):
 
 @mutant("MR-L1")
 class RetiresAfterAbandon(Worker):
-    """Stops the attempt that nobody needs, and never asks for another one."""
+    """The worker never asks for work again after it abandons an attempt."""
 
     def on_abandon(self, abandon: p.Abandon, master: Address) -> None:
         if self.order is not None and self.order.attempt == abandon.attempt:
@@ -504,7 +523,7 @@ class RetiresAfterAbandon(Worker):
 
 @mutant("MR-L1")
 class ReportsToTheDead(Worker):
-    """Asks no master for work while a report is not noted, though the one that should note it is dead."""
+    """The worker keeps sending its report to a failed master, and never switches to the next one."""
 
     def ask(self) -> None:
         if not self.reports:
@@ -513,7 +532,7 @@ class ReportsToTheDead(Worker):
 
 @mutant("MR-L1")
 class PatienceIsUsedUp(Worker):
-    """Counts its retries over all requests: in the end it turns to the next master before any answer can come."""
+    """The worker never resets its retry count, so it eventually switches masters before any reply can arrive."""
 
     def ask(self) -> None:
         unanswered = self.unanswered

@@ -25,7 +25,7 @@ spreading_deal = spreading.deal
 
 @mutant("MR-S8", replaces="fencing:settle", code="m14", source='MAPREDUCE-4832, "AM split brain"')
 def two_masters_end_it(store: Store, record: p.JobRecord) -> p.JobRecord:
-    """Ends the job in place of whatever stands there: both masters end it."""
+    """The master overwrites an existing outcome record, so two masters both record the job's outcome."""
     store.delete(p.outcome_key(record.job))
     store.put_if_absent(p.outcome_key(record.job), record.to_bytes())
     return record
@@ -33,14 +33,16 @@ def two_masters_end_it(store: Store, record: p.JobRecord) -> p.JobRecord:
 
 @mutant("MR-S8", replaces="fencing:settle")
 def believes_itself(store: Store, record: p.JobRecord) -> p.JobRecord:
-    """Does not look whether it was the first: the client hears of an end that the store does not know."""
+    """The master does not check whether its outcome record was stored, so the client can get an outcome that
+    differs from the store's.
+    """
     store.put_if_absent(p.outcome_key(record.job), record.to_bytes())
     return record
 
 
 @mutant("MR-S8", replaces="fencing:settle")
 def appends_its_end(store: Store, record: p.JobRecord) -> p.JobRecord:
-    """Appends to the record instead of putting it there if absent: two ends in one object."""
+    """The master appends its outcome record instead of using put_if_absent, so the object can contain two outcomes."""
     store.append(p.outcome_key(record.job), record.to_bytes())
     return record
 
@@ -52,13 +54,13 @@ def appends_its_end(store: Store, record: p.JobRecord) -> p.JobRecord:
     source="MAPREDUCE-4819: a job run again after it has succeeded",
 )
 def never_over(store: Store, job: str) -> p.JobRecord | None:
-    """Does not ask the store whether a job is over: handed in again, it is run again."""
+    """The master does not check the store for a job's outcome, so a resubmitted job runs again."""
     return None
 
 
 @mutant("MR-L3", replaces="skipping:blame", kind="safety")
 def blames_at_once(task: Task, record: int | None) -> None:
-    """Skips a record when an attempt has died at it once: of whatever."""
+    """The master skips a record after a single crash, which may have had another cause."""
     task.careful = True
     task.failures += 1
     if record is not None and record not in task.skip:
@@ -68,7 +70,9 @@ def blames_at_once(task: Task, record: int | None) -> None:
 
 @mutant("MR-L3", replaces="skipping:blame", kind="safety")
 def any_two_deaths(task: Task, record: int | None) -> None:
-    """Counts the deaths of a task, not those at each record: whichever it dies of second is skipped."""
+    """The master counts crashes per task instead of per record, so it skips whichever record the second crash
+    happens on.
+    """
     task.careful = True
     task.failures += 1
     if record is not None and record not in task.skip:
@@ -81,7 +85,9 @@ def any_two_deaths(task: Task, record: int | None) -> None:
 
 @mutant("MR-L1", replaces="skipping:blame")
 def deaths_add_up(task: Task, record: int | None) -> None:
-    """Goes on counting deaths when a record has been skipped: a split with many such records ends the job."""
+    """The master does not reset a task's failure count after skipping a record, so a split with many poison records
+    aborts the job.
+    """
     before = task.failures
     skipping_blame(task, record)
     task.failures = before + 1
@@ -89,33 +95,33 @@ def deaths_add_up(task: Task, record: int | None) -> None:
 
 @mutant("MR-L1", replaces="skipping:blame")
 def counts_no_deaths(task: Task, record: int | None) -> None:
-    """Finds and skips records, and does not count failures: a job that cannot be done never ends."""
+    """The master does not count task failures, so a job that cannot succeed is never aborted."""
     skipping_blame(task, record)
     task.failures = 0
 
 
 @mutant("MR-L1", replaces="skipping:blame")
 def never_skips(task: Task, record: int | None) -> None:
-    """Tries the task again and again; its records are sacred."""
+    """The master retries a crashing task without ever skipping a record."""
     task.careful = True
     task.failures += 1
 
 
 @mutant("MR-L1", replaces="skipping:blame")
 def never_careful(task: Task, record: int | None) -> None:
-    """Never executes a task carefully: nobody finds out which record it is."""
+    """The master never makes an attempt careful, so the poison record is never identified."""
     task.failures += 1
 
 
 @mutant("MR-L3", replaces="skipping:last_gasp", kind="safety")
 def blames_the_batch(order: p.RunMap, failed: Failed) -> int | None:
-    """Takes the first record of the batch for the one that killed."""
+    """A crash is blamed on the first record of the batch instead of the record that caused it."""
     return failed.progress
 
 
 @mutant("MR-L1", replaces="skipping:last_gasp")
 def zero_is_nothing(order: p.RunMap, failed: Failed) -> int | None:
-    """Takes the number 0 for none: the first record of a split is never to blame."""
+    """Record number 0 is treated as no record, so the first record of a split is never skipped."""
     if not order.careful or not failed.progress or failed.progress == p.NO_RECORD:
         return None
     return failed.progress
@@ -125,7 +131,7 @@ def zero_is_nothing(order: p.RunMap, failed: Failed) -> int | None:
 def miscounts(
     records: Iterator[tuple[int, list[bytes]]], skip: tuple[int, ...]
 ) -> Iterator[tuple[int, list[bytes]]]:
-    """Counts the records that it hands out, not those that there are: after one skip all numbers are too small."""
+    """Skipped records are left out of the numbering, so all record numbers after a skipped one are too small."""
     skipped = 0
     for first, lines in records:
         for number, line in enumerate(lines, start=first):
@@ -137,7 +143,9 @@ def miscounts(
 
 @mutant("MR-S9", replaces="spreading:deal", kind="cost")
 def copies_stay_together(rows: Rows, parts: int, first: int) -> Iterator[list[list[Group]]]:
-    """Deals out groups of equal rows, not rows: a row that is there a thousand times goes to one output."""
+    """The map task distributes groups of equal rows instead of single rows, so all copies of a row go to one
+    output.
+    """
     turn = first
     for groups in rows.in_order():
         yield [groups[(part - turn) % parts :: parts] for part in range(parts)]
@@ -148,7 +156,7 @@ def copies_stay_together(rows: Rows, parts: int, first: int) -> Iterator[list[li
     "MR-S9", replaces="spreading:deal", source="SPARK-23207: 931,532 of 1,000,000 rows were left"
 )
 def deals_as_they_come(rows: Rows, parts: int, first: int) -> Iterator[list[list[Group]]]:
-    """Deals rows in the order in which they arrive, which is another one next time."""
+    """The map task distributes rows in arrival order, which differs between attempts."""
     turn = first
     for groups in rows.as_they_came():
         yield [groups[(part - turn) % parts :: parts] for part in range(parts)]
@@ -157,7 +165,7 @@ def deals_as_they_come(rows: Rows, parts: int, first: int) -> Iterator[list[list
 
 @mutant("MR-S9", replaces="spreading:deal")
 def sorts_by_the_handful(rows: Rows, parts: int, first: int) -> Iterator[list[list[Group]]]:
-    """Puts each handful of rows in order before it deals them; which rows make a handful is chance."""
+    """The map task sorts each batch of rows before distributing it, but the batches differ between attempts."""
     turn = first
     for groups in rows.as_they_came():
         groups.sort()
@@ -167,37 +175,39 @@ def sorts_by_the_handful(rows: Rows, parts: int, first: int) -> Iterator[list[li
 
 @mutant("MR-S9", replaces="spreading:deal", kind="cost")
 def deals_in_blocks(rows: Rows, parts: int, first: int) -> Iterator[list[list[Group]]]:
-    """Deals whole handfuls instead of rows: some outputs get much, some nothing."""
+    """The map task distributes whole batches instead of single rows, so the outputs are uneven."""
     for turn, groups in enumerate(rows.in_order(), start=first):
         yield [groups if part == turn % parts else [] for part in range(parts)]
 
 
 @mutant("MR-S9", replaces="spreading:deal", kind="cost", source="SPARK-40407")
 def all_begin_alike(rows: Rows, parts: int, first: int) -> Iterator[list[list[Group]]]:
-    """Begins with the same partition in every task: where tasks have few rows, most outputs stay empty."""
+    """Every map task starts distributing rows at the same partition, so most outputs stay empty when tasks have few
+    rows.
+    """
     return spreading_deal(rows, parts, 0)
 
 
 @mutant("MR-S10", replaces="checkpoint:save")
 def no_checkpoint(disk: Disk, epoch: int, tables: dict[str, JobTable]) -> None:
-    """Says that it has noted a completion, and has it in memory."""
+    """The master acknowledges completions without writing a checkpoint."""
 
 
 @mutant("MR-S10", replaces="checkpoint:save")
 def checkpoint_not_synced(disk: Disk, epoch: int, tables: dict[str, JobTable]) -> None:
-    """Writes its checkpoint, and does not wait until it is on the platter."""
+    """The master writes its checkpoint but does not sync it."""
     checkpoint_save(unsynced(disk), epoch, tables)
 
 
 @mutant("MR-S10", replaces="checkpoint:save")
 def checkpoint_without_name(disk: Disk, epoch: int, tables: dict[str, JobTable]) -> None:
-    """Syncs the checkpoint's bytes, and not its name: after a power failure the old one is back, or none."""
+    """The master syncs the checkpoint file but not its directory, so a power failure can lose the checkpoint."""
     checkpoint_save(without_names(disk), epoch, tables)
 
 
 @mutant("MR-S10", replaces="checkpoint:save")
 def epochs_as_text(disk: Disk, epoch: int, tables: dict[str, JobTable]) -> None:
-    """Writes epochs without zeros in front: as text, 9 is greater than 10, and the ninth checkpoint is the newest."""
+    """The master compares epochs as strings, so it restores the checkpoint of epoch 9 instead of epoch 10."""
     checkpoint_save(disk, epoch, tables)
     disk.replace(f"{checkpoint.FOLDER}{epoch:09}", f"{checkpoint.FOLDER}{epoch}")
     disk.sync(checkpoint.FOLDER)
@@ -205,33 +215,38 @@ def epochs_as_text(disk: Disk, epoch: int, tables: dict[str, JobTable]) -> None:
 
 @mutant("MR-S10", replaces="checkpoint:save")
 def one_for_all_lives(disk: Disk, epoch: int, tables: dict[str, JobTable]) -> None:
-    """Gives all checkpoints one name. A master that was taken for dead writes over its successor's: workers talk to
-    that one, so the old one believes that they are gone, and all that they hold."""
+    """All incarnations of a master use the same checkpoint file, so an old incarnation that is still running
+    overwrites its successor's checkpoint.
+    """
     checkpoint_save(disk, 1, tables)
 
 
 @mutant("MR-S7", replaces="checkpoint:begin_epoch")
 def one_epoch_for_ever(disk: Disk) -> int:
-    """Does not count its own starts: attempts are named like those of its former life, and write into their files."""
+    """The master does not increment its epoch on restart, so new attempts reuse the names and files of old ones."""
     return 1
 
 
 @mutant("MR-S10", replaces="checkpoint:begin_epoch")
 def epoch_of_the_checkpoint(disk: Disk) -> int:
-    """Takes the epoch after that of the newest checkpoint: a life that has saved none is not counted."""
+    """The master derives its epoch from the newest checkpoint, so it reuses the epoch of an incarnation that saved
+    none.
+    """
     names = [name.removeprefix(checkpoint.FOLDER) for name in disk.files(checkpoint.FOLDER)]
     return 1 + max((int(name) for name in names if name.isdigit()), default=0)
 
 
 @mutant("MR-S10", replaces="checkpoint:restore")
 def restores_one_job(disk: Disk) -> dict[str, JobTable]:
-    """Restores the last job of the checkpoint: the others are handed in again, and begin anew."""
+    """The master restores only the last job in its checkpoint, so the other jobs start over."""
     return dict(list(checkpoint_restore(disk).items())[-1:])
 
 
 @mutant("MR-S8", replaces="fencing:settle")
 def success_beats_failure(store: Store, record: p.JobRecord) -> p.JobRecord:
-    """Has done a job that another master has given up, and corrects the record: the client has heard otherwise."""
+    """A master that completes a job overwrites another master's record that it failed, although the client has
+    already received that outcome.
+    """
     before = fencing.outcome(store, record.job)
     if before is not None and before.failure and not record.failure:
         store.delete(p.outcome_key(record.job))

@@ -22,14 +22,16 @@ shuffle_take = shuffle.take
 
 @mutant("MR-S4", replaces="scheduling:next_task")
 def no_barrier(table: JobTable) -> Task | None:
-    """Hands out reduce tasks once all map tasks are handed out, not once they are completed."""
+    """The master assigns reduce tasks once all map tasks are assigned, instead of waiting until they have
+    completed.
+    """
     idle = next((task for task in table.maps if task.is_idle), None)
     return idle or next((task for task in table.reduces if task.is_idle), None)
 
 
 @mutant("MR-C2", replaces="shuffle:take", kind="safety")
 def appends_echoes(fetching: shuffle.Shuffle, piece: p.Piece, disk: Disk, now: int) -> None:
-    """Takes every piece for the next one, echoes too: the copy is no run any more, and the reduce attempt dies."""
+    """The reducer appends duplicate pieces, which corrupts its copy of the map output."""
     source = shuffle.source_of(fetching, piece)
     if source is not None:
         disk.append(source.path, piece.data)
@@ -41,7 +43,9 @@ def appends_echoes(fetching: shuffle.Shuffle, piece: p.Piece, disk: Disk, now: i
 
 @mutant("MR-S1", replaces="shuffle:take")
 def inputs_as_they_come(fetching: shuffle.Shuffle, piece: p.Piece, disk: Disk, now: int) -> None:
-    """Hands the reduce attempt its inputs in the order in which they became complete, and so the values of a key."""
+    """The reducer merges its inputs in the order in which they finished downloading, so a key's values are in the
+    wrong order.
+    """
     before = [source.path for source in fetching.missing]
     shuffle_take(fetching, piece, disk, now)
     left = [source.path for source in fetching.missing]
@@ -51,14 +55,14 @@ def inputs_as_they_come(fetching: shuffle.Shuffle, piece: p.Piece, disk: Disk, n
 
 @mutant("MR-S1", replaces="shuffle:begin")
 def inputs_by_name(order: p.RunReduce, me: Address, disk: Disk) -> shuffle.Shuffle:
-    """Orders the inputs by the names of their attempts: as text, map task 10 comes before map task 2."""
+    """The reducer sorts its inputs by name, so map task 10 comes before map task 2."""
     inputs = tuple(sorted(order.inputs, key=lambda output: output.attempt.path))
     return shuffle_begin(structs.replace(order, inputs=inputs), me, disk)
 
 
 @mutant("MR-L1")
 class TaskForEveryAsk(Master):
-    """Does not look at the request's number: a repeated Ask gets another task, and the first one is never done."""
+    """The master ignores request numbers, so a duplicate Ask gets a second task and the first is never executed."""
 
     def on_ask(self, ask: p.Ask, worker: Address) -> None:
         self.heard(worker)
@@ -68,7 +72,7 @@ class TaskForEveryAsk(Master):
 
 @mutant("MR-L1")
 class AsksOnce(Worker):
-    """Asks for work once: where the question or the answer is lost, it waits for ever."""
+    """The worker sends each Ask only once, so it waits forever if the request or reply is lost."""
 
     def on_retry(self, retry: Retry) -> None:
         wish, self.wish = self.wish, None
@@ -78,7 +82,7 @@ class AsksOnce(Worker):
 
 @mutant("MR-L1")
 class ReportsOnce(Worker):
-    """Reports a completion once and forgets it."""
+    """The worker reports a completion only once, without waiting for Noted."""
 
     def on_retry(self, retry: Retry) -> None:
         reports, self.reports = self.reports, {}
@@ -88,8 +92,9 @@ class ReportsOnce(Worker):
 
 @mutant("MR-L1")
 class ConfirmsOnce(Master):
-    """Answers the first report of a completion and ignores its echoes: where Noted is lost, the worker reports for
-    ever and never asks again."""
+    """The master does not acknowledge a duplicate report, so a worker whose Noted was lost resends its report
+    forever.
+    """
 
     def on_map_done(self, done: p.MapDone, worker: Address) -> None:
         table = self.table_of(done.attempt)
@@ -100,7 +105,7 @@ class ConfirmsOnce(Master):
 
 @mutant("MR-L1")
 class FetchesOnce(Worker):
-    """Asks for each piece once: one lost piece, and the reduce task waits for ever."""
+    """The reducer requests each piece only once, so it waits forever if a piece is lost."""
 
     def on_retry(self, retry: Retry) -> None:
         fetching, self.fetching = self.fetching, None
@@ -111,7 +116,7 @@ class FetchesOnce(Worker):
 
 @mutant("MR-S7", source="paper §4.9: the effects of duplicate executions must be eliminated")
 class CountsReports(Master):
-    """Adds up counters as reports come, so that an echo counts again."""
+    """The master adds up counters as reports arrive, so a duplicate report is counted twice."""
 
     def on_map_done(self, done: p.MapDone, worker: Address) -> None:
         table = self.table_of(done.attempt)
@@ -128,7 +133,7 @@ class CountsReports(Master):
 def herd_of_fetches(
     fetching: shuffle.Shuffle, fetches: int, piece: int, retry: int, now: int
 ) -> list[tuple[Address, p.Fetch]]:
-    """Whenever a piece comes, asks for the next piece of *every* source again: a herd of requests."""
+    """Whenever a piece arrives, the reducer requests the next piece from every source again."""
     for source in fetching.missing:
         source.ask_at = 0
     return shuffle_wanted(fetching, len(fetching.missing), piece, retry, now)
@@ -136,7 +141,7 @@ def herd_of_fetches(
 
 @mutant("MR-S4", replaces="shuffle:begin")
 def starts_early(order: p.RunReduce, me: Address, disk: Disk) -> shuffle.Shuffle:
-    """Does not wait for outputs that a slow holder has not sent when the first ones are there."""
+    """The reducer starts reducing before the outputs of slow workers have arrived."""
     begun = shuffle_begin(order, me, disk)
     begun.missing = begun.missing[:2]
     return begun
@@ -144,7 +149,7 @@ def starts_early(order: p.RunReduce, me: Address, disk: Disk) -> shuffle.Shuffle
 
 @mutant("MR-C2")
 class TakesEveryOrder(Worker):
-    """Takes an order whether it has asked for one or not: an echo of an old order begins the work anew."""
+    """The worker accepts a task that it is not waiting for, so a duplicate assignment runs the task again."""
 
     def on_run_map(self, order: p.RunMap, master: Address) -> None:
         if self.order is None:
@@ -154,8 +159,9 @@ class TakesEveryOrder(Worker):
 
 @mutant("MR-C2")
 class AsksBeforeNoted(Worker):
-    """Asks for new work while its report is under way: an Ask that overtakes the report makes the master think that
-    the work was lost, and have it done again."""
+    """The worker sends a new Ask before its report is acknowledged. If the Ask arrives first, the master assigns
+    the task again.
+    """
 
     def ask(self) -> None:
         reports, self.reports = self.reports, {}
@@ -168,7 +174,7 @@ class AsksBeforeNoted(Worker):
 
 @mutant("MR-S4")
 class EndsEarly(Master):
-    """Ends the job when the last reduce task is handed out and all others are reported."""
+    """The master finishes the job when the last reduce task has been assigned, before it has completed."""
 
     def completed(self, done: Accepted, counters: p.Counters) -> None:
         super().completed(done, counters)
@@ -181,13 +187,15 @@ class EndsEarly(Master):
 
 @mutant("MR-S1", replaces="shuffle:source_of")
 def any_partition(fetching: shuffle.Shuffle, about: p.Piece | p.Gone) -> shuffle.Source | None:
-    """Looks at whose output a piece is of, not at which partition: an echo from the last reduce task fits this one."""
+    """The reducer does not check a piece's partition, so it accepts a duplicate piece from its previous reduce
+    task.
+    """
     return next((s for s in fetching.missing if s.output.attempt == about.output), None)
 
 
 @mutant("MR-L1", source="D. Mills, RFC 5905: clocks are stepped when they are far off")
 class WaitsByTheWall(Worker):
-    """Measures its waits by the time of day: when the clock is set back, a wait is as much longer."""
+    """The worker measures its timeouts with the wall clock, so it waits too long if the clock is set back."""
 
     def monotonic(self) -> int:
         return self.now()
@@ -195,7 +203,7 @@ class WaitsByTheWall(Worker):
 
 @mutant("MR-C2")
 class IdleForOneJob(Master):
-    """Says that it works on its first job only: idle workers delete what they made for the others."""
+    """The master lists only its first job in Idle, so idle workers delete the map outputs of the other jobs."""
 
     def send(self, to: Address, message: Message) -> None:
         if isinstance(message, p.Idle):
@@ -205,7 +213,7 @@ class IdleForOneJob(Master):
 
 @mutant("MR-C2")
 class EndsAllJobs(Master):
-    """Forgets all jobs when one is over: the others are handed in again, and begin anew."""
+    """The master discards all jobs when one finishes, so the other jobs start over."""
 
     def end(self, table: JobTable, record: p.JobRecord) -> None:
         super().end(table, record)
@@ -214,7 +222,7 @@ class EndsAllJobs(Master):
 
 @mutant("MR-C5")
 class NeverRests(Worker):
-    """Asks again as soon as it hears that there is nothing to do."""
+    """The worker sends another Ask immediately after each Idle."""
 
     def on_idle(self, idle: p.Idle, master: Address) -> None:
         is_ours = idle.request == self.wish
@@ -225,7 +233,7 @@ class NeverRests(Worker):
 
 @mutant("MR-L1")
 class NeverGivesUp(Master):
-    """Has a task tried again for ever, which dies each time: the client never hears that its job cannot be done."""
+    """The master retries a failing task forever instead of aborting the job."""
 
     def on_start(self) -> None:
         self.config = structs.replace(self.config, max_failures=1_000_000)
@@ -234,7 +242,7 @@ class NeverGivesUp(Master):
 
 @mutant("MR-L1")
 class AddsUpAllDeaths(Master):
-    """Counts the deaths of all tasks together: a large job is given up, though no task has died often."""
+    """The master counts failures per job instead of per task, so it aborts a job in which no task has failed often."""
 
     def on_attempt_failed(self, failed: p.AttemptFailed, worker: Address) -> None:
         if (table := self.table_of(failed.attempt)) is not None:
@@ -245,7 +253,7 @@ class AddsUpAllDeaths(Master):
 
 @mutant("MR-C2")
 class SaysItOnce(Master):
-    """Says that it works on a job when that is handed in, and is silent when the client asks again."""
+    """The master replies Working to the first Submit, but not to repeated ones."""
 
     def on_submit(self, submit: p.Submit, client: Address) -> None:
         if submit.spec.name not in self.tables:
@@ -254,7 +262,7 @@ class SaysItOnce(Master):
 
 @mutant("MR-S4", replaces="shuffle:source_of")
 def piece_of_any_job(fetching: shuffle.Shuffle, about: p.Piece | p.Gone) -> shuffle.Source | None:
-    """Knows a piece by the numbers of its map task and its partition: an echo from another job fits, too."""
+    """The reducer does not check a piece's job, so it accepts a duplicate piece from another job."""
     if about.part != fetching.order.attempt.task:
         return None
     return next((s for s in fetching.missing if s.output.attempt.task == about.output.task), None)
@@ -262,7 +270,9 @@ def piece_of_any_job(fetching: shuffle.Shuffle, about: p.Piece | p.Gone) -> shuf
 
 @mutant("MR-S1")
 class TidiesByPrefix(Master):
-    """Deletes the private objects that begin with the name of a job that is over: also those that ``job2`` writes."""
+    """Cleanup deletes private objects by job name prefix, so finishing ``job`` also deletes the objects of
+    ``job2``.
+    """
 
     def end(self, table: JobTable, record: p.JobRecord) -> None:
         for key in self.store.keys(f"private/{table.spec.name}"):
@@ -272,7 +282,7 @@ class TidiesByPrefix(Master):
 
 @mutant("MR-C2")
 class StartsAfresh(Master):
-    """Answers a client that asks again by beginning the job again."""
+    """The master restarts a job whenever the client submits it again."""
 
     def on_submit(self, submit: p.Submit, client: Address) -> None:
         self.tables.pop(submit.spec.name, None)
@@ -281,7 +291,7 @@ class StartsAfresh(Master):
 
 @mutant("MR-L1")
 class BlamesEchoes(Master):
-    """Counts every report of a death, and so an echo as a second one: the job is given up too soon."""
+    """The master counts a duplicate AttemptFailed as another failure, so it aborts the job too early."""
 
     def on_attempt_failed(self, failed: p.AttemptFailed, worker: Address) -> None:
         if (table := self.table_of(failed.attempt)) is not None:
@@ -291,7 +301,7 @@ class BlamesEchoes(Master):
 
 @mutant("MR-C5")
 class KeepsAllFiles(Worker):
-    """Never deletes a map output: its disk fills up, job by job."""
+    """The worker never deletes the map outputs of finished jobs."""
 
     def on_idle(self, idle: p.Idle, master: Address) -> None:
         jobs = tuple(path.partition("/")[0] for path in self.disk.files())
@@ -300,7 +310,7 @@ class KeepsAllFiles(Worker):
 
 @mutant("MR-C5")
 class ListsJobsForEver(Master):
-    """Keeps the table of a job that is over, and lists it in ``Idle``: no worker deletes its files."""
+    """The master keeps listing a finished job in ``Idle``, so workers never delete its files."""
 
     def end(self, table: JobTable, record: p.JobRecord) -> None:
         super().end(table, record)
@@ -309,7 +319,7 @@ class ListsJobsForEver(Master):
 
 @mutant("MR-L1", kind="liveness")
 class IgnoresLateMaps(Master):
-    """Does not note a ``MapDone`` of a job that is over: its worker waits for that, and never asks for work again."""
+    """The master does not acknowledge ``MapDone`` for a finished job, so that worker never asks for work again."""
 
     def on_map_done(self, done: p.MapDone, worker: Address) -> None:
         if self.table_of(done.attempt) is not None:

@@ -23,20 +23,20 @@ backup_straggler = backup.straggler
     source="paper §5.4: 44 % longer without backup tasks",
 )
 def nobody(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Waits for the last task, however long it takes."""
+    """The master never starts a backup, so the job waits for its slowest task."""
     return None
 
 
 @mutant("MR-L2", replaces="backup:straggler", name="backs-up-all", kind="cost")
 def everybody(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Gives whoever is idle a second attempt of anything in progress, slow or not."""
+    """The master starts a backup of any running task, whether or not it is slow."""
     tasks = table.reduces if table.maps_are_over else table.maps
     return next((t for t in tasks if len(t.running) == 1), None)
 
 
 @mutant("MR-L2", replaces="backup:straggler", kind="cost")
 def backs_up_without_end(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Gives the slowest task a third, a fourth, a fifth attempt: everybody who is idle works on it."""
+    """The master keeps starting more backups of the slowest task, one on every idle worker."""
     tasks = table.reduces if table.maps_are_over else table.maps
     took = sorted(task.took for task in tasks if task.took is not None)
     for task in tasks:
@@ -48,19 +48,19 @@ def backs_up_without_end(table: JobTable, worker: Address, now: int, factor: flo
 
 @mutant("MR-L2", replaces="backup:straggler")
 def backs_up_maps_only(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Backs up map tasks only: a straggling reduce task is waited for."""
+    """The master backs up only map tasks, so the job waits for slow reduce tasks."""
     return None if table.maps_are_over else backup_straggler(table, worker, now, factor)
 
 
 @mutant("MR-L2", replaces="backup:straggler")
 def backs_up_too_late(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Calls a task slow when it takes ten times as long as the others: then it is over anyway."""
+    """The master backs up a task only after it has run ten times as long as the others, which is too late to help."""
     return backup_straggler(table, worker, now, 10 * factor)
 
 
 @mutant("MR-L2", replaces="backup:straggler")
 def waits_for_the_slowest(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Compares with the slowest task so far, several times over: one slow task hides the next."""
+    """The master compares a running task with the slowest one so far, so one straggler hides the next."""
     tasks = table.reduces if table.maps_are_over else table.maps
     took = [task.took for task in tasks if task.took is not None]
     alone = [t for t in tasks if len(t.running) == 1]
@@ -73,7 +73,7 @@ def waits_for_the_slowest(table: JobTable, worker: Address, now: int, factor: fl
 
 @mutant("MR-L2", replaces="backup:straggler", kind="cost")
 def slow_by_the_clock(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Calls a task slow after a fixed time, whatever the others take: in a job of long tasks, all are slow."""
+    """The master treats a task as slow after a fixed time, so it backs up every task in a job of long tasks."""
     for task in table.tasks:
         ages = [now - running.since for running in task.running.values()]
         if len(ages) == 1 and ages[0] > 90 * MS:
@@ -83,7 +83,7 @@ def slow_by_the_clock(table: JobTable, worker: Address, now: int, factor: float)
 
 @mutant("MR-L2", replaces="backup:straggler")
 def one_backup_at_a_time(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Gives no second attempt while another task has one: three slow workers are waited for one by one."""
+    """The master runs only one backup at a time, so it handles several stragglers one after another."""
     if any(len(task.running) > 1 for task in table.tasks):
         return None
     return backup_straggler(table, worker, now, factor)
@@ -91,7 +91,7 @@ def one_backup_at_a_time(table: JobTable, worker: Address, now: int, factor: flo
 
 @mutant("MR-L2", replaces="backup:straggler", source="SPARK-24677")
 def median_of_nothing(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Takes the median as soon as a task is completed, though no task's time may be known: the master dies of it."""
+    """The master computes the median task duration when no duration is known yet, and crashes."""
     if any(task.accepted for task in table.maps) and any(task.running for task in table.maps):
         median(task.took for task in table.maps if task.took is not None)
     return backup_straggler(table, worker, now, factor)
@@ -99,7 +99,9 @@ def median_of_nothing(table: JobTable, worker: Address, now: int, factor: float)
 
 @mutant("MR-L4", replaces="backup:straggler")
 def waits_out_the_lease(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Backs up no attempt that is younger than a lease: a job of short tasks waits that long for a dead worker."""
+    """The master never backs up an attempt younger than a lease, so a job of short tasks waits that long for a
+    failed worker.
+    """
     task = backup_straggler(table, worker, now, factor)
     is_young = task is not None and any(now - r.since < LEASE for r in task.running.values())
     return None if is_young else task
@@ -109,7 +111,7 @@ def waits_out_the_lease(table: JobTable, worker: Address, now: int, factor: floa
 def backs_up_past_the_barrier(
     table: JobTable, worker: Address, now: int, factor: float
 ) -> Task | None:
-    """Looks at both phases: while a lost map output is made again, a reduce task gets a backup that lacks it."""
+    """The master backs up a reduce task while a lost map output is being re-created, so the backup lacks an input."""
     for tasks in (table.maps, table.reduces):
         took = [task.took for task in tasks if task.took is not None]
         for task in tasks:
@@ -121,7 +123,7 @@ def backs_up_past_the_barrier(
 
 @mutant("MR-S7", replaces="backup:straggler")
 def sorts_the_table(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
-    """Sorts the master's own list to find the oldest attempt: reports are then booked on other tasks."""
+    """The backup policy sorts the master's task list in place, so reports are then applied to the wrong tasks."""
     tasks = table.reduces if table.maps_are_over else table.maps
     tasks.sort(key=lambda task: min((r.since for r in task.running.values()), default=now))
     return backup_straggler(table, worker, now, factor)

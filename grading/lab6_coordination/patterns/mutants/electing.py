@@ -14,7 +14,7 @@ mutant = Mutants("E1")
 
 @mutant("PT-S4", code="m1", source="pinniped #800")
 class ReleasesBeforeTheAppStops(Elector):
-    """Releases the lease as soon as it has told the app to stop: the next leader starts beside the old one."""
+    """The pod releases the lease without waiting for its app to stop, so two apps can run at the same time."""
 
     def _consider(self, lease: Lease, stat: Stat | None) -> None:
         if self.has_resigned and lease.holder == self.address:
@@ -25,7 +25,7 @@ class ReleasesBeforeTheAppStops(Elector):
 
 @mutant("PT-S4", code="m2", source="Kubernetes #44887")
 class WaitsForItsRenewal(Elector):
-    """Lets the app run while a request is under way: a renewal that blocks outlasts the lease."""
+    """The pod keeps its app running while a renewal is in flight, even after the lease has expired."""
 
     def on_renew_deadline(self, deadline: RenewDeadline) -> None:
         if not self.is_asking:
@@ -34,7 +34,7 @@ class WaitsForItsRenewal(Elector):
 
 @mutant("PT-S4")
 class CountsFromTheAnswer(Elector):
-    """Counts its lease from the answer, which may come long after the write."""
+    """The pod measures its lease from the reply, which may arrive long after the write."""
 
     def _lead(self, token: int) -> None:
         self.asked_at = self.monotonic()
@@ -43,7 +43,7 @@ class CountsFromTheAnswer(Elector):
 
 @mutant("PT-S4")
 class TrustsAnOldAnswer(Elector):
-    """Starts the app for a lease that has run out while the answer was under way."""
+    """The pod starts its app although the lease expired while the reply was in flight."""
 
     def _lead(self, token: int) -> None:
         self.set_timer(RenewDeadline(), 0)
@@ -53,7 +53,7 @@ class TrustsAnOldAnswer(Elector):
 
 @mutant("PT-S7", code="m4", source="Kubernetes #114872")
 class JudgesByItsOwnDuration(Elector):
-    """Waits for as long as its own leases last; the holder's may be longer."""
+    """The pod waits for its own lease duration instead of the holder's, which may be longer."""
 
     def _has_run_out(self, lease: Lease) -> bool:
         return not lease.holder or self.monotonic() >= self.seen_at + self.config.lease
@@ -61,7 +61,7 @@ class JudgesByItsOwnDuration(Elector):
 
 @mutant("PT-S7")
 class ComparesWallClocks(Elector):
-    """Compares the holder's clock with its own."""
+    """The pod decides whether a lease has expired by comparing the holder's wall clock with its own."""
 
     def _has_run_out(self, lease: Lease) -> bool:
         return not lease.holder or self.now() >= lease.renewed + lease.duration + 20 * MS
@@ -69,7 +69,7 @@ class ComparesWallClocks(Elector):
 
 @mutant("PT-S7")
 class WritesWithoutVersion(Elector):
-    """Sets without comparing: two pods that have seen the same lease run out both take it."""
+    """The pod writes the lease without a version check, so two pods can both take an expired lease."""
 
     def _write(self, lease: Lease, stat: Stat | None) -> None:
         self.asked_at = self.monotonic()
@@ -78,7 +78,7 @@ class WritesWithoutVersion(Elector):
 
 @mutant("PT-S8")
 class SessionAsToken(Elector):
-    """Takes its session's id for a token: a later leader may have the older session."""
+    """The pod uses its session ID as the fencing token, but a later leader may have an older session."""
 
     def _lead(self, token: int) -> None:
         super()._lead(self.session)
@@ -86,7 +86,7 @@ class SessionAsToken(Elector):
 
 @mutant("PT-L2")
 class NeverReleases(Elector):
-    """Lets the lease run out when it resigns: every planned change of the leader is an outage."""
+    """The pod does not release the lease when it resigns, so no app runs until the lease expires."""
 
     def _write(self, lease: Lease, stat: Stat | None) -> None:
         if lease.holder:
@@ -95,7 +95,7 @@ class NeverReleases(Elector):
 
 @mutant("PT-L3")
 class StopsWithItsConnection(Elector):
-    """Stops the app whenever the connection breaks, as the holder of a lock must; its lease has long to go."""
+    """The pod stops its app whenever its connection breaks, although its lease is still valid."""
 
     def status_changed(self) -> None:
         if self.status != CONNECTED:
@@ -104,7 +104,7 @@ class StopsWithItsConnection(Elector):
 
 @mutant("PT-C1")
 class WaitsBusily(Elector):
-    """Reads the lease every 5 ms while another pod has it."""
+    """The pod reads the lease every 5 ms while another pod holds it."""
 
     def _has_run_out(self, lease: Lease) -> bool:
         if lease.holder:
@@ -114,7 +114,9 @@ class WaitsBusily(Elector):
 
 @mutant("PT-S7")
 class RivalCountsFromItsQuestion(Elector):
-    """Counts another's lease from when it asked for it: the lease may have been written while the question was late."""
+    """The pod measures another pod's lease from when it sent its read, but the lease may have been written after
+    that.
+    """
 
     looked_at: int
 
@@ -130,7 +132,7 @@ class RivalCountsFromItsQuestion(Elector):
 
 @mutant("PT-S7")
 class ReleasesAnyVersion(Elector):
-    """Releases without compare-and-set: a late release erases the next leader's lease."""
+    """The pod releases the lease without a version check, so a delayed release erases the next leader's lease."""
 
     def _write(self, lease: Lease, stat: Stat | None) -> None:
         if lease.holder:
@@ -141,7 +143,7 @@ class ReleasesAnyVersion(Elector):
 
 @mutant("PT-S4")
 class StartsWithNoTimeToStop(Elector):
-    """Starts the app while anything of the lease is left, also less than the app needs to stop."""
+    """The pod starts its app even if less time remains on the lease than the app needs to stop."""
 
     def _lead(self, token: int) -> None:
         if (left := self.asked_at + self.config.lease - self.monotonic()) > 0:
@@ -151,7 +153,7 @@ class StartsWithNoTimeToStop(Elector):
 
 @mutant("PT-L2")
 class ReleasesOnlyWhatItWrote(Elector):
-    """Releases no lease unless it has written one since its start: that of its earlier life must run out."""
+    """A restarted pod that resigns does not release the lease that it acquired before the restart."""
 
     def _write(self, lease: Lease, stat: Stat | None) -> None:
         if lease.holder or self.asked_at:
@@ -160,7 +162,9 @@ class ReleasesOnlyWhatItWrote(Elector):
 
 @mutant("PT-L2", source="client-go #1289")
 class ReleasesAnOldVersion(Elector):
-    """Ignores a write that was under way when it resigned: it has no version by which it could release the lease."""
+    """The pod ignores the result of a write that was in flight when it resigned, so it lacks the version needed to
+    release the lease.
+    """
 
     is_behind: bool
 

@@ -12,7 +12,7 @@ mutant = Mutants("E4")
 
 @mutant("PT-S1", code="m6")
 class ReadyWhileItDrains(Supervisor):
-    """Says that it is ready as long as the app runs: requests keep coming, and are refused."""
+    """The pod keeps reporting that it is ready after SIGTERM, so it keeps receiving requests that it must reject."""
 
     def on_is_ready(self, question: IsReady, ticket: Ticket) -> None:
         self.finish(ticket, Ok(self.app == RUNNING))
@@ -20,7 +20,7 @@ class ReadyWhileItDrains(Supervisor):
 
 @mutant("PT-S1")
 class ServesWhileItDrains(Supervisor):
-    """Is not ready any more, and begins the requests that come all the same."""
+    """The pod reports that it is not ready after SIGTERM, but still starts new requests."""
 
     def on_serve(self, serve: Serve, ticket: Ticket) -> None:
         self.run(ticket, serve)
@@ -30,7 +30,7 @@ class ServesWhileItDrains(Supervisor):
 
 @mutant("PT-S10")
 class DropsWhatIsLeft(Supervisor):
-    """Stops the app when time is up, and hands nothing back."""
+    """The pod stops the app when time runs out, without replying to the requests that are still running."""
 
     def on_last_call(self, call: LastCall) -> None:
         self.stop_app()
@@ -38,7 +38,7 @@ class DropsWhatIsLeft(Supervisor):
 
 @mutant("PT-S2", code="m7")
 class StopsBothAtOnce(Supervisor):
-    """Signals app and sidecar together: the app's last lines are never shipped."""
+    """The pod stops the app and the sidecar at the same time, so the app's last log lines are lost."""
 
     def _go_on(self) -> None:
         super()._go_on()
@@ -48,7 +48,7 @@ class StopsBothAtOnce(Supervisor):
 
 @mutant("PT-L8", code="m5")
 class KeepsTheSignal(Supervisor):
-    """Does not pass the signal on to the app, like a shell that is a container's first process."""
+    """The pod never stops the app after SIGTERM, like a shell that runs as a container's first process."""
 
     def stop_app(self) -> None:
         pass
@@ -56,7 +56,7 @@ class KeepsTheSignal(Supervisor):
 
 @mutant("PT-L8", code="m12")
 class GraceBeginsAgain(Supervisor):
-    """Counts the grace period from the last signal; SIGKILL counts from the first."""
+    """The pod measures the grace period from the last SIGTERM instead of the first."""
 
     def terminate(self) -> None:
         self.is_ending = False
@@ -65,7 +65,7 @@ class GraceBeginsAgain(Supervisor):
 
 @mutant("PT-L8")
 class LeavesTheSidecarNoTime(Supervisor):
-    """Gives the requests the time that the sidecar needs."""
+    """The pod lets requests run so long that the sidecar has no time to stop before SIGKILL."""
 
     def _time_for_requests(self) -> int:
         return self.config.grace - self.config.app_stop - MARGIN
@@ -73,7 +73,7 @@ class LeavesTheSidecarNoTime(Supervisor):
 
 @mutant("PT-L9")
 class HandsAllBackAtOnce(Supervisor):
-    """Aborts all requests at the signal, also those that are nearly done."""
+    """The pod aborts all requests on SIGTERM, including those that could finish in time."""
 
     def _time_for_requests(self) -> int:
         return 0
@@ -81,7 +81,7 @@ class HandsAllBackAtOnce(Supervisor):
 
 @mutant("PT-L9")
 class HasAPoolOfWorkers(Supervisor):
-    """Hands a request back while 64 others run, though the app works on any number at once."""
+    """The pod rejects a request while 64 others are running, although the app has no such limit."""
 
     def on_serve(self, serve: Serve, ticket: Ticket) -> None:
         if len(self.tasks) < 64:

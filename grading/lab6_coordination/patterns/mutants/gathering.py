@@ -12,7 +12,7 @@ mutant = Mutants("E3")
 
 @mutant("PT-S6", code="m10")
 class DropsAShardSilently(Root):
-    """Answers with what has come, as if that were all."""
+    """The root returns a partial result without listing the missing shards."""
 
     def _merged(self, known: Open) -> Gathered:
         return Gathered(super()._merged(known).scores, ())
@@ -20,7 +20,7 @@ class DropsAShardSilently(Root):
 
 @mutant("PT-S6")
 class AddsUpReplicas(Root):
-    """Keeps the answers of both replicas of a shard: its scores count twice."""
+    """The root keeps the replies of both replicas of a shard, so that shard's scores appear twice."""
 
     def on_scores(self, scores: Scores, leaf: Address) -> None:
         known = self.searches.get(scores.id)
@@ -31,7 +31,7 @@ class AddsUpReplicas(Root):
 
 @mutant("PT-S6")
 class CountsItsIdsFromOne(Root):
-    """Begins its ids anew after a crash, and takes an answer to its earlier life for its own."""
+    """The root reuses query IDs after a restart, so it accepts replies to queries from before the crash."""
 
     last_id: int
 
@@ -42,7 +42,7 @@ class CountsItsIdsFromOne(Root):
 
 @mutant("PT-S6")
 class NothingFoundIsMissing(Root):
-    """Takes a shard without scores for one that has not answered."""
+    """The root reports a shard as missing if it replied with no scores."""
 
     def _silent(self, known: Open) -> tuple[int, ...]:
         return tuple(n for n in range(len(self.config.shards)) if not known.heard.get(n))
@@ -50,7 +50,7 @@ class NothingFoundIsMissing(Root):
 
 @mutant("PT-L6")
 class DeadlineAtTheNextHedge(Root):
-    """Notices the deadline only a round later."""
+    """The root checks the deadline only when the hedge timer fires, so it returns late."""
 
     def on_deadline(self, deadline: Deadline) -> None:
         if deadline.id > 0:
@@ -61,7 +61,7 @@ class DeadlineAtTheNextHedge(Root):
 
 @mutant("PT-L7")
 class AsksTheSameLeafAgain(Root):
-    """Repeats its query to the leaf that is silent, and never tries a replica."""
+    """The root resends its query to the same leaf and never tries another replica."""
 
     def _leaf(self, shard: int, turn: int) -> Address:
         return super()._leaf(shard, 0)
@@ -69,7 +69,7 @@ class AsksTheSameLeafAgain(Root):
 
 @mutant("PT-C3")
 class HedgesAtOnce(Root):
-    """Asks every replica at the start: twice the load, when nothing is slow."""
+    """The root queries every replica immediately, which doubles the load even when no leaf is slow."""
 
     def on_hedge(self, hedge: Hedge) -> None:
         super().on_hedge(hedge)
@@ -79,7 +79,7 @@ class HedgesAtOnce(Root):
 
 @mutant("PT-C3")
 class KeepsEndedSearches(Root):
-    """Never forgets a search."""
+    """The root never deletes the state of a finished search."""
 
     ended: list[Open]
 

@@ -12,7 +12,7 @@ mutant = Mutants("E2")
 
 @mutant("PT-S5")
 class OutputAsKey(Worker):
-    """Names an effect by its output, which differs from one attempt to the next."""
+    """The worker uses the output as the idempotency key, but the output differs between attempts."""
 
     def _key(self, item: str, output: str) -> str:
         return output
@@ -20,7 +20,7 @@ class OutputAsKey(Worker):
 
 @mutant("PT-S5", code="m9")
 class DoneBeforeTheEffect(Worker):
-    """Says Done when it sends the effect, and not when the sink has answered."""
+    """The worker sends Done together with Apply instead of waiting for Applied."""
 
     def processed(self, item: str, output: str) -> None:
         super().processed(item, output)
@@ -29,7 +29,7 @@ class DoneBeforeTheEffect(Worker):
 
 @mutant("PT-S5")
 class TakesAnyAnswer(Worker):
-    """Takes a late answer about the item before for the answer about this one."""
+    """The worker accepts a late Applied for the previous item as the acknowledgement of the current one."""
 
     def on_applied(self, applied: Applied, sink: Address) -> None:
         super().on_applied(Applied(self.effect.key) if self.effect else applied, sink)
@@ -37,7 +37,7 @@ class TakesAnyAnswer(Worker):
 
 @mutant("PT-L4")
 class StoredBeforeSynced(Queue):
-    """Says Stored of an item that is not durable."""
+    """The queue sends Stored before the item is durable."""
 
     def _save(self, item: str, attempts: int | None) -> None:
         if attempts != 0:
@@ -49,7 +49,7 @@ class StoredBeforeSynced(Queue):
 
 @mutant("PT-L4")
 class SendsADeadLetterOnce(Queue):
-    """Forgets a dead letter when it has sent it."""
+    """The queue sends a dead letter only once, so the item is lost if that message is lost."""
 
     def on_run_out(self, timer: RunOut) -> None:
         super().on_run_out(timer)
@@ -58,7 +58,7 @@ class SendsADeadLetterOnce(Queue):
 
 @mutant("PT-S9")
 class ForgetsLeasesInACrash(Queue):
-    """Takes all leases for over when it starts; their workers have not crashed."""
+    """A restarted queue treats all leases as expired, although their workers are still running."""
 
     def on_start(self) -> None:
         super().on_start()
@@ -68,7 +68,7 @@ class ForgetsLeasesInACrash(Queue):
 
 @mutant("PT-L1")
 class CountsInMemory(Queue):
-    """Keeps the number of attempts in memory only: after each crash, poison begins anew."""
+    """The queue does not persist attempt counts, so a poison item gets new attempts after each crash."""
 
     def _save(self, item: str, attempts: int | None) -> None:
         super()._save(item, attempts and 1)
@@ -77,7 +77,7 @@ class CountsInMemory(Queue):
 
 @mutant("PT-L1")
 class ForgetsSettledItems(Queue):
-    """Takes the repeated Put of a settled item for a new item."""
+    """The queue treats a duplicate Put of a finished item as a new item."""
 
     def on_put(self, put: Put, producer: Address) -> None:
         if self.attempts.get(put.item, 0) is None:
@@ -87,7 +87,7 @@ class ForgetsSettledItems(Queue):
 
 @mutant("PT-L5")
 class OneLeaseAtATime(Queue):
-    """Hands out nothing while an item is leased: all items wait behind poison."""
+    """The queue leases only one item at a time, so all items wait behind a poison item."""
 
     def on_take(self, take: Take, worker: Address) -> None:
         if not any(count and item not in self.ready for item, count in self.attempts.items()):
@@ -96,7 +96,7 @@ class OneLeaseAtATime(Queue):
 
 @mutant("PT-C2")
 class WritesAllItemsEachTime(Queue):
-    """Writes its whole table for each change."""
+    """The queue rewrites its whole table on disk for each change."""
 
     def _save(self, item: str, attempts: int | None) -> None:
         for known in self.attempts.items():

@@ -13,7 +13,7 @@ mutant = Mutants("C2")
 
 @mutant("ZK-S4", code="m1", kind="liveness")
 class ReadsThenWatches(ChildrenWatch):
-    """Reads the list, and sets the watch by a second request: a change between the two is never told."""
+    """The client reads the children and sets the watch in two requests, so it misses a change between them."""
 
     def _list(self, path):
         self.ask(p.GetChildren(path))
@@ -28,7 +28,7 @@ class ReadsThenWatches(ChildrenWatch):
 
 @mutant("ZK-S4", code="m4", kind="liveness", source="kazoo #29, #151")
 class WatchesOncePerSession(ChildrenWatch):
-    """Believes that watches belong to the session: after a move to another server it hears nothing."""
+    """The client does not set its watches again after reconnecting, so it misses all later changes."""
 
     watching_in: int
 
@@ -44,7 +44,7 @@ class WatchesOncePerSession(ChildrenWatch):
 
 @mutant("ZK-S4", kind="liveness")
 class RestoresOneFolder(ChildrenWatch):
-    """Reads only the last of its folders again after a new connection."""
+    """After reconnecting, the client rereads only the last of the paths that it follows."""
 
     def status_changed(self):
         if self.status == CONNECTED and self.followed:
@@ -53,7 +53,7 @@ class RestoresOneFolder(ChildrenWatch):
 
 @mutant("ZK-S4", kind="liveness")
 class WaitsForWhatIsThere(ChildrenWatch):
-    """Waits for CREATED although Exists has found the folder."""
+    """The client waits for a CREATED event although Exists has already found the znode."""
 
     def answered(self, operation, result):
         if not isinstance(operation, p.Exists):
@@ -62,7 +62,7 @@ class WaitsForWhatIsThere(ChildrenWatch):
 
 @mutant("ZK-S4", kind="liveness")
 class EndsWithTheFolder(ChildrenWatch):
-    """Stops where there is no folder: its successor of the same name is never seen."""
+    """The client stops following a path when its znode is missing, so it never sees the znode being created."""
 
     def _listed(self, path, result):
         super()._listed(path, p.Result(children=result.children))
@@ -70,7 +70,7 @@ class EndsWithTheFolder(ChildrenWatch):
 
 @mutant("ZK-S14")
 class AnErrorIsAnEmptyList(ChildrenWatch):
-    """Tells the empty list of a lost read: the program believes that all members are gone."""
+    """The client reports a failed read as an empty list of children."""
 
     def answered(self, operation, result):
         super().answered(operation, p.Result(p.NO_NODE) if result.error else result)
@@ -78,7 +78,7 @@ class AnErrorIsAnEmptyList(ChildrenWatch):
 
 @mutant("ZK-S14")
 class NeverStops(ChildrenWatch):
-    """Goes on when the program has had enough."""
+    """The client keeps reporting after report has returned False."""
 
     def report(self, path, children):
         super().report(path, children)
@@ -91,7 +91,7 @@ class Poll(Timer, frozen=True):
 
 @mutant("ZK-C4")
 class PollsToBeSure(ChildrenWatch):
-    """Reads every folder twice a second, beside its watch: a thousand clients keep the servers busy with nothing."""
+    """The client polls every followed path twice a second in addition to watching it."""
 
     def on_start(self):
         super().on_start()
@@ -104,7 +104,9 @@ class PollsToBeSure(ChildrenWatch):
 
 @mutant("ZK-S4", kind="liveness")
 class BusyAfterExpiry(ChildrenWatch):
-    """Has one read of a folder open at a time, and does not count SESSION_EXPIRED as its end."""
+    """The client still treats a read as in flight after it has failed with SESSION_EXPIRED, so it never reads that
+    path again.
+    """
 
     reading: set[str]
 
@@ -125,7 +127,7 @@ class BusyAfterExpiry(ChildrenWatch):
 
 @mutant("ZK-S4", kind="liveness")
 class GivesUpTheFoldersBelow(ChildrenWatch):
-    """Ends with a folder all that are below it: the program still follows those."""
+    """When the program stops following a path, the client also stops following all paths below it."""
 
     def _listed(self, path: str, result: p.Result) -> None:
         super()._listed(path, result)

@@ -12,7 +12,7 @@ mutant = Mutants("D2")
 
 @mutant("ZK-S16")
 class LeaderByName(Observer):
-    """Takes the first name for the first node."""
+    """The observer picks the leader by znode name instead of by sequence number."""
 
     def _read_first(self, names):
         super()._read_first(names[:1])
@@ -20,7 +20,9 @@ class LeaderByName(Observer):
 
 @mutant("ZK-S16")
 class NobodyBetweenLeaders(Observer):
-    """Says that nobody leads whenever a leader's node goes, although the next one leads from that moment."""
+    """The observer announces None whenever the leader's znode is deleted, although the next candidate leads
+    immediately.
+    """
 
     def notified(self, event):
         if event.kind == p.DELETED:
@@ -30,7 +32,7 @@ class NobodyBetweenLeaders(Observer):
 
 @mutant("ZK-L7")
 class StopsAtAGoneLeader(Observer):
-    """Does nothing when the first node has gone before it is read: no watch is set."""
+    """The observer does nothing if the first znode is deleted before it is read, so no watch is set."""
 
     def answered(self, operation, result):
         if not (isinstance(operation, p.GetData) and result.error):
@@ -39,7 +41,7 @@ class StopsAtAGoneLeader(Observer):
 
 @mutant("ZK-L7")
 class EmptyFolderStaysEmpty(Observer):
-    """Sets no watch on a folder without candidates."""
+    """The observer sets no watch when there are no candidates."""
 
     def _await_candidate(self, listing, result):
         if result.error:
@@ -48,7 +50,7 @@ class EmptyFolderStaysEmpty(Observer):
 
 @mutant("ZK-L7")
 class ObservesItsFirstConnection(Observer):
-    """Does not look again after a new connection."""
+    """The observer does not read the leader again after reconnecting."""
 
     def status_changed(self):
         if self.status == CONNECTED and not self.zxid:
@@ -57,7 +59,7 @@ class ObservesItsFirstConnection(Observer):
 
 @mutant("ZK-C5")
 class WatchesAllCandidates(Observer):
-    """Always watches the folder: every candidate that comes or goes wakes every observer."""
+    """The observer always watches the list of candidates, so every candidate that joins or leaves wakes it."""
 
     def _list(self):
         self.ask(p.GetChildren(self.config.path, watch=True))
@@ -65,7 +67,7 @@ class WatchesAllCandidates(Observer):
 
 @mutant("ZK-S16")
 class NobodyAfterAGoneLeader(Observer):
-    """Says that nobody leads when the first node has gone before it is read."""
+    """The observer announces None if the first znode is deleted before it is read, although other candidates exist."""
 
     def answered(self, operation, result):
         if isinstance(operation, p.GetData) and result.error == p.NO_NODE:
@@ -75,7 +77,7 @@ class NobodyAfterAGoneLeader(Observer):
 
 @mutant("ZK-L7")
 class WaitsForTheFolderThatIsThere(Observer):
-    """Waits for CREATED although Exists has found the folder."""
+    """The observer waits for a CREATED event although Exists has already found the parent znode."""
 
     def answered(self, operation, result):
         if not isinstance(operation, p.Exists):

@@ -14,7 +14,7 @@ mutant = Mutants("D1")
 
 @mutant("ZK-S7")
 class FirstByName(Lock):
-    """Sorts the queue by whole names, which begin with the client's: a newcomer is first beside the holder."""
+    """The client sorts the queue by znode name instead of by sequence number, so two clients can hold the lock."""
 
     def _queue(self, names):
         return sorted(names)
@@ -22,7 +22,9 @@ class FirstByName(Lock):
 
 @mutant("ZK-S7")
 class InheritsFromTheNodeBefore(Lock):
-    """Takes the lock when the node before its own is gone, which may have been a waiter's."""
+    """The client takes the lock when its predecessor's znode is deleted, but that znode may have belonged to a
+    waiter.
+    """
 
     def notified(self, event):
         if self.goal == "acquire":
@@ -32,7 +34,9 @@ class InheritsFromTheNodeBefore(Lock):
 
 @mutant("ZK-S7")
 class KnowsItsNodeByAddress(Lock):
-    """Takes the node of its earlier life for its own: that session expires while the program works."""
+    """A restarted client mistakes the znode of its old session for its own, and loses the lock when that session
+    expires.
+    """
 
     def _prefix(self):
         return f"{self.address}-"
@@ -40,7 +44,7 @@ class KnowsItsNodeByAddress(Lock):
 
 @mutant("ZK-S7")
 class TokenIsTheSession(Lock):
-    """Shows its session's id as the token: an older client holds the lock later."""
+    """The client uses its session ID as the fencing token, but a later holder may have an older session."""
 
     def granted(self, token):
         super().granted(self.session)
@@ -48,7 +52,9 @@ class TokenIsTheSession(Lock):
 
 @mutant("ZK-S15", code="m8")
 class WorksWhileSuspended(Lock):
-    """Stops its program when it learns that the session has expired: long after the next holder has begun."""
+    """The client interrupts its program only when it learns that its session has expired, long after another client
+    took the lock.
+    """
 
     def status_changed(self):
         if self.status in (CONNECTED, LOST):
@@ -57,7 +63,7 @@ class WorksWhileSuspended(Lock):
 
 @mutant("ZK-L6")
 class CreatesAgain(Lock):
-    """Repeats a Create whose answer was lost: it waits behind its own first node, for ever."""
+    """The client repeats a Create whose reply was lost, and then waits forever behind its own first znode."""
 
     tries: int
 
@@ -75,7 +81,7 @@ class CreatesAgain(Lock):
 
 @mutant("ZK-L6")
 class WaitsForTheGone(Lock):
-    """Waits for the end of a node that had ended before it was watched."""
+    """The client waits for the deletion of a znode that was already gone when it set the watch."""
 
     def answered(self, operation, result):
         if isinstance(operation, p.Exists) and result.error == p.NO_NODE and self.goal == "acquire":
@@ -86,7 +92,7 @@ class WaitsForTheGone(Lock):
 
 @mutant("ZK-L6")
 class TrustsALostDelete(Lock):
-    """Takes a Delete for done when its connection broke: the node stays, as long as the session."""
+    """The client assumes that a Delete succeeded when its connection broke, so its znode can stay in the queue."""
 
     def answered(self, operation, result):
         if isinstance(operation, p.Delete):
@@ -98,7 +104,7 @@ class TrustsALostDelete(Lock):
 
 @mutant("ZK-L6")
 class GivesUpWithoutLooking(Lock):
-    """Says that it has released a lock that it never got, and leaves its node in the queue."""
+    """When a waiting program calls release, the client calls released() but leaves its znode in the queue."""
 
     def release(self):
         if self.goal == "hold":
@@ -109,7 +115,7 @@ class GivesUpWithoutLooking(Lock):
 
 @mutant("ZK-L6")
 class KeepsItsWatchOverAMove(Lock):
-    """Does not look again after a new connection, unless it held the lock: its watch is gone."""
+    """A waiting client does not set its watch again after reconnecting, so it is never woken."""
 
     was_waiting: bool
 
@@ -126,7 +132,7 @@ class KeepsItsWatchOverAMove(Lock):
 
 @mutant("ZK-L1", code="m7", kind="cost")
 class WatchesTheFolder(Lock):
-    """Watches the folder: each release wakes every contender, and all but one go back to sleep. The herd."""
+    """The client watches the whole list of contenders, so each release wakes all of them (the herd effect)."""
 
     is_watching: bool
 
@@ -145,7 +151,7 @@ class WatchesTheFolder(Lock):
 
 @mutant("ZK-L1", kind="cost")
 class WatchesTheHolder(Lock):
-    """Watches the first node: the same herd."""
+    """The client watches the holder's znode instead of its predecessor's, so a release wakes all contenders."""
 
     def _wait_behind(self, ahead):
         super()._wait_behind(ahead[:1])
@@ -153,7 +159,7 @@ class WatchesTheHolder(Lock):
 
 @mutant("ZK-S17")
 class TokenInMemory(Fence):
-    """Does not sync the newest token: after a power cut the resource serves the holder of the past."""
+    """The resource does not sync the newest token, so it accepts a stale token after a power failure."""
 
     def _save(self, token):
         self.disk.append(FILE, Served(token))
@@ -161,7 +167,7 @@ class TokenInMemory(Fence):
 
 @mutant("ZK-S17")
 class TrustsTheLock(Fence):
-    """Serves every holder: the lock has said so."""
+    """The resource accepts every token."""
 
     def on_use(self, use: Use, holder):
         self.send(holder, Used(use.token, use.step, True))
@@ -169,7 +175,7 @@ class TrustsTheLock(Fence):
 
 @mutant("ZK-S17")
 class RewritesTheTokenInPlace(Fence):
-    """Empties its file, and then writes the new token: a full disk between the two leaves none."""
+    """The resource truncates its file before it writes the new token, so a full disk leaves it with no token."""
 
     def _save(self, token):
         if self.disk.exists(FILE):
@@ -179,7 +185,9 @@ class RewritesTheTokenInPlace(Fence):
 
 @mutant("ZK-S17")
 class CompactsTheTokensInPlace(Fence):
-    """Empties its file when it has grown, syncs, and then writes the newest token: a power cut between leaves none."""
+    """The resource compacts its file by truncating it and then writing the newest token, so a power failure in
+    between loses the token.
+    """
 
     def _save(self, token):
         if self.disk.exists(FILE) and self.disk.size(FILE) > 500:

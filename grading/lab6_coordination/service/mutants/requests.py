@@ -14,7 +14,7 @@ mutant = Mutants("A2")
 
 @mutant("ZK-S2")
 class ReadsOvertake(Server):
-    """Answers a read at once, ahead of its client's write: the client does not see what it has written."""
+    """The server serves a read immediately, so the client does not see its own pending write."""
 
     def accept(self, request):
         if isinstance(request.operation, p.WriteOperation):
@@ -26,7 +26,9 @@ class ReadsOvertake(Server):
 
 @mutant("ZK-S2")
 class ReadsAfterTheBatch(Server):
-    """Answers waiting reads once all entries of a message are applied: a read sees the write that came after it."""
+    """The server serves queued reads only after a whole batch of log entries, so a read sees its client's later
+    write.
+    """
 
     results: dict[int, deque]
 
@@ -51,7 +53,7 @@ class ReadsAfterTheBatch(Server):
 
 @mutant("ZK-S2")
 class AnswersTheOldConnection(Server):
-    """Keeps the requests of a connection that is over: the next one gets their answers."""
+    """The server keeps the requests of an ended connection, and sends their replies on the next connection."""
 
     def forget_requests(self, session):
         pass
@@ -59,7 +61,7 @@ class AnswersTheOldConnection(Server):
 
 @mutant("ZK-S1")
 class SyncIsLocal(Server):
-    """Answers Sync without the log: the read after it is as old as before."""
+    """The server replies to Sync without going through the log, so the next read can still be stale."""
 
     def accept(self, request):
         if isinstance(request.operation, p.Sync) and not self.unanswered.get(request.session):
@@ -70,7 +72,7 @@ class SyncIsLocal(Server):
 
 @mutant("ZK-S1")
 class ProposesWaitingWritesAgain(Server):
-    """Proposes all writes that wait whenever one more comes: each is executed several times."""
+    """The server proposes all pending writes again whenever a new one arrives, so they are executed several times."""
 
     def _propose_write(self, request, operation):
         for waiting in self.unanswered[request.session]:
@@ -80,7 +82,7 @@ class ProposesWaitingWritesAgain(Server):
 
 @mutant("ZK-S8")
 class ExecutesItsOwnOnly(Server):
-    """Executes a write only where its request waits: every server has another tree."""
+    """A server executes only the writes of its own clients, so the servers' trees diverge."""
 
     def execute(self, write):
         if self.unanswered.get(write.session):
@@ -89,7 +91,7 @@ class ExecutesItsOwnOnly(Server):
 
 @mutant("ZK-L3")
 class OneWriteAtATime(Server):
-    """Proposes a write when all requests before it are answered: right, and a round trip for each."""
+    """The server proposes a write only after replying to all earlier requests, which costs a round trip per write."""
 
     def _propose_write(self, request, operation):
         if len(self.unanswered[request.session]) == 1:
@@ -103,7 +105,7 @@ class OneWriteAtATime(Server):
 
 @mutant("ZK-L3")
 class ReadsWaitForTheNextRequest(Server):
-    """Does not look at the reads behind a write that it has answered."""
+    """After replying to a write, the server does not serve the reads that are queued behind it."""
 
     def execute(self, write):
         if write.session in self.unanswered:
@@ -115,7 +117,7 @@ class ReadsWaitForTheNextRequest(Server):
 
 @mutant("ZK-C1")
 class KeepsAllResults(Server):
-    """Keeps the result of every write, for a repetition that this protocol never has."""
+    """The server keeps the result of every write, although clients never resend requests."""
 
     results: dict
 
@@ -130,7 +132,7 @@ class KeepsAllResults(Server):
 
 @mutant("ZK-S2")
 class SixtyFourReadsAStep(Server):
-    """Answers 64 reads after a write, and the rest with the next entry: they see the write that came after them."""
+    """The server serves only 64 queued reads per log entry, so the remaining reads see their client's later write."""
 
     def _answer_reads(self, session):
         for _ in range(64):
@@ -141,7 +143,7 @@ class SixtyFourReadsAStep(Server):
 
 @mutant("ZK-S2")
 class CachesUntilAWrite(Server):
-    """Keeps the results of reads until it executes a write: a session's end changes the tree without one."""
+    """The server caches read results until the next write, but the end of a session also changes the tree."""
 
     cached: dict[p.Lookup, p.Result]
 

@@ -14,7 +14,7 @@ mutant = Mutants("B")
 
 @mutant("ZK-S5")
 class DeletesTheFirstNodeOnly(Server):
-    """Deletes one of a session's nodes."""
+    """The server deletes only one of an ended session's ephemeral znodes."""
 
     def _delete_ephemerals(self, session):
         for path in self.tree.owned_by(session)[:1]:
@@ -23,7 +23,7 @@ class DeletesTheFirstNodeOnly(Server):
 
 @mutant("ZK-S5")
 class DeletesBehindTheWatches(Server):
-    """Deletes ephemeral nodes in the tree itself: no watch fires, and the next in a lock's queue waits for ever."""
+    """The server deletes ephemeral znodes directly in the tree, so no watches fire."""
 
     def _delete_ephemerals(self, session):
         for path in self.tree.owned_by(session):
@@ -32,7 +32,7 @@ class DeletesBehindTheWatches(Server):
 
 @mutant("ZK-S5")
 class NodesEndWithTheLink(Server):
-    """Deletes a session's nodes when its link breaks, and on this server alone."""
+    """The server deletes a session's ephemeral znodes from its own tree as soon as the client's link breaks."""
 
     def on_disconnect(self, peer):
         for session in [s for s, known in self.connections.items() if known.client == peer]:
@@ -43,7 +43,9 @@ class NodesEndWithTheLink(Server):
 
 @mutant("ZK-S11", code="m14")
 class WelcomesAtOnce(Server):
-    """Welcomes a known session before its entry is applied: at a server that is behind, the client sees the past."""
+    """The server sends Welcome before applying the Attach, so a client that moves to a lagging server reads older
+    data.
+    """
 
     def on_hello(self, hello: p.Hello, client):
         super().on_hello(hello, client)
@@ -54,7 +56,9 @@ class WelcomesAtOnce(Server):
 
 @mutant("ZK-S11")
 class AnyConnectionWrites(Server):
-    """Executes the late write of an earlier connection, after the client has seen that it did not happen."""
+    """The server executes a delayed write from an earlier connection, after the client has seen that it did not
+    happen.
+    """
 
     def is_current(self, session, connection):
         return session in self.sessions
@@ -62,7 +66,9 @@ class AnyConnectionWrites(Server):
 
 @mutant("ZK-S11")
 class TheDeadWrite(Server):
-    """Executes the late write of an expired session: its ephemeral node has no owner, and stays for ever."""
+    """The server executes a delayed write from an expired session, which can create an ephemeral znode that is
+    never deleted.
+    """
 
     def is_current(self, session, connection):
         return session not in self.sessions or super().is_current(session, connection)
@@ -74,7 +80,7 @@ class TheDeadWrite(Server):
 
 @mutant("ZK-S12")
 class AnyConnectionCloses(Server):
-    """Ends a session by the late Goodbye of an earlier connection."""
+    """The server ends a session because of a delayed Goodbye from an earlier connection."""
 
     def apply_close(self, close):
         if close.session in self.sessions:
@@ -83,7 +89,9 @@ class AnyConnectionCloses(Server):
 
 @mutant("ZK-S11")
 class LastHelloWins(Server):
-    """Moves a session back to an attempt that its client has given up."""
+    """The server applies a delayed Attach, which moves the session back to a connection that the client has
+    abandoned.
+    """
 
     def apply_attach(self, attach, is_mine):
         if attach.session in self.sessions:
@@ -93,7 +101,7 @@ class LastHelloWins(Server):
 
 @mutant("ZK-S11")
 class RevivesSessions(Server):
-    """Takes the Hello of an expired session for a new one with that id: its client believes that it has its nodes."""
+    """The server resumes an expired session, although the session's ephemeral znodes have been deleted."""
 
     def apply_attach(self, attach, is_mine):
         if attach.session and attach.session not in self.sessions:
@@ -103,7 +111,7 @@ class RevivesSessions(Server):
 
 @mutant("ZK-S11")
 class RevivesAtTheSecondHello(Server):
-    """Says that a session has ended, and goes on to note it like any other: the next Hello resumes it."""
+    """The server replies Ended for an expired session but also records it as live, so the next Hello resumes it."""
 
     def apply_attach(self, attach, is_mine):
         super().apply_attach(attach, is_mine)
@@ -114,7 +122,7 @@ class RevivesAtTheSecondHello(Server):
 
 @mutant("ZK-S11")
 class OldServerServesOn(Server):
-    """Keeps a connection when the log says that its session has moved."""
+    """The server keeps serving a connection after the log has moved its session to another one."""
 
     def _move(self, session, connection, is_mine):
         if is_mine:
@@ -126,7 +134,7 @@ class OldServerServesOn(Server):
 
 @mutant("ZK-S12")
 class DeposedLeaderExpires(Server):
-    """Obeys the expiries of an earlier epoch, whose leader has heard no ping since it was deposed."""
+    """The server applies an Expire from an earlier epoch, although that deposed leader no longer learns of pings."""
 
     def apply_expire(self, expire):
         super().apply_expire(Expire(expire.session, self.epoch))
@@ -134,7 +142,7 @@ class DeposedLeaderExpires(Server):
 
 @mutant("ZK-S12")
 class KeepsOldDeadlines(Server):
-    """Keeps its deadlines from one epoch to the next."""
+    """The leader keeps its session deadlines from an earlier epoch instead of resetting them."""
 
     def begin_epoch(self):
         for session in self.sessions.keys() - self.deadlines.keys():
@@ -143,7 +151,7 @@ class KeepsOldDeadlines(Server):
 
 @mutant("ZK-S12")
 class FollowersKeepQuiet(Server):
-    """Answers pings, and does not tell the leader."""
+    """A follower replies to pings but does not report them to the leader."""
 
     def _note_ping(self, session):
         self._renew(session)
@@ -151,7 +159,7 @@ class FollowersKeepQuiet(Server):
 
 @mutant("ZK-S12")
 class ExpiresByTheWallClock(Server):
-    """Measures time-outs by the time of day: when the clock is set, all sessions expire."""
+    """The leader measures timeouts with the wall clock, so a clock jump expires all sessions."""
 
     def _clock(self):
         return self.now()
@@ -159,7 +167,7 @@ class ExpiresByTheWallClock(Server):
 
 @mutant("ZK-S12")
 class MovingIsNoSignOfLife(Server):
-    """Does not renew a session that has just reached a new server."""
+    """The leader does not restart a session's timeout when the session moves to a new server."""
 
     def _move(self, session, connection, is_mine):
         before = self.deadlines.get(session)
@@ -170,7 +178,7 @@ class MovingIsNoSignOfLife(Server):
 
 @mutant("ZK-S12")
 class OneTimeoutForAll(Server):
-    """Gives every session 600 ms, whatever it has asked for."""
+    """The leader uses a timeout of 600 ms for every session, regardless of what the client requested."""
 
     def _set_deadline(self, session):
         self.sessions[session].timeout = 600_000
@@ -179,7 +187,7 @@ class OneTimeoutForAll(Server):
 
 @mutant("ZK-L4")
 class NewLeaderForgetsTheSilent(Server):
-    """Sets a deadline at the first ping that it hears of: a session that died before it took office lives on."""
+    """A new leader sets a session's deadline only on its next ping, so the session of a dead client never expires."""
 
     def begin_epoch(self):
         self.deadlines = {}
@@ -191,7 +199,7 @@ class NewLeaderForgetsTheSilent(Server):
 
 @mutant("ZK-L4")
 class ReportsForEver(Server):
-    """Goes on reporting a session that has pinged once."""
+    """A follower keeps reporting a session as active forever after a single ping."""
 
     def on_session_tick(self):
         pinged = self.pinged & self.sessions.keys()
@@ -201,7 +209,7 @@ class ReportsForEver(Server):
 
 @mutant("ZK-L4")
 class EndsWithoutAWord(Server):
-    """Drops the connection of an ended session before it tells the client."""
+    """The server drops the connection of an ended session before it sends Ended, so the client is not notified."""
 
     def _end(self, session):
         self.drop_connection(session)
@@ -210,7 +218,7 @@ class EndsWithoutAWord(Server):
 
 @mutant("ZK-L2")
 class PongsWithoutQuorum(Server):
-    """Keeps its clients when it is cut off: they read an old tree, and do not hear of their expiry."""
+    """A server without a quorum keeps replying to pings, so its clients stay and read stale data."""
 
     def on_ping(self, ping: p.Ping, client):
         self.tell(ping.session, p.Pong(ping.session))
@@ -219,7 +227,7 @@ class PongsWithoutQuorum(Server):
 
 @mutant("ZK-L2")
 class IgnoresTheExpired(Server):
-    """Does not answer the Hello of an expired session: its client tries for ever."""
+    """The server does not reply to the Hello of an expired session, so the client retries forever."""
 
     def apply_attach(self, attach, is_mine):
         super().apply_attach(
@@ -229,7 +237,7 @@ class IgnoresTheExpired(Server):
 
 @mutant("ZK-C2")
 class KeepsTheEnded(Server):
-    """Remembers every session that has ended."""
+    """The server keeps a record of every session that has ended."""
 
     ended: list[int]
 
@@ -244,7 +252,7 @@ class KeepsTheEnded(Server):
 
 @mutant("ZK-S12")
 class TimeoutOfTheLastHello(Server):
-    """Lets a Hello that resumes a session change its time-out."""
+    """The server lets a Hello that resumes a session change the session's timeout."""
 
     def apply_attach(self, attach, is_mine):
         if attach.session in self.sessions:
@@ -254,7 +262,7 @@ class TimeoutOfTheLastHello(Server):
 
 @mutant("ZK-L4")
 class OneExpiryATick(Server):
-    """Expires one session in each tick: when a rack goes down, its locks stay taken for long."""
+    """The leader expires only one session per tick, so sessions expire late when many clients fail together."""
 
     def on_session_tick(self):
         for session in [s for s, due in self.deadlines.items() if due <= self._clock()][1:]:
@@ -264,7 +272,7 @@ class OneExpiryATick(Server):
 
 @mutant("ZK-L2")
 class HangsUpOnTheEnded(Server):
-    """Ends the link with a session: the other sessions of a gateway lose their connections."""
+    """The server disconnects the link when a session ends, which also disconnects the other sessions on that link."""
 
     def _end(self, session):
         connection = self.connections.get(session)

@@ -20,7 +20,7 @@ class Notify(Timer, frozen=True):
 
 @mutant("ZK-S3")
 class EventsByTimer(Server):
-    """Sends events a millisecond later: an answer that shows the change overtakes them."""
+    """The server sends watch events from a timer, so a reply that reveals the change can arrive first."""
 
     def _fire(self, kind, path, *of):
         for session in sorted({s for each in of for s in self._disarm((each, path))}):
@@ -32,7 +32,7 @@ class EventsByTimer(Server):
 
 @mutant("ZK-L5")
 class EventsRideWithPongs(Server):
-    """Holds events back until it has something else to say to the client: in order, and up to a ping late."""
+    """The server delays watch events until it next sends the client another message."""
 
     held: dict[int, list]
 
@@ -52,7 +52,7 @@ class EventsRideWithPongs(Server):
 
 @mutant("ZK-S3")
 class FiresAgain(Server):
-    """Keeps a watch that has fired."""
+    """The server keeps a watch after it has fired."""
 
     def _disarm(self, watch):
         return self.watchers.get(watch, set())
@@ -60,7 +60,7 @@ class FiresAgain(Server):
 
 @mutant("ZK-S3")
 class NoWatchOnTheAbsent(Server):
-    """Sets no watch where Exists finds no node: nobody can wait for a node to come."""
+    """The server sets no watch when Exists finds no znode, so clients cannot wait for a znode to be created."""
 
     def watch(self, session, operation, result):
         if not result.error:
@@ -69,7 +69,7 @@ class NoWatchOnTheAbsent(Server):
 
 @mutant("ZK-S3")
 class WatchesWhatFailed(Server):
-    """Sets the watch of a GetData that found no node."""
+    """The server sets a watch for a GetData that failed with NO_NODE."""
 
     def watch(self, session, operation, result):
         super().watch(session, operation, p.Result())
@@ -77,7 +77,7 @@ class WatchesWhatFailed(Server):
 
 @mutant("ZK-S3")
 class DeletionSparesChildWatches(Server):
-    """Does not tell those who watch a node's children that the node is gone."""
+    """The server does not fire the child watches of a znode when that znode is deleted."""
 
     def _fire(self, kind, path, *of):
         super()._fire(kind, path, of[0])
@@ -85,7 +85,7 @@ class DeletionSparesChildWatches(Server):
 
 @mutant("ZK-S3")
 class FiresTheAskedPath(Server):
-    """Fires the watches of a sequential node's prefix, and not of its path."""
+    """For a sequential create, the server fires the watches of the requested prefix instead of the created path."""
 
     def notify(self, operation, path):
         super().notify(operation, operation.path)
@@ -93,7 +93,7 @@ class FiresTheAskedPath(Server):
 
 @mutant("ZK-S3")
 class OneLeavesAllForget(Server):
-    """Removes a watch for all sessions when one of them leaves."""
+    """When one session leaves, the server also removes other sessions' watches on the same paths."""
 
     def forget_watches(self, session):
         for watch in list(self.watched.get(session, ())):
@@ -103,7 +103,7 @@ class OneLeavesAllForget(Server):
 
 @mutant("ZK-S13", code="m6", source="kazoo #305, #450")
 class RestoresChildWatchesAsData(Server):
-    """Mixes up the lists of watches when it sets them again."""
+    """The server confuses child watches with data watches when it restores them."""
 
     def restore_watches(self, session, operation):
         data = (*operation.data, *operation.children)
@@ -112,7 +112,7 @@ class RestoresChildWatchesAsData(Server):
 
 @mutant("ZK-S13")
 class RestoresWithoutLooking(Server):
-    """Sets watches again, and does not ask what they have missed."""
+    """The server restores watches without checking whether they missed a change."""
 
     def _missed(self, watch, was_there, seen):
         return ""
@@ -120,7 +120,9 @@ class RestoresWithoutLooking(Server):
 
 @mutant("ZK-S13")
 class RestoreFiresForTheSeen(Server):
-    """Compares with ``>=``: the last change that the client has seen is told again."""
+    """The server compares zxids with ``>=`` when it restores watches, so it fires for a change that the client has
+    already seen.
+    """
 
     def _missed(self, watch, was_there, seen):
         return super()._missed(watch, was_there, seen - 1)
@@ -128,7 +130,7 @@ class RestoreFiresForTheSeen(Server):
 
 @mutant("ZK-C3")
 class KeepsEmptySets(Server):
-    """Keeps an entry for every path that was ever watched."""
+    """The server keeps a dictionary entry for every path that was ever watched."""
 
     def forget_watches(self, session):
         for watch in self.watched.pop(session, ()):
@@ -137,7 +139,7 @@ class KeepsEmptySets(Server):
 
 @mutant("ZK-S3")
 class AFailedReadEndsTheWatch(Server):
-    """Takes the watch of Exists away when a GetData of the same path finds no node."""
+    """The server removes the watch set by Exists when a GetData of the same path fails."""
 
     def watch(self, session, operation, result):
         if result.error and isinstance(operation, p.GetData):
@@ -147,7 +149,7 @@ class AFailedReadEndsTheWatch(Server):
 
 @mutant("ZK-S3")
 class OneEventAClient(Server):
-    """Sends one event to each client: a gateway's second session is not told."""
+    """The server sends one event per client instead of one per session, so other sessions on the same link miss it."""
 
     def _fire(self, kind, path, *of):
         sessions = sorted({session for each in of for session in self._disarm((each, path))})
