@@ -30,13 +30,17 @@ def generate(random: Random) -> Scenario:
 SCHEDULES = (
     # Mutants of clocks fail without any fault. The schedule that all of them pass must ask for nothing.
     adding(
-        "no trouble",
-        "The nodes start, and nobody asks for anything.",
+        "no faults",
+        "The nodes start, and no client makes a request.",
     ),
-    adding("one request", "Client, front, server, and back.", add(10, "c0", "a", 1)),
+    adding(
+        "one request",
+        "One request goes from the client through the front to the server, and back.",
+        add(10, "c0", "a", 1),
+    ),
     adding(
         "two clients",
-        "What they send first is concurrent; what they send next need not be.",
+        "The clients' first calls are concurrent, but their later calls may be ordered.",
         add(10, "c0", "a", 1),
         add(10, "c1", "a", 10),
         add(40, "c0", "a", 100),
@@ -45,13 +49,13 @@ SCHEDULES = (
     ),
     adding(
         "two sends in a row",
-        "A client asks twice before anything comes back.",
+        "A client sends two calls before it receives any reply.",
         add(10, "c0", "a", 1),
         add(10, "c0", "a", 10),
     ),
     adding(
-        "clocks on walls are wrong",
-        "The front's is set back a minute, the server's runs fast.",
+        "wall clocks are wrong",
+        "The front's clock is set back a minute, and the server's clock runs fast.",
         add(10, "c0", "a", 1),
         add(40, "c0", "a", 10),
         add(80, "c0", "a", 100),
@@ -64,7 +68,7 @@ SCHEDULES = (
     ),
     adding(
         "a clock is set back between two messages",
-        "The front's, after it has heard from somebody whose clock runs ahead.",
+        "The front's clock is set back after it receives a message from a client whose clock is ahead.",
         add(10, "c0", "a", 1),
         add(40, "c1", "a", 10),
         add(80, "c0", "a", 100),
@@ -78,7 +82,7 @@ SCHEDULES = (
     ),
     adding(
         "an old message arrives late",
-        "Its stamp is far behind by then, and must not pull anybody back.",
+        "The old timestamp must not move the receiver's clock backward.",
         *(add(10 + 15 * n, "c0", "a", 10**n) for n in range(4)),
         add(12, "c1", "b", 1),
         faults=[(nth("c1", "front", "Stamped"), Delay(60 * MS))],
@@ -87,8 +91,9 @@ SCHEDULES = (
     ),
     exact(
         adding(
-            "the only answer is overtaken",
-            "Its stamp tells the client nothing new, and no retry gets through.",
+            "the only reply arrives after a later one",
+            "The reply's timestamp contains nothing new, but it must be delivered because all retries "
+            "are lost.",
             add(10, "c0", "a", 1),
             add(12, "c0", "a", 10),
             faults=[
@@ -100,8 +105,8 @@ SCHEDULES = (
     ),
     exact(
         adding(
-            "eighteen clients",
-            "The front hears of them all, and its vector must forget none.",
+            "18 clients",
+            "The front's vector must keep an entry for every client.",
             *(add(10 + 5 * n, f"c{n}", "a", 1) for n in range(18)),
             clients=18,
         )

@@ -18,13 +18,17 @@ def tune(at: int, node: str, subsystem: str, level: int) -> Call:
 SCHEDULES = (
     # Mutants of tracing fail without any fault. The schedule that all of them pass must ask for nothing.
     adding(
-        "no trouble",
-        "The nodes start, and nobody asks for anything.",
+        "no faults",
+        "The nodes start, and no client makes a request.",
     ),
-    adding("one request", "Client, front, server, and back.", add(10, "c0", "a", 1)),
     adding(
-        "two requests try again",
-        "Both calls are lost; the timers that try again belong to one each.",
+        "one request",
+        "One request goes from the client through the front to the server, and back.",
+        add(10, "c0", "a", 1),
+    ),
+    adding(
+        "two requests are retried",
+        "Both calls are lost, and each retry timer must keep its own request ID.",
         add(10, "c0", "a", 1),
         add(12, "c0", "a", 10),
         faults=[(At(5 * MS), Cut("c0", "front", 150 * MS))],
@@ -32,14 +36,14 @@ SCHEDULES = (
     ),
     adding(
         "two requests in one batch",
-        "The front passes on both when one timer fires.",
+        "The front forwards both calls when one timer fires.",
         add(10, "c0", "a", 1),
         add(10, "c1", "a", 10),
         clients=2,
     ),
     adding(
-        "an answer is late",
-        "It comes when its request has tried again; the timers that it cancels must not fire.",
+        "a reply is late",
+        "The reply arrives after a retry, and the timers that it cancels must not fire.",
         add(10, "c0", "a", 1),
         add(80, "c0", "a", 10),
         faults=[(nth("front", "c0", "Answer"), Delay(60 * MS))],
@@ -47,15 +51,15 @@ SCHEDULES = (
     ),
     adding(
         "the front crashes",
-        "Its next life names spans as well, and the logs of both are read together.",
+        "The restarted front must not reuse span IDs from before the crash.",
         add(10, "c0", "a", 1),
         add(40, "c0", "a", 10),
         faults=[(At(25 * MS), Crash("front", 5 * MS))],
         heal_at=60 * MS,
     ),
     adding(
-        "client and server crash",
-        "Each in the midst of a request that is asked again.",
+        "the client and the server crash",
+        "The crashes interrupt requests that are in flight.",
         add(10, "c0", "a", 1),
         add(60, "c0", "a", 10),
         add(60, "c1", "a", 100),
@@ -68,16 +72,16 @@ SCHEDULES = (
         clients=2,
     ),
     adding(
-        "an operator turns to a client",
-        "Between two of its requests; what it tells the operator is for neither.",
+        "the operator changes a client's log levels",
+        "The changes arrive between two requests, and LevelSet must belong to neither.",
         add(10, "c0", "a", 1),
         tune(60, "c0", "timer", Level.DEBUG),
         tune(70, "c0", "net", Level.ERROR),
         add(100, "c0", "a", 10),
     ),
     adding(
-        "an operator looks closer",
-        "At the messages of the server and the timers of a client, and turns both down again.",
+        "the operator changes several log levels",
+        "The operator raises and lowers log levels on the server, the client and the front.",
         tune(5, "s0", "net", Level.DEBUG),
         tune(6, "c0", "timer", Level.ERROR),
         add(10, "c0", "a", 1),
@@ -94,8 +98,8 @@ SCHEDULES = (
     ),
     exact(
         adding(
-            "ninety requests",
-            "One life of the front begins 270 spans, and each needs a name of its own.",
+            "90 requests",
+            "The front starts 270 spans, and each needs a unique ID.",
             *(add(10 + 10 * n, "c0", "a", 1) for n in range(90)),
         )
     ),

@@ -29,11 +29,23 @@ _LINKS_HOLD = {"timeout": 6_000, "servers": 1, "rest": 100}
 _BOTH_WAYS = ((("s1", "p1"), 350), (("p1", "s1"), 700))
 
 ELECTING = (
-    schedule("one pod", "nothing fails, and it keeps the lease", leases=[600], servers=1, rest=800),
-    schedule("two pods at once", "both find no lease", leases=[600, 600], servers=1, rest=900),
+    schedule(
+        "one pod",
+        "There are no faults, so the pod must keep the lease.",
+        leases=[600],
+        servers=1,
+        rest=800,
+    ),
+    schedule(
+        "two pods start together",
+        "Both pods find that the lease is free.",
+        leases=[600, 600],
+        servers=1,
+        rest=900,
+    ),
     schedule(
         "the leader resigns",
-        "its app takes a while to stop, and then nobody shall wait",
+        "The leader must release the lease as soon as its app has stopped.",
         P1_FIRST,
         ask(290, "p1", "Resign"),
         leases=[900, 500],
@@ -42,8 +54,8 @@ ELECTING = (
         rest=900,
     ),
     schedule(
-        "the pod that came first leads second",
-        "its token must be the greater one all the same",
+        "the pod with the older session leads second",
+        "The second leader must still have the greater token.",
         P1_FIRST,
         at(5, Pause("p1", 100 * MS)),
         ask(290, "p2", "Resign"),
@@ -51,8 +63,8 @@ ELECTING = (
         servers=1,
     ),
     schedule(
-        "it resigns while it takes the lease",
-        "the answer comes to a pod that shall not lead",
+        "a pod resigns while it acquires the lease",
+        "The reply arrives after the pod has resigned, so it must not start its app.",
         at(0, Clog("s1", "log", 30 * MS)),
         at(30, Clog("log", "s1", 30 * MS)),
         at(62, Clog("s1", "log", 200 * MS)),
@@ -63,8 +75,8 @@ ELECTING = (
     *(
         exact(
             schedule(
-                f"it resigns while its first write is under way ({when} ms)",
-                "nothing fails, so the lease that it gets must be released",
+                f"a pod resigns while its first write is in flight ({when} ms)",
+                "There are no faults, so the pod must release any lease that it acquires.",
                 ask(when, "p1", "Resign"),
                 leases=[600],
                 servers=1,
@@ -75,8 +87,8 @@ ELECTING = (
     ),
     exact(
         schedule(
-            "the leader starts again, and resigns",
-            "the lease is its pod's, though it has written nothing since its start",
+            "the leader restarts and then resigns",
+            "The pod must release the lease that it acquired before the restart.",
             at(250, Crash("p1", 50 * MS)),
             ask(301, "p1", "Resign"),
             leases=[900],
@@ -85,8 +97,9 @@ ELECTING = (
         )
     ),
     schedule(
-        "the leader dies",
-        "its lease is short, and its rivals', which are long, end together",
+        "the leader crashes",
+        "Its lease is shorter than those of the other two pods, which both see it expire at the same "
+        "time.",
         P1_FIRST,
         at(0, Crash("p3", 50 * MS)),
         at(250, Crash("p1", 950 * MS)),
@@ -96,7 +109,7 @@ ELECTING = (
     ),
     schedule(
         "a renewal blocks",
-        "no answer comes, and no error; the rival's own lease is shorter",
+        "The renewal gets neither a reply nor an error, and the other pod uses a shorter lease duration.",
         P1_FIRST,
         at(250, Clog("p1", "s1", 1_100 * MS)),
         leases=[900, 400],
@@ -104,8 +117,8 @@ ELECTING = (
         rest=300,
     ),
     schedule(
-        "the last answer is late",
-        "the lease has been running since the write",
+        "the last reply is late",
+        "The lease runs from the write, not from the reply.",
         at(200, Clog("log", "s1", 180 * MS)),
         at(381, Cut("s1", "log", 700 * MS)),
         leases=[600],
@@ -113,8 +126,8 @@ ELECTING = (
         rest=300,
     ),
     schedule(
-        "the leader stands still",
-        "it wakes up with an old lease, and another leads",
+        "the leader is paused",
+        "The pod resumes after its lease has expired and another pod has become the leader.",
         P1_FIRST,
         at(201, Pause("p1", 900 * MS)),
         leases=[500, 500],
@@ -123,7 +136,7 @@ ELECTING = (
     ),
     schedule(
         "a clock is an hour ahead",
-        "the time in the lease says nothing to another pod",
+        "A pod must not compare the time in the lease with its own wall clock.",
         P1_FIRST,
         at(200, JumpClock("p2", 3_600_000 * MS)),
         leases=[600, 600],
@@ -131,8 +144,9 @@ ELECTING = (
         rest=500,
     ),
     schedule(
-        "clocks jump while a lease runs",
-        "the holder's goes back before an answer comes, and the rival's forth while it waits",
+        "wall clocks jump during a lease",
+        "The holder's clock jumps backward before a reply arrives, and the other pod's clock jumps "
+        "forward while it waits.",
         P1_FIRST,
         at(200, Clog("s1", "p1", 100 * MS)),
         at(280, JumpClock("p1", -3_600_000 * MS)),
@@ -143,8 +157,8 @@ ELECTING = (
         rest=100,
     ),
     schedule(
-        "it stands still before its first answer",
-        "the lease that it has got is over when it learns of it",
+        "a pod is paused before it learns that it has the lease",
+        "The lease has expired by the time the pod processes the reply.",
         (Doing("s1", "send", "Propose", 2), Pause("p1", 500 * MS)),
         leases=[400],
         servers=1,
@@ -152,8 +166,8 @@ ELECTING = (
         rest=200,
     ),
     schedule(
-        "a rival's read is held up",
-        "the lease that it shows was written long after the question",
+        "a waiting pod's read is delayed",
+        "The read returns a lease that was written long after the request was sent.",
         P1_FIRST,
         at(100, Clog("p2", "s1", 400 * MS)),
         at(480, Clog("p1", "s1", 600 * MS)),
@@ -161,8 +175,8 @@ ELECTING = (
         **_LINKS_HOLD,
     ),
     schedule(
-        "a release is held up",
-        "it reaches the log when another pod has the lease",
+        "a release is delayed",
+        "The release reaches the log after another pod has acquired the lease.",
         P1_FIRST,
         ask(290, "p1", "Resign"),
         at(295, Clog("s1", "log", 800 * MS)),
@@ -170,8 +184,8 @@ ELECTING = (
         **{**_LINKS_HOLD, "servers": 2},
     ),
     schedule(
-        "the first answer is held up",
-        "a little of the lease is left, and less than the app needs to stop",
+        "the first reply is delayed",
+        "Less time remains on the lease than the app needs to stop.",
         *((Doing("s1", "send", "Propose", 2), Clog(*link, ms * MS)) for link, ms in _BOTH_WAYS),
         leases=[400],
         heal_at=800 * MS,
@@ -179,14 +193,14 @@ ELECTING = (
     ),
     schedule(
         "the only pod loses its session",
-        "its requests end with both errors, and it must lead again",
+        "Its requests fail with CONNECTION_LOSS and SESSION_EXPIRED, and it must become the leader again.",
         at(250, Cut("p1", "s1", 1_000 * MS)),
         leases=[400],
         servers=1,
     ),
     schedule(
-        "the leader's server dies",
-        "a lease outlives a connection",
+        "the leader's server crashes",
+        "The lease remains valid when the connection breaks.",
         at(250, Crash("s1", 600 * MS)),
         leases=[900],
         servers=2,
@@ -204,44 +218,44 @@ def no_power(time: int) -> tuple[Trigger, AnyAction]:
 
 
 QUEUEING = (
-    schedule("one item", "nothing fails", *submit(10, "a"), workers=1),
+    schedule("one item", "There are no faults.", *submit(10, "a"), workers=1),
     schedule(
-        "poison among others",
-        "they do not wait for it, and do not share its fate",
+        "one poison item among healthy items",
+        "The healthy items must not wait for the poison item or fail with it.",
         *submit(10, "poison", "a", "b", "c", "d"),
     ),
     schedule(
-        "long work",
-        "a worker that asks for more meanwhile takes a sound item down with the poison",
+        "items take a long time to process",
+        "A worker that takes a second item while it processes a poison item loses both.",
         *submit(10, "poison", "a", "b", "c"),
         work=120,
     ),
     schedule(
-        "a worker stands still",
-        "two workers finish one item",
+        "a worker is paused",
+        "Two workers finish the same item.",
         *submit(10, "a"),
         at(70, Pause("w1", 500 * MS)),
         at(0, Pause("w2", 100 * MS)),
     ),
     schedule(
-        "the sink is out of reach",
-        "the worker dies before its item has had an effect",
+        "the sink is unreachable",
+        "The worker crashes before its item's effect has been applied.",
         *submit(10, "a"),
         at(0, Cut("w1", "sink", 200 * MS)),
         at(190, Crash("w1", 20 * MS)),
         workers=1,
     ),
     schedule(
-        "an old answer of the sink",
-        "it comes while the next item waits for its own",
+        "a duplicate Applied arrives late",
+        "The duplicate arrives while the worker waits for the next item's Applied.",
         *submit(10, "a", "b"),
         (nth("sink", "w1", "Applied"), Duplicate(60 * MS)),
         at(100, Cut("w1", "sink", 150 * MS)),
         workers=1,
     ),
     schedule(
-        "a settled item is put again",
-        "long after, and after a crash: it gets no attempts anew",
+        "a duplicate Put arrives after the queue restarts",
+        "The item is already a dead letter, so it must not get new attempts.",
         *submit(10, "poison"),
         *submit(500, "a"),
         (nth("producer", "queue", "Put"), Duplicate(800 * MS)),
@@ -251,14 +265,14 @@ QUEUEING = (
     ),
     schedule(
         "the queue loses power",
-        "items, leases and attempts are on its disk",
+        "Items, leases and attempt counts must survive the crash.",
         *submit(10, "poison", "a"),
         no_power(30),
         no_power(500),
     ),
     schedule(
-        "a Put comes again",
-        "its item has been settled meanwhile",
+        "a duplicate Put arrives late",
+        "The item has become a dead letter in the meantime.",
         *submit(10, "poison"),
         (nth("producer", "queue", "Put"), Duplicate(700 * MS)),
         attempts=1,
@@ -266,7 +280,7 @@ QUEUEING = (
     ),
     schedule(
         "a dead letter is lost",
-        "the item is the queue's until the other queue has it",
+        "The queue must resend the item until the dead-letter queue has stored it.",
         *submit(10, "poison"),
         (nth("queue", "dead", "Put"), Drop()),
         attempts=2,
@@ -274,7 +288,7 @@ QUEUEING = (
     ),
     schedule(
         "a Done is late",
-        "its item is waiting for a worker again",
+        "The Done arrives after the item's lease has expired.",
         *submit(10, "a"),
         (nth("w1", "queue", "Done"), Delay(350 * MS)),
         at(75, Pause("w1", 10 * MS)),
@@ -289,30 +303,30 @@ def search(time: int, term: str, within: int = 200, limit: int = 20) -> Call:
 
 
 GATHERING = (
-    schedule("one shard", "nothing fails", search(10, "a"), shards=[[5]]),
+    schedule("one shard", "There are no faults.", search(10, "a"), shards=[[5]]),
     schedule(
-        "many searches at once",
-        "some shards find nothing, and some scores are equal",
+        "many concurrent searches",
+        "Some shards return no scores, and some scores are equal.",
         *(search(10 + n, f"t{n}", limit=3 + n) for n in range(8)),
         shards=[[5, 5], [20, 20], [9]],
     ),
     schedule(
         "a slow shard",
-        "it answers after the deadline",
+        "The shard replies after the deadline.",
         search(10, "a", 230),
         search(20, "b", 60),
         shards=[[5], [300, 300], [70]],
     ),
     schedule(
         "a slow replica",
-        "the other one is in time, and then both answer",
+        "The other replica replies in time, and the slow replica may reply too.",
         search(10, "a"),
         search(15, "b"),
         shards=[[900, 5], [70, 30], [150]],
     ),
     schedule(
-        "the root starts again",
-        "answers to its earlier life are under way",
+        "the root restarts",
+        "Replies to queries from before the crash are still in flight.",
         search(10, "a"),
         at(20, Crash("root", 5 * MS)),
         search(70, "b"),
@@ -330,40 +344,50 @@ def sigterm(*times: int) -> list[Call]:
 
 
 ENDING = (
-    schedule("no signal", "the pod serves", *serve(150, 50)),
-    schedule("an idle pod ends", "nothing is to be waited for", *serve(150, 50), *sigterm(300)),
+    schedule("no signal", "The pod must serve requests normally.", *serve(150, 50)),
     schedule(
-        "requests at the signal",
-        "two can finish, and a third comes too late",
+        "an idle pod receives SIGTERM",
+        "No request is running, so the pod must shut down immediately.",
+        *serve(150, 50),
+        *sigterm(300),
+    ),
+    schedule(
+        "requests are running at SIGTERM",
+        "Two requests can finish in time, and a third arrives after the signal.",
         *serve(150, 100),
         *serve(160, 320),
         *sigterm(200),
         *serve(230, 10),
     ),
     schedule(
-        "requests without end",
-        "they must go back while there is time for both containers",
+        "requests outlast the grace period",
+        "The pod must abort the requests early enough to stop both containers.",
         *serve(150, 5_000),
         *serve(160, 5_000),
         *sigterm(200),
         *serve(590, 10),
     ),
     schedule(
-        "an impatient operator",
-        "the second signal brings no more time, and no less",
+        "SIGTERM is sent twice",
+        "The second signal must not change the deadline.",
         *serve(150, 5_000),
         *serve(160, 300),
         *sigterm(200, 400),
     ),
     exact(
         schedule(
-            "seventy requests at once",
-            "each is begun; after the signal half of them finish, and half go back",
+            "70 concurrent requests",
+            "All requests must be started, and after the signal half can finish and half must be aborted.",
             *(ask(150, "pod", "Serve", takes=takes * MS) for takes in (100, 5_000) * 35),
             *sigterm(200),
         )
     ),
-    schedule("a signal at the start", "the app has never run", *serve(10, 10), *sigterm(30)),
+    schedule(
+        "SIGTERM arrives during startup",
+        "The signal arrives before the app has started.",
+        *serve(10, 10),
+        *sigterm(30),
+    ),
 )
 
 

@@ -53,19 +53,21 @@ def death(
 
 SCHEDULES = (
     schedule(
-        "all is well",
-        "a whole job, with leases",
+        "no faults",
+        "A small job runs with leases enabled.",
         {**AMPLE, "docs": [6], "text": 1, "workers": 2},
         reduces=1,
         split_size=100_000,
     ),
     death(
-        "long tasks, all is well", "a lease is renewed as long as somebody works", noise=SLOW_STEPS
+        "long tasks, no faults",
+        "Heartbeats must renew the lease of a running attempt.",
+        noise=SLOW_STEPS,
     ),
     *(
         death(
-            f"the holder of map output dies for ever ({app}, {n})",
-            "what lay on its disk must be made again, though all workers wait for it",
+            f"a worker with map output crashes permanently ({app}, at RunReduce {n})",
+            "Its map outputs must be re-created, although all other workers are waiting for them.",
             (Doing("master-1", "send", "RunReduce", n), Crash("worker-1")),
             app=app,
         )
@@ -73,31 +75,32 @@ SCHEDULES = (
         for n in (1, 2)
     ),
     death(
-        "the holder of many map outputs dies for ever",
-        "its lease ends for all that it held: reducers would miss one after the other",
+        "a worker with many map outputs crashes permanently",
+        "When its lease expires, the master must re-execute all its map tasks.",
         (Doing("master-1", "send", "RunReduce"), Crash("worker-1")),
         docs=[2] * 60,
     ),
     exact(
         death(
-            "the holder of many map outputs dies for ever, and the master is restarted",
-            "it never hears of that worker again, and must give it a lease all the same",
+            "a worker with many map outputs crashes permanently and the master restarts",
+            "The restarted master must start a lease for that worker, although it never gets a message "
+            "from it.",
             (Doing("master-1", "send", "RunReduce"), Crash("worker-1")),
             (Doing("master-1", "send", "RunReduce"), Crash("master-1", 20 * MS)),
             docs=[2] * 60,
         )
     ),
     death(
-        "the holder dies, and all others are reducers",
-        "a reducer that waits for a map task must not keep the slot that it needs",
+        "a worker with map output crashes while all others are reducers",
+        "A reducer must give its task back, so that a worker is free to re-create the map output.",
         (Doing("master-1", "send", "RunReduce", 2), Crash("worker-3")),
         reduces=2,
         workers=3,
     ),
     *(
         death(
-            f"power fails at the holder ({unsynced.value} kept, seed {seed})",
-            "only what was synced is there when it comes back: in files of many blocks, blocks may be missing",
+            f"a worker with map output loses power (unsynced data kept: {unsynced.value}, seed {seed})",
+            "Only synced data is sure to survive, so an unsynced file may have missing blocks.",
             (Doing("master-1", "send", "RunReduce"), Crash("worker-1", 5 * MS, unsynced)),
             workers=2,
             docs=[25, 20, 22, 24],
@@ -112,8 +115,8 @@ SCHEDULES = (
     ),
     *(
         death(
-            f"a worker stands still before {what}",
-            "it wakes as a zombie: its task was given to another one long ago",
+            f"a worker is paused before {what}",
+            "The worker resumes after its task has been assigned to another worker.",
             (Doing("worker-1", verb, what), Pause("worker-1", 600 * MS)),
             app=app,
             noise=Noise(delay=(10 * MS, 10 * MS)),
@@ -128,8 +131,8 @@ SCHEDULES = (
         )
     ),
     death(
-        "two attempts write side by side",
-        "a zombie and its successor, step by step",
+        "two attempts of a task write concurrently",
+        "A resumed attempt and its replacement interleave their writes.",
         (At(60 * MS), Pause("worker-1", 230 * MS)),
         (At(60 * MS), Pause("worker-2", 230 * MS)),
         noise=Noise(job_step=(12 * MS, 12 * MS)),
@@ -137,8 +140,8 @@ SCHEDULES = (
     ),
     *(
         death(
-            f"a worker runs twice from {what} on, {noise.job_step[0] // MS} ms a step",
-            "two processes, one disk, one name",
+            f"a second incarnation of a worker starts at {what}, {noise.job_step[0] // MS} ms per step",
+            "Two processes share one disk and one address.",
             (Doing("worker-1", verb, what), Twin("worker-1", 400 * MS)),
             app=app,
             noise=noise,
@@ -151,8 +154,8 @@ SCHEDULES = (
     ),
     *(
         death(
-            f"a worker dies before {what}",
-            "what was not said was not heard",
+            f"a worker crashes before {what}",
+            "The worker crashes before the master has received its report.",
             (Doing("worker-1", verb, what), Crash("worker-1", 30 * MS, Survival.SOME)),
         )
         for verb, what in (
@@ -164,28 +167,28 @@ SCHEDULES = (
         )
     ),
     death(
-        "a worker dies when some outputs are committed",
-        "committed outputs stay; what the others need is made again",
+        "a worker crashes after some outputs are committed",
+        "Committed outputs must be kept, and map outputs that are still needed must be re-created.",
         (Doing("master-1", "send", "RunReduce", 4), Crash("worker-1")),
         (Doing("worker-2", "send", "ReduceDone", 2), Crash("worker-3")),
         reduces=6,
         noise=Noise(job_step=(8 * MS, 8 * MS)),
     ),
     death(
-        "a job outlives the leases of what is done",
-        "a lease that runs out behind a completed task means nothing",
+        "leases of completed tasks expire during the job",
+        "An expired lease must have no effect on a completed task.",
         noise=Noise(job_step=(15 * MS, 15 * MS)),
         reduces=8,
         workers=2,
     ),
     death(
-        "all workers stand still",
-        "everybody was dead once; everybody gets work again",
+        "all workers are paused",
+        "Every worker's lease expires, and the workers must get tasks again when they resume.",
         *((At(40 * MS), Pause(f"worker-{n}", 400 * MS)) for n in (1, 2, 3)),
     ),
     death(
-        "an old report comes late",
-        "the first completion counts, also when another one is heard of later",
+        "an old report arrives late",
+        "The first accepted completion counts, even if another one is reported later.",
         (Doing("worker-1", "send", "MapDone"), Pause("worker-1", 450 * MS)),
         noise=Noise(job_step=(15 * MS, 15 * MS)),
         app="Census",
@@ -193,8 +196,8 @@ SCHEDULES = (
     ),
     *(
         death(
-            f"an old report comes when its output is made again ({late} ms late)",
-            "it is of what was lost: it neither counts, nor ends the attempt that is under way",
+            f"an old report arrives while its output is being re-created ({late} ms late)",
+            "The report describes a lost output, so it must not be accepted or end the new attempt.",
             (Doing("master-1", "send", "RunReduce"), Crash("worker-1")),
             (nth("worker-1", "master-1", "MapDone"), Duplicate(late * MS)),
             noise=Noise(job_step=(30 * MS, 30 * MS)),
@@ -203,22 +206,22 @@ SCHEDULES = (
     ),
     death(
         "every worker is restarted",
-        "a worker's wishes in its second life are later than those in its first",
+        "The master must treat a restarted worker's requests as newer than those from before the crash.",
         (At(30 * MS), Crash("worker-1", 5 * MS)),
         (At(40 * MS), Crash("worker-2", 5 * MS)),
         workers=2,
         noise=Noise(job_step=(5 * MS, 5 * MS)),
     ),
     death(
-        "the first master dies for ever",
-        "client and workers turn to the second one",
+        "the first master crashes permanently",
+        "The client and the workers must switch to the second master.",
         (Doing("master-1", "send", "RunReduce"), Crash("master-1")),
         masters=2,
     ),
     exact(
         death(
-            "the first master dies for ever, and tasks are long",
-            "the second one hears from its workers that they are at it",
+            "the first master crashes permanently and tasks are long",
+            "The workers must send their heartbeats to the second master.",
             (Doing("master-1", "send", "RunReduce"), Crash("master-1")),
             masters=2,
             docs=[14, 9, 12],
@@ -227,8 +230,9 @@ SCHEDULES = (
     ),
     exact(
         death(
-            "the first master dies for ever while the only worker works, and messages are slow",
-            "its report is never noted: it turns to the second master, and has patience with that one",
+            "the first master crashes permanently while the only worker is busy and messages are slow",
+            "The worker's report is never acknowledged, so it must switch to the second master and wait "
+            "for its replies.",
             (Doing("worker-1", "job", "MapAttempt"), Crash("master-1")),
             masters=2,
             workers=1,
@@ -238,14 +242,14 @@ SCHEDULES = (
         )
     ),
     death(
-        "the master dies when it has taken the job on",
-        "it has said that it works on it, and the client relies on that",
+        "the master crashes after accepting the job",
+        "The master has replied Working, so it must still know the job after it restarts.",
         (Doing("master-1", "send", "RunMap"), Crash("master-1", 10 * MS, Survival.NOTHING)),
     ),
     exact(
         death(
-            "a slow worker is cut off, and has much left to do",
-            "another one has done it: nobody needs that work, and the worker is told",
+            "a slow worker is partitioned in the middle of a task",
+            "Another worker completes the task, so the master must send Abandon to the slow worker.",
             (
                 Doing("worker-1", "job", "ReduceAttempt"),
                 SlowNode("worker-1", 5_000 * MS, factor=10),
@@ -259,8 +263,8 @@ SCHEDULES = (
     ),
     exact(
         death(
-            "a reducer is cut off while it fetches",
-            "another one has its task by now: who is told to stop does so in the shuffle, too",
+            "a reducer is partitioned while it fetches",
+            "Its task is reassigned, and it must obey Abandon during the shuffle too.",
             (Doing("worker-1", "send", "Fetch"), Cut("worker-1", "master-1", 450 * MS)),
             noise=Noise(delay=(8 * MS, 8 * MS)),
             docs=[60, 60],
@@ -270,8 +274,9 @@ SCHEDULES = (
     ),
     exact(
         death(
-            "the first master dies for ever, and the worker before it commits",
-            "the second master counts its attempts from 1, too: what the first one's have written is still there",
+            "the first master crashes permanently and the worker crashes before it commits",
+            "The second master also numbers attempts from 1, and the first attempt's private object "
+            "still exists.",
             (Doing("worker-1", "store", "out/"), Crash("master-1")),
             (Doing("worker-1", "store", "out/"), Crash("worker-1", 5 * MS)),
             masters=2,
@@ -282,8 +287,9 @@ SCHEDULES = (
     ),
     exact(
         death(
-            "master and worker die twice before the commit",
-            "each life of a master counts its attempts from 1: what those of the last one have written is still there",
+            "the master and the worker crash twice before the commit",
+            "Each incarnation of the master numbers attempts from 1, and earlier private objects still "
+            "exist.",
             *(
                 (Doing("worker-1", "store", "out/", n), Crash(node, 5 * MS))
                 for n in (1, 2)
@@ -295,14 +301,14 @@ SCHEDULES = (
         )
     ),
     death(
-        "the master dies and comes back",
-        "it must not name attempts as in its first life: their files are still there",
+        "the master crashes and restarts",
+        "The master must not reuse the names of earlier attempts, whose files still exist.",
         (Doing("master-1", "send", "Noted", 2), Crash("master-1", 20 * MS, Survival.NOTHING)),
         noise=Noise(job_step=(8 * MS, 8 * MS)),
     ),
     death(
-        "master and worker die when all outputs are there",
-        "nobody reports the last one again: the master has noted it, and ends the job",
+        "the master and the worker crash after all outputs are committed",
+        "No report is sent again, so the restarted master must finish the job from its checkpoint.",
         (Doing("master-1", "store", "out/job/_OUTCOME"), Crash("worker-1", 5 * MS)),
         (
             Doing("master-1", "store", "out/job/_OUTCOME"),
@@ -311,8 +317,8 @@ SCHEDULES = (
         workers=1,
     ),
     schedule(
-        "a program dies of a record",
-        "the worker says of which, and the master that it is to be left out",
+        "a record crashes the program",
+        "The worker must report the record, and the master must tell a later attempt to skip it.",
         {**WORDS, "poison": [[0, 5]]},
         app="Fragile",
         params=POISON,
@@ -320,15 +326,15 @@ SCHEDULES = (
         split_size=100_000,
     ),
     death(
-        "jobs are killed",
-        "an attempt that died is tried again",
+        "attempts are killed",
+        "The master must retry a task whose attempt was killed.",
         (At(20 * MS), KillJob("worker-1")),
         (At(60 * MS), KillJob("worker-2")),
     ),
     exact(
         death(
-            "a worker dies three times at one task, then its program dies once",
-            "the task is not to blame for the machine: it may die as often as it may",
+            "a worker crashes three times on one task, and then an attempt is killed",
+            "Worker crashes must not count toward the task's failure limit.",
             *(
                 (Doing("worker-1", "job", "MapAttempt", n), Crash("worker-1", 5 * MS))
                 for n in (1, 2, 3)
@@ -340,8 +346,8 @@ SCHEDULES = (
     ),
     exact(
         death(
-            "two leases end at one task, then its program dies once",
-            "an order does not arrive, and a worker stays away: the task is to blame for neither",
+            "a task's lease expires twice, and then an attempt is killed",
+            "Neither a lost assignment nor a crashed worker counts toward the task's failure limit.",
             (At(0), Cut("master-1", "worker-1", 300 * MS)),
             (Doing("worker-1", "job", "MapAttempt"), Crash("worker-1", 300 * MS)),
             (Doing("worker-1", "sync", "job/"), KillJob("worker-1")),
@@ -352,16 +358,16 @@ SCHEDULES = (
         )
     ),
     death(
-        "many small pieces, none late",
-        "patience is for who sends nothing new, not for who has much to send",
+        "a map output is fetched in many small pieces",
+        "A long transfer must not time out as long as new pieces keep arriving.",
         noise=Noise(delay=(8 * MS, 8 * MS)),
         docs=[60, 60],
         workers=2,
         piece=4,
     ),
     death(
-        "an old heartbeat names an attempt that has failed",
-        "one death is one death, though it is reported again: no record is to blame",
+        "a delayed heartbeat names a failed attempt",
+        "A failure that is reported twice must count once, so no record may be skipped.",
         (At(20 * MS), KillJob("worker-1")),
         (nth("worker-1", "master-1", "Heartbeat", 2), Delay(15 * MS)),
         (At(50 * MS), KillJob("worker-1")),

@@ -56,16 +56,16 @@ AWAKE = 1_800 * MS
 
 SCHEDULES = (
     schedule(
-        "all is well",
-        "a whole job, with a master that keeps checkpoints",
+        "no faults",
+        "A small job runs while the master saves checkpoints.",
         {"docs": [8, 8], "text": 1, "workers": 2},
         reduces=2,
         split_size=100_000,
     ),
     *(
         hard(
-            f"the master stands still {when}",
-            "the client turns to a second one; both come to the end",
+            f"the master is paused {when}",
+            "The client switches to a second master, and both masters finish the job.",
             {**WORDS, "masters": 2},
             (trigger, Pause("master-1", duration)),
             heal_at=AWAKE,
@@ -74,13 +74,17 @@ SCHEDULES = (
             ("in the map phase", At(20 * MS), 650 * MS),
             ("before the first reduce task", Doing("master-1", "send", "RunReduce", 1), 600 * MS),
             ("in the reduce phase", Doing("master-1", "send", "RunReduce", 3), 560 * MS),
-            ("when it could end the job", Doing("master-1", "store", "out/job/_OUTCOME"), 900 * MS),
+            (
+                "before it records the job's outcome",
+                Doing("master-1", "store", "out/job/_OUTCOME"),
+                900 * MS,
+            ),
         )
     ),
     *(
         hard(
-            f"the master stands still when the last report is on its way ({app}, {workers} workers)",
-            "its successor ends the job; then it wakes, and hears that all is done",
+            f"the master is paused while the last report is in flight ({app}, {workers} workers)",
+            "The second master finishes the job, and then the first resumes and receives the last report.",
             {**WORDS, "style": style, "masters": 2, "workers": workers},
             (Doing("worker-1", "send", "ReduceDone", 1), Pause("master-1", 1_200 * MS)),
             heal_at=AWAKE,
@@ -92,8 +96,8 @@ SCHEDULES = (
     ),
     *(
         hard(
-            f"two masters, {steps} ms a step, one stands still at {at // MS} ms",
-            "both are at it to the end",
+            f"one of two masters is paused at {at // MS} ms, {steps} ms per step",
+            "Both masters keep working on the job until it finishes.",
             {**WORDS, "masters": 2, "workers": 4},
             (At(at), Pause("master-1", duration)),
             noise=Noise(job_step=(steps * MS, steps * MS)),
@@ -104,8 +108,8 @@ SCHEDULES = (
     ),
     *(
         hard(
-            f"the master dies before {what} ({n}, {unsynced.value} kept)",
-            "it comes back, and knows what it has noted",
+            f"the master crashes before {what} (occurrence {n}, unsynced data kept: {unsynced.value})",
+            "The restarted master must remember every report that it has acknowledged.",
             WORDS,
             (Doing("master-1", verb, what, n), Crash("master-1", 20 * MS, unsynced)),
         )
@@ -123,8 +127,8 @@ SCHEDULES = (
     ),
     *(
         hard(
-            f"the master dies after {n} acceptances",
-            "what it noted just now is on its disk",
+            f"the master crashes when worker-1 sends Ask number {n}",
+            "The report that the master has just acknowledged must be on its disk.",
             WORDS,
             (Doing("worker-1", "send", "Ask", n), Crash("master-1", 20 * MS, Survival.NOTHING)),
             noise=Noise(delay=(1 * MS, 1 * MS), job_step=(5 * MS, 5 * MS)),
@@ -133,8 +137,8 @@ SCHEDULES = (
     ),
     with_more_jobs(
         hard(
-            "the master dies with two jobs",
-            "it knows what it has noted of both",
+            "the master crashes with two jobs running",
+            "The restarted master must restore the acknowledged reports of both jobs.",
             {**WORDS, "docs": [30, 3], "workers": 4},
             (Doing("master-1", "send", "Noted", 3), Crash("master-1", 20 * MS, Survival.NOTHING)),
             reduces=1,
@@ -142,8 +146,8 @@ SCHEDULES = (
         {},
     ),
     hard(
-        "master and worker die three times at the first task",
-        "a life in which nothing was saved has had an epoch, too",
+        "the master and the worker crash three times on the first task",
+        "Every incarnation needs a new epoch, even if the previous one saved no checkpoint.",
         {**WORDS, "docs": [6], "workers": 1},
         *(
             (Doing("worker-1", "job", "MapAttempt", n), Crash(node, 5 * MS, Survival.NOTHING))
@@ -154,8 +158,8 @@ SCHEDULES = (
     ),
     *(
         hard(
-            f"one master gives the job up, {when} the other one has done it",
-            "the end that came first stands, whether it is a success or a failure",
+            f"one master aborts the job {when} the other has completed it",
+            "The first recorded outcome is final, whether it is a success or a failure.",
             {**WORDS, "docs": [6], "workers": 1, "masters": 2, "max_failures": 1},
             (Doing("worker-1", "store", "private/"), KillJob("worker-1")),
             (Doing("worker-1", "send", "AttemptFailed"), Pause("master-1", 800 * MS)),
@@ -166,32 +170,38 @@ SCHEDULES = (
         for when, pause in (("after", 10), ("before", 400))
     ),
     hard(
-        "the answer is lost, and the client asks again",
-        "a job that is over is not run again",
+        "JobOver is lost and the client submits the job again",
+        "A finished job must not run again.",
         WORDS,
         (nth("master-1", "client", "JobOver"), Drop()),
     ),
     hard(
-        "the master dies when the job is over",
-        "the client has not heard, and asks its successor",
+        "the master crashes after the job has finished",
+        "The client has not received the outcome, so it submits the job to the restarted master.",
         WORDS,
         (nth("master-1", "client", "JobOver"), Drop()),
         (Doing("master-1", "send", "JobOver"), Crash("master-1", 10 * MS, Survival.NOTHING)),
     ),
-    fragile("one poison record", "the task dies until the record is found and left out"),
+    fragile("one poison record", "The task crashes until the record is identified and skipped."),
     fragile(
-        "two poison records in one split", "each is found in its turn", poison=[[0, 2], [0, 7]]
+        "two poison records in one split",
+        "The records must be identified and skipped one after the other.",
+        poison=[[0, 2], [0, 7]],
     ),
     fragile(
         "six poison records in one split",
-        "a task that has skipped a record begins to count its deaths anew",
+        "A task's failure count must be reset whenever a record is skipped.",
         poison=[[0, line] for line in range(0, 12, 2)],
     ),
-    fragile("poison in the first and last record", "numbers count from 0", poison=[[0, 0], [1, 8]]),
+    fragile(
+        "the first and last records are poison",
+        "Record numbers start at 0.",
+        poison=[[0, 0], [1, 8]],
+    ),
     *(
         fragile(
             f"a careful attempt is killed at {at} ms on {worker}",
-            "its record is not to blame: it died once, of something else",
+            "A record must not be skipped because of one crash that had another cause.",
             (At(at * MS), KillJob(worker)),
             (At((at + 3) * MS), KillJob(worker)),
         )
@@ -199,8 +209,8 @@ SCHEDULES = (
         for worker in ("worker-1", "worker-2")
     ),
     fragile(
-        "jobs are killed while they write",
-        "records are not to blame for what happens behind them",
+        "attempts are killed while they write",
+        "A crash after the last record must not be blamed on a record.",
         *((Doing("worker-1", "sync", "job/", n), KillJob("worker-1")) for n in (1, 2, 3)),
         poison=[],
         docs=[6],
@@ -208,8 +218,8 @@ SCHEDULES = (
     ),
     *(
         fragile(
-            f"a death at {at} ms is reported twice",
-            "one death, one blame",
+            f"a failure at {at} ms is reported twice",
+            "A failure that is reported twice must count once.",
             *(
                 (nth(worker, "master-1", "AttemptFailed", n), Duplicate(4 * MS))
                 for worker in ("worker-1", "worker-2")
@@ -221,13 +231,13 @@ SCHEDULES = (
         for at in (24, 28, 32)
     ),
     fragile(
-        "a careful attempt is killed after one that died of poison",
-        "two deaths, of two records: neither is to blame yet",
+        "a careful attempt is killed after another crashed on a poison record",
+        "The two crashes happen on different records, so neither record may be skipped yet.",
         *((At(43 * MS), KillJob(worker)) for worker in ("worker-1", "worker-2")),
     ),
     hard(
-        "the master lives eleven times",
-        "what its tenth life noted is newer than what its ninth did",
+        "the master restarts ten times",
+        "The checkpoint of epoch 10 is newer than that of epoch 9.",
         WORDS,
         *(
             (At(at * MS), Crash("master-1", 1 * MS, Survival.NOTHING))
@@ -236,8 +246,9 @@ SCHEDULES = (
         noise=Noise(job_step=(5 * MS, 5 * MS)),
     ),
     hard(
-        "the master was taken for dead, and is not",
-        "its successor has the workers; the old one hears nobody, believes that all is lost, and writes that down",
+        "two incarnations of the master run concurrently",
+        "The old incarnation receives no messages, treats all workers as failed, and saves that state in "
+        "a checkpoint.",
         {**WORDS, "docs": [50, 5, 50]},
         (Doing("master-1", "send", "Noted"), Twin("master-1", 240 * MS)),
         *((nth("master-1", "worker-2", "Noted", n), Drop()) for n in (1, 2)),
@@ -246,14 +257,14 @@ SCHEDULES = (
     ),
     hard(
         "many rows are equal",
-        "copies of a row are rows, and are dealt out like others",
+        "Copies of a row must be distributed like any other rows.",
         {**ROWS, "style": "copies"},
         app="Repartition",
     ),
     *(
         hard(
-            f"rows are dealt again ({n} reduce tasks ordered, {batch} bytes a batch)",
-            "some reducers have the first hand, some the second",
+            f"a task that distributes rows is re-executed (at RunReduce {n}, batches of {batch} bytes)",
+            "Some reducers read the first attempt's output, and others read the second's.",
             {**ROWS, "workers": 2, "piece": 40, "batch": batch},
             (Doing("master-1", "send", "RunReduce", n), Crash("worker-1")),
             app="Repartition",
@@ -263,7 +274,7 @@ SCHEDULES = (
     ),
     hard(
         "every attempt of a reduce task is killed",
-        "deaths count also where no record is to blame: the job is given up",
+        "Failures count even if no record caused them, so the job must be aborted.",
         {**WORDS, "docs": [6], "workers": 1, "max_failures": 3},
         *((Doing("worker-1", "store", "private/", n), KillJob("worker-1")) for n in range(1, 13)),
         reduces=1,

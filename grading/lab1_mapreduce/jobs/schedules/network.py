@@ -48,21 +48,23 @@ def net(
 
 SCHEDULES = (
     schedule(
-        "one worker, all is well",
-        "a whole job",
+        "one worker, no faults",
+        "One worker runs a whole job.",
         {"lease": False, "docs": [8], "text": 1, "workers": 1},
         reduces=1,
         split_size=100_000,
     ),
     net(
-        "three workers, all is well",
-        "the barrier: reduce tasks wait for the slowest map task",
+        "three workers, no faults",
+        "Reduce tasks must wait for the slowest map task.",
         workers=3,
         docs=[40, 3, 3],
     ),
     *(
         net(
-            f"{message} is lost", "whoever waits must ask again", (nth(source, to, message), Drop())
+            f"{message} is lost",
+            "The node that is waiting for a reply must retry.",
+            (nth(source, to, message), Drop()),
         )
         for source, to, message in (
             ("worker-1", "master-1", "Ask"),
@@ -78,14 +80,14 @@ SCHEDULES = (
     ),
     net(
         "Idle is lost",
-        "whoever waits must ask again",
+        "The worker must resend its Ask.",
         (nth("master-1", "worker-2", "Idle"), Drop()),
         docs=[12],
     ),
     *(
         net(
-            f"{message} from {source} comes twice, after {after // MS} ms",
-            "an echo changes nothing",
+            f"{message} from {source} is duplicated after {after // MS} ms",
+            "A duplicate message must have no effect.",
             (nth(source, to, message, n), Duplicate(after)),
         )
         for source, to, message, n, after in (
@@ -100,28 +102,28 @@ SCHEDULES = (
         )
     ),
     net(
-        "small pieces, all late",
-        "pieces are asked for again while they are under way, and come twice",
+        "small pieces arrive late",
+        "Pieces are requested again while they are in flight, so they arrive twice.",
         noise=Noise(delay=(15 * MS, 30 * MS)),
         piece=20,
     ),
     net(
-        "pieces are lost and repeated",
-        "a copy grows only at its end",
+        "pieces are lost and duplicated",
+        "A reducer must append a piece only if it starts where the local copy ends.",
         noise=Noise(seed=3, loss=0.2, duplicate=0.4, delay=(1 * MS, 20 * MS)),
         piece=20,
     ),
     net(
-        "one long task, and many who wait for it",
-        "whoever has nothing to do rests",
+        "idle workers wait for one long task",
+        "An idle worker must wait between requests for work.",
         docs=[150],
         workers=4,
         batch=30,
     ),
     *(
         schedule(
-            f"an echo of another partition's piece, after {late} ms",
-            "a piece belongs to one output, one partition, one place",
+            f"a duplicate piece of another partition arrives after {late} ms",
+            "A reducer must check a piece's map output, partition and offset.",
             {"lease": False, "docs": [9, 8], "text": 1, "workers": 2, "piece": 1000},
             plan=Plan.of(
                 (nth("worker-1", "worker-2", "Piece"), Duplicate(late * MS)),
@@ -136,14 +138,19 @@ SCHEDULES = (
         for late in (8, 12, 16, 24)
     ),
     with_more_jobs(
-        net("two jobs at once", "each has its own tasks, files and end", docs=[60, 5], workers=4),
+        net(
+            "two jobs run concurrently",
+            "Each job has its own tasks, files and outcome.",
+            docs=[60, 5],
+            workers=4,
+        ),
         {},
     ),
     exact(
         with_more_jobs(
             net(
-                "a job ends while another one writes",
-                "what is tidied up is of that job alone",
+                "a job finishes while another is writing output",
+                "Cleanup must delete only the finished job's data.",
                 docs=[410, 60],
                 workers=4,
                 memory=400,
@@ -154,8 +161,9 @@ SCHEDULES = (
     exact(
         with_more_jobs(
             net(
-                "four jobs, and echoes of their pieces",
-                "a piece belongs to one job: every job has a map task 0 and a partition 0",
+                "four jobs run while pieces are duplicated",
+                "A reducer must check a piece's job, because every job has a map task 0 and a partition "
+                "0.",
                 *(
                     (nth(source, to, "Piece", n), Duplicate(late * MS))
                     for source, to in (("worker-1", "worker-2"), ("worker-2", "worker-1"))
@@ -168,8 +176,8 @@ SCHEDULES = (
         )
     ),
     net(
-        "clocks on walls are set back",
-        "by ten seconds, when a piece is lost: it must be asked for again all the same",
+        "wall clocks are set back",
+        "A lost piece must be requested again although the clocks go back ten seconds.",
         *((At(30 * MS), JumpClock(worker, -10 * SECOND)) for worker in ("worker-1", "worker-2")),
         (nth("worker-1", "worker-2", "Piece", 2), Drop()),
         (nth("worker-2", "worker-1", "Piece", 2), Drop()),
@@ -177,14 +185,15 @@ SCHEDULES = (
     ),
     net(
         "every attempt of a reduce task is killed",
-        "a task is tried again a limited number of times: then the job is given up",
+        "The master must abort the job after a limited number of failures.",
         *((Doing("worker-1", "store", "private/", n), KillJob("worker-1")) for n in range(1, 13)),
         workers=1,
         max_failures=3,
     ),
     net(
         "two tasks are killed twice each",
-        "deaths are counted task by task, and an echo is no death: none has died too often",
+        "Failures are counted per task and duplicate reports do not count, so the job must not be "
+        "aborted.",
         (nth("worker-1", "master-1", "AttemptFailed"), Duplicate(1 * MS)),
         *((Doing("worker-1", "store", "private/", n), KillJob("worker-1")) for n in (1, 2, 5, 6)),
         workers=1,
@@ -192,8 +201,8 @@ SCHEDULES = (
     ),
     exact(
         schedule(
-            "two masters, and a long job",
-            "a client that hears nothing turns to the second master, and both do the job",
+            "a long job runs with two masters available",
+            "If the first master stops replying, the client switches to the second, and both run the job.",
             census(masters=2),
             noise=Noise(job_step=(40 * MS, 40 * MS)),
             app="Census",
@@ -202,12 +211,16 @@ SCHEDULES = (
         )
     ),
     net(
-        "many holders", "pieces of many outputs, few at a time", docs=[3] * 12, workers=4, piece=20
+        "a reducer fetches many map outputs",
+        "The reducer fetches from only a few workers at a time.",
+        docs=[3] * 12,
+        workers=4,
+        piece=20,
     ),
     *(
         net(
-            f"an Ask comes once more after {late} ms",
-            "an old request asks for nothing, and takes nothing away",
+            f"a duplicate Ask arrives after {late} ms",
+            "An outdated Ask must neither get a task nor cancel one.",
             (nth("worker-1", "master-1", "Ask", 1), Duplicate(late * MS)),
             noise=Noise(job_step=(8 * MS, 8 * MS)),
             docs=[5] * 8,
@@ -216,8 +229,8 @@ SCHEDULES = (
     ),
     exact(
         schedule(
-            "twelve map tasks, and the order of values counts",
-            "inputs are merged in the order of their tasks, wherever they lie and whatever their files are called",
+            "the order of values matters across 12 map tasks",
+            "Inputs must be merged in task order, regardless of their location or file name.",
             {**QUIET, "style": "words", "docs": [12] * 12},
             app="Chronicle",
             split_size=100_000,

@@ -53,28 +53,28 @@ def many(
 
 SCHEDULES = (
     schedule(
-        "all equally fast",
-        "a whole job, with backups allowed",
+        "two equally fast workers",
+        "A small job runs with backups enabled.",
         {"docs": [8, 8], "text": 1, "workers": 2, "backups": True},
         reduces=2,
         split_size=100_000,
     ),
     many(
         "nine equally fast workers",
-        "nobody is slow, so hardly anything is done twice, however long a task takes",
+        "No worker is slow, so there should be almost no backups, although the tasks are long.",
         noise=LONG_TASKS,
         extra=GRANTED,
     ),
     many(
         "one worker is ten times slower",
-        "the last task of each phase is on the slow machine",
+        "The last task of each phase runs on the slow worker.",
         (At(0), SlowNode("worker-4", 60 * SECOND, cost=5 * MS, factor=10)),
         straggler=True,
         extra=GRANTED,
     ),
     many(
         "five workers of twelve are ten times slower",
-        "several tasks straggle at a time, and each needs a second attempt",
+        "Several tasks are slow at the same time, and each needs a backup.",
         *(
             (At(0), SlowNode(f"worker-{n}", 60 * SECOND, cost=5 * MS, factor=10))
             for n in (1, 4, 6, 9, 12)
@@ -87,7 +87,7 @@ SCHEDULES = (
     ),
     many(
         "one worker becomes slow for the reduce phase",
-        "reduce tasks straggle as well",
+        "Slow reduce tasks need backups too.",
         (
             Doing("master-1", "send", "RunReduce", 1),
             SlowNode("worker-7", 60 * SECOND, cost=1 * MS, factor=10),
@@ -98,7 +98,7 @@ SCHEDULES = (
     *(
         many(
             f"one worker in nine is killed {when}",
-            "and started again at once, as in the paper's figure 3 (c)",
+            "The worker restarts immediately, as in figure 3 (c) of the MapReduce paper.",
             (trigger, Crash("worker-2", 5 * MS, Survival.ALL)),
             kills=True,
         )
@@ -106,13 +106,13 @@ SCHEDULES = (
             ("in the map phase", At(300 * MS)),
             ("at the end of the map phase", Doing("master-1", "send", "RunMap", 45)),
             ("when reduce tasks begin", Doing("master-1", "send", "RunReduce", 1)),
-            ("among the reduce tasks", Doing("master-1", "send", "RunReduce", 12)),
+            ("in the reduce phase", Doing("master-1", "send", "RunReduce", 12)),
         )
     ),
     # Map tasks take 25 ms, and the shuffle a second, byte by byte: 15 % of that are six tasks, and less than a lease.
     schedule(
-        "one worker in nine is killed at its first task, and stays away",
-        "until its lease ends it is a straggler like any other: a backup does not wait for that",
+        "one worker in nine is killed at its first task and stays down",
+        "Its task must get a backup before its lease expires.",
         {**MANY, "docs": [8] * 9, "style": "rows", "piece": 1, "fetches": 9, "kills": True},
         plan=Plan.of((Doing("worker-2", "job", "MapAttempt"), Crash("worker-2"))),
         noise=Noise(delay=(9 * MS, 9 * MS)),
@@ -120,8 +120,8 @@ SCHEDULES = (
         split_size=100_000,
     ),
     many(
-        "a reduce task straggles while lost map output is made again",
-        "its backup would lack an input: the barrier holds for backups, too",
+        "a reduce task is slow while a lost map output is re-created",
+        "The reduce task must not get a backup yet, because the backup would lack an input.",
         (Doing("worker-1", "job", "ReduceAttempt"), SlowNode("worker-1", 60 * SECOND, cost=1 * MS)),
         (Doing("worker-2", "store", "private/"), Crash("worker-2")),
         docs=[60] * 9,
@@ -129,16 +129,16 @@ SCHEDULES = (
         noise=Noise(delay=(9 * MS, 9 * MS), job_step=(30 * MS, 30 * MS)),
     ),
     many(
-        "two workers are slow, counters are counted",
-        "backups complete twice and count once",
+        "two slow workers cause tasks to complete twice",
+        "A task that completes twice must be counted once.",
         (At(0), SlowNode("worker-1", 60 * SECOND, cost=5 * MS, factor=6)),
         (At(0), SlowNode("worker-2", 60 * SECOND, cost=5 * MS, factor=6)),
         docs=[20] * 12,
         workers=4,
     ),
     schedule(
-        "the first report comes when its lease is over",
-        "one task is completed, and the master does not know how long it took; another one runs",
+        "the first report arrives after its lease has expired",
+        "The master must choose backups without knowing the duration of any completed task.",
         {"docs": [2, 120], "text": 1, "workers": 2, "backups": True},
         plan=Plan.of((Doing("worker-1", "send", "MapDone"), Pause("worker-1", 250 * MS))),
         noise=Noise(delay=(1 * MS, 1 * MS), job_step=(20 * MS, 20 * MS)),

@@ -24,33 +24,33 @@ def terms(units: int) -> Scenario:
 
 
 ELECTIONS = (
-    _observed("nobody stands", "nothing fails", clients=1, servers=1, rest=400),
+    _observed("there are no candidates", "There are no faults.", clients=1, servers=1, rest=400),
     _observed(
         "three leaders, and then none",
-        "the first by number leads, not the first by name",
+        "The candidate with the lowest sequence number leads, regardless of its name.",
         *(work(20, "c3", 10), work(40, "c2", 10), work(50, "c1", 10)),
         servers=1,
         rest=1_650,
     ),
     _observed(
-        "a candidate comes to an empty folder",
-        "only a watch on the folder tells of it",
+        "a candidate joins an empty queue",
+        "The observer can learn of this candidate only through a watch on the parent's children.",
         *(work(20, "c1", 0), work(100, "c1", 10)),
         clients=1,
         servers=1,
     ),
     exact(
         _observed(
-            "races",
-            "candidates come and go between any two requests",
+            "candidates race with the observer's requests",
+            "Candidates can join and leave between any two requests.",
             *races(Random(1), "/lock", 60, can_go=False),
             **_SCRIPTED,
         )
     ),
     *(
         _observed(
-            f"the folder comes at {folder} ms, and a candidate {gap} ms later",
-            "either falls between two of the observer's first requests",
+            f"the parent znode is created at {folder} ms, and a candidate joins {gap} ms later",
+            "Either change can happen between two of the observer's first requests.",
             ask(folder, "w1", "Create", "/lock"),
             ask(folder + gap, "w1", "Create", "/lock/n-", data="n", sequential=True),
             (nth("o1", "s1", "Request", 2), Delay(8 * MS)),
@@ -63,7 +63,7 @@ ELECTIONS = (
     exact(
         _observed(
             "a long queue shrinks behind the leader",
-            "from its front and from its back: neither is news",
+            "Candidates leave from both ends of the queue, which must not wake the observer.",
             ask(20, "w1", "Create", "/lock"),
             *(
                 ask(20, "w1", "Create", "/lock/n-", data=f"n{n}", sequential=True)
@@ -77,8 +77,8 @@ ELECTIONS = (
         )
     ),
     _observed(
-        "the observer's server dies, and then the leader",
-        "the watch is gone with the connection",
+        "the observer's server crashes, and then the leader crashes",
+        "The observer's watch is lost with its connection.",
         *(work(20, "c2", 40), work(40, "c1", 40)),
         *(at(100, Crash("s1", 50 * MS)), at(200, Crash("c2", 10 * MS))),
         clients=2,
@@ -86,8 +86,8 @@ ELECTIONS = (
     ),
     exact(
         _observed(
-            "candidates come and go behind the leader",
-            "that is no news, and nothing is asked",
+            "candidates join and leave behind the leader",
+            "The leader does not change, so the observer must not be woken or poll.",
             work(20, "c1", 165),
             at(500, Crash("s1", 20 * MS)),
             *(work(100 + 50 * n, "c2", patience=20) for n in range(24)),

@@ -28,10 +28,17 @@ def turns(units: int) -> Scenario:
 
 
 LOCKS = (
-    schedule("one work", "nothing fails", work(20, "c1"), clients=1, servers=1, rest=600),
     schedule(
-        "four queue up",
-        "in the order of their numbers, not of their names; all make the folder at once",
+        "one client takes the lock once",
+        "There are no faults.",
+        work(20, "c1"),
+        clients=1,
+        servers=1,
+        rest=600,
+    ),
+    schedule(
+        "four clients queue for the lock",
+        "The clients race to create the parent znode, and must get the lock in sequence number order.",
         *(work(20, f"c{n}") for n in (4, 3, 2)),
         *(work(30, "c1"), work(30, "c4")),
         clients=4,
@@ -39,8 +46,8 @@ LOCKS = (
         rest=800,
     ),
     schedule(
-        "the one in the middle gives up",
-        "the end of the node before mine does not make mine the first",
+        "a waiter in the middle of the queue gives up",
+        "The deletion of a client's predecessor does not mean that the client holds the lock.",
         *(work(20, "c1", 4), work(40, "c2", patience=40), work(50, "c3")),
         servers=1,
         rest=750,
@@ -48,7 +55,8 @@ LOCKS = (
     *(
         schedule(
             f"a program gives up after {patience} ms",
-            "a request is under way, and its answer must leave no node and no grant",
+            "A request is still in flight, but no znode may be left behind and the lock must not be "
+            "granted.",
             *(work(20, "c1", 0), work(50, "c2", patience=patience), work(70, "c1")),
             clients=2,
             servers=1,
@@ -58,7 +66,7 @@ LOCKS = (
     ),
     schedule(
         "the holder releases before it is watched",
-        "Exists finds no node, and no event will come",
+        "Exists finds no znode, so no DELETED event will arrive.",
         *(work(20, "c1", 1), work(40, "c2")),
         (nth("c2", "s1", "Request", 4), Delay(60 * MS)),
         heal_at=120 * MS,
@@ -68,8 +76,9 @@ LOCKS = (
     ),
     *(
         schedule(
-            f"the server dies before its answer number {n}",
-            "what was asked may have happened: a node that its owner does not know blocks the lock for ever",
+            f"the server crashes before it sends reply {n}",
+            "The request may have taken effect, and a znode that its owner does not recognize blocks the "
+            "lock forever.",
             *(work(20, "c2", 0), work(60, "c1"), work(300, "c2")),
             (Doing("s1", "send", "Reply", n), Crash("s1", 50 * MS)),
             heal_at=200 * MS,
@@ -80,26 +89,28 @@ LOCKS = (
     ),
     *(
         schedule(
-            f"the server dies before it proposes {what}",
-            "what was asked has not happened, and the client cannot know",
+            f"the server crashes before it proposes {what}",
+            "The request has not taken effect, but the client cannot know that.",
             *(work(20, "c2", 0), work(60, "c1"), work(300, "c2")),
             (Doing("s1", "send", "Propose", n), Crash("s1", 50 * MS)),
             heal_at=200 * MS,
             clients=2,
             rest=800,
         )
-        for n, what in ((2, "the node"), (3, "its deletion"))
+        for n, what in ((2, "the Create"), (3, "the Delete"))
     ),
     schedule(
-        "the server of a holder and of a waiter dies",
-        "their sessions live on: the one works on, the other watches anew",
+        "the server of the holder and a waiter crashes",
+        "Both sessions survive, so the holder must regain the lock and the waiter must set its watch "
+        "again.",
         *(work(20, "c1", 5), work(40, "c3")),
         at(100, Crash("s1", 50 * MS)),
         rest=1_000,
     ),
     schedule(
-        "a holder stands still, and the resource loses power",
-        "its session expires, another holder works, and its late use must be refused",
+        "the holder is paused and the resource loses power",
+        "The holder's session expires and another client takes the lock, so the old holder's late Use "
+        "must be rejected.",
         *(work(20, "c1", 5), work(40, "c2", 2)),
         at(60, Clog("c1", "resource", 900 * MS)),
         at(90, Pause("c1", 900 * MS)),
@@ -108,8 +119,8 @@ LOCKS = (
         rest=1_000,
     ),
     schedule(
-        "the resource alone, with seventy tokens",
-        "whenever it fails, the first use afterwards is one of the past",
+        "the resource alone receives 70 tokens",
+        "A stale token follows each new token, late enough to arrive after a restart of the resource.",
         *_tokens(70),
         resource_alone=True,
     ),
@@ -117,7 +128,7 @@ LOCKS = (
         exact(
             schedule(
                 f"the resource's disk {what}",
-                "it must not lose the token that it has when it saves the next",
+                "The resource must not lose its current token while it saves the next one.",
                 *_tokens(4),
                 fault,
                 heal_at=150 * MS,
@@ -131,8 +142,8 @@ LOCKS = (
     ),
     exact(
         schedule(
-            "fourteen queue up",
-            "the name and the session of one are part of another's",
+            "14 clients queue for the lock",
+            "One client's name or session ID is a substring of another's.",
             *(work(20 + 5 * n, f"c{14 - n}") for n in range(14)),
             clients=14,
             servers=1,
@@ -140,23 +151,24 @@ LOCKS = (
         )
     ),
     schedule(
-        "a holder and a waiter are cut off",
-        "the holder must stop before its session expires; both queue up anew",
+        "the holder and a waiter are partitioned",
+        "The holder must stop before its session expires, and both clients must then join the queue "
+        "again.",
         *(work(20, "c1", 25), work(40, "c2"), work(50, "c3")),
         at(100, Partition((("c1", "c2"), ("s1", "s2")), 900 * MS)),
         rest=1_700,
     ),
     schedule(
-        "a holder crashes and wants the lock again",
-        "the node of its earlier life is not its own",
+        "the holder crashes and requests the lock again",
+        "The znode of its old session does not belong to its new session.",
         *(work(20, "c1", 5), at(80, Crash("c1", 20 * MS)), work(120, "c1")),
         clients=1,
         servers=1,
     ),
     exact(
         schedule(
-            "a long wait",
-            "nothing is asked",
+            "a client waits a long time for the lock",
+            "The waiting client must not poll.",
             work(20, "c1", 100),
             work(40, "c2"),
             clients=2,

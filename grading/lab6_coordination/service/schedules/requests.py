@@ -11,8 +11,8 @@ _READS = (("GetData", "/e"), ("Exists", "/e"), ("GetChildren", "/"))
 
 REQUESTS = (
     schedule(
-        "one at a time",
-        "nothing fails, and each request waits for the answer to the one before",
+        "one request at a time",
+        "There are no faults, and the client waits for each reply before it sends the next request.",
         ask(20, "c1", "Create", "/a", data="1"),
         ask(60, "c1", "SetData", "/a", data="2", version=0),
         ask(100, "c1", "GetData", "/a"),
@@ -22,7 +22,7 @@ REQUESTS = (
     ),
     schedule(
         "reads between writes",
-        "each read sees the write before it, and not the one after it",
+        "Each read must see the write before it, but not the write after it.",
         ask(20, "c2", "Create", "/a", data="1"),
         ask(20, "c2", "GetData", "/a", watch=True),
         ask(20, "c2", "Exists", "/b"),
@@ -36,8 +36,9 @@ REQUESTS = (
         rest=150,
     ),
     schedule(
-        "a slow log delivers a burst at once",
-        "writes do not wait for each other, and a read falls between two entries of one message",
+        "the log delivers several entries in one message",
+        "Writes must not wait for each other, and a read must be served between two entries of one "
+        "message.",
         at(30, Cut("log", "s2", 120 * MS)),
         ask(40, "c2", "Create", "/a", data="1"),
         ask(40, "c2", "GetData", "/a", watch=True),
@@ -50,8 +51,8 @@ REQUESTS = (
     ),
     exact(
         schedule(
-            "hundreds of requests at once",
-            "no window and no share of a step is large enough",
+            "hundreds of requests are pipelined",
+            "The server must not limit how many requests it proposes or serves in one step.",
             at(15, Cut("log", "s1", 100 * MS)),
             ask(20, "c1", "Create", "/a"),
             *[ask(20, "c1", "GetData", "/a")] * 140,
@@ -62,8 +63,8 @@ REQUESTS = (
         )
     ),
     schedule(
-        "sync at a server that is behind",
-        "a read may be old, but not after a Sync",
+        "a client sends Sync to a lagging server",
+        "A read may be stale before the Sync, but not after it.",
         ask(20, "c1", "Create", "/a", data="old"),
         at(30, Clog("log", "s2", 150 * MS)),
         ask(40, "c1", "SetData", "/a", data="new"),
@@ -76,7 +77,8 @@ REQUESTS = (
     ),
     schedule(
         "two clients at one server",
-        "their requests have the same numbers, and one's write holds up no read of the other",
+        "The clients use the same request numbers, and one client's write must not delay the other's "
+        "read.",
         at(30, Clog("s1", "log", 100 * MS)),
         ask(40, "c1", "Create", "/a"),
         ask(40, "c1", "Exists", "/a"),
@@ -88,7 +90,7 @@ REQUESTS = (
     ),
     schedule(
         "several sessions on one link",
-        "their requests have the same numbers, and each has its own order",
+        "The sessions use the same request numbers, and each has its own request order.",
         ask(20, "c1", "Create", "/a"),
         ask(20, "c1", "GetData", "/a"),
         ask(20, "c1", "Leave"),
@@ -102,7 +104,8 @@ REQUESTS = (
     exact(
         schedule(
             "the tree changes without a write",
-            "a session's end deletes its node, and the same reads have other results",
+            "A session ends and its ephemeral znode is deleted, so the same reads must return different "
+            "results.",
             ask(20, "c2", "Create", "/e", ephemeral=True),
             *(ask(60, "c1", *read) for read in _READS),
             ask(100, "c2", "Leave"),
@@ -113,8 +116,8 @@ REQUESTS = (
         )
     ),
     schedule(
-        "a client comes back to the same server",
-        "the requests of its earlier connection get no answer in the new one",
+        "a client reconnects to the same server",
+        "The server must not reply on the new connection to requests from the earlier one.",
         at(30, Clog("s1", "log", 100 * MS)),
         ask(40, "c1", "Create", "/a"),
         ask(40, "c1", "Exists", "/a"),
@@ -128,7 +131,7 @@ REQUESTS = (
     ),
     schedule(
         "every server crashes",
-        "the log brings the tree back, and nobody is answered twice",
+        "The servers must rebuild the tree from the log without replying to any request twice.",
         ask(20, "c1", "Create", "/a", data="1"),
         ask(20, "c2", "Create", "/a/n-", sequential=True),
         at(50, Crash("s1", 40 * MS)),

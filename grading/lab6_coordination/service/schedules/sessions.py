@@ -12,7 +12,7 @@ _NODE = ask(20, "c2", "Create", "/e", ephemeral=True)
 SESSIONS = (
     schedule(
         "a short session",
-        "nothing fails",
+        "There are no faults.",
         ask(20, "c1", "Create", "/e", ephemeral=True),
         ask(60, "c1", "Exists", "/e"),
         clients=1,
@@ -21,15 +21,16 @@ SESSIONS = (
     ),
     schedule(
         "idle clients",
-        "pings alone keep sessions alive, at the leader and elsewhere",
+        "Pings alone must keep sessions alive, both at the leader and at a follower.",
         _NODE,
         clients=2,
         servers=2,
         rest=1_500,
     ),
     schedule(
-        "goodbye",
-        "a session's nodes go with it in one step, watches fire, and all other nodes stay",
+        "a client closes its session",
+        "The session's ephemeral znodes must be deleted in one step and fire their watches, and all "
+        "other znodes must remain.",
         ask(20, "c1", "Create", "/mine", ephemeral=True),
         _NODE,
         ask(20, "c2", "Create", "/f", ephemeral=True),
@@ -43,8 +44,8 @@ SESSIONS = (
     ),
     exact(
         schedule(
-            "clients with different time-outs die",
-            "each session ends after its own time-out, also the one that has never pinged",
+            "clients with different timeouts crash",
+            "Each session must expire after its own timeout, including one that has never sent a ping.",
             _NODE,
             at(100, Crash("c1", 10 * MS)),
             at(700, Crash("c2", 10 * MS)),
@@ -55,8 +56,8 @@ SESSIONS = (
     ),
     exact(
         schedule(
-            "forty clients die together",
-            "all their sessions end in time, and so does one with a hundred nodes",
+            "40 clients crash together",
+            "All their sessions must expire in time, including one with 100 ephemeral znodes.",
             *[ask(20, "c1", "Create", "/n-", ephemeral=True, sequential=True)] * 100,
             *(at(100, Crash(f"c{n + 1}", 10 * MS)) for n in range(40)),
             clients=40,
@@ -65,8 +66,8 @@ SESSIONS = (
         )
     ),
     schedule(
-        "a client stands still",
-        "its session expires although its link is open, and it is told so",
+        "a client is paused",
+        "Its session must expire although its link stays open, and the client must be notified.",
         _NODE,
         at(250, Pause("c2", 900 * MS)),
         ask(1_100, "c1", "Exists", "/e"),
@@ -75,8 +76,8 @@ SESSIONS = (
         rest=1_400,
     ),
     schedule(
-        "a client comes back too late",
-        "an expired session is not resumed",
+        "a client reconnects after its session has expired",
+        "An expired session must not be resumed.",
         _NODE,
         ask(50, "c2", "Move"),
         at(60, Pause("c2", 900 * MS)),
@@ -86,8 +87,8 @@ SESSIONS = (
         rest=1_300,
     ),
     schedule(
-        "a client does not hear that it is too late",
-        "it asks one server after the other, and none resumes its session",
+        "Ended is delayed and the client tries another server",
+        "No server may resume the expired session.",
         _NODE,
         at(100, Pause("c2", 900 * MS)),
         *((nth(server, "c2", "Ended"), Delay(400 * MS)) for server in ("s1", "s2")),
@@ -98,8 +99,8 @@ SESSIONS = (
         rest=500,
     ),
     schedule(
-        "a client's server dies",
-        "the session and its node live on at the next server",
+        "a client's server crashes",
+        "The session and its ephemeral znode must survive the move to the next server.",
         _NODE,
         at(100, Crash("s2", 500 * MS)),
         ask(700, "c2", "Exists", "/e"),
@@ -107,8 +108,8 @@ SESSIONS = (
         servers=2,
     ),
     schedule(
-        "a client moves to a server that is behind",
-        "it must not see the past",
+        "a client moves to a lagging server",
+        "The client must not read older data than it has already seen.",
         at(15, Clog("log", "s2", 200 * MS)),
         ask(20, "c1", "Create", "/a"),
         ask(40, "c1", "Move"),
@@ -118,8 +119,8 @@ SESSIONS = (
         rest=200,
     ),
     schedule(
-        "a write of an earlier connection comes late",
-        "the client has seen that it did not happen: it must not happen now",
+        "a write from an earlier connection reaches the log late",
+        "The client has already seen that the write did not happen, so it must have no effect.",
         at(30, Clog("s1", "log", 200 * MS)),
         ask(40, "c1", "Create", "/late"),
         ask(50, "c1", "Move"),
@@ -130,8 +131,8 @@ SESSIONS = (
         rest=100,
     ),
     schedule(
-        "a goodbye of an earlier connection comes late",
-        "it must not overtake the writes of the newer one",
+        "a Close from an earlier connection reaches the log late",
+        "The stale Close must not end the session while the newer connection is in use.",
         at(30, Clog("s1", "log", 100 * MS)),
         ask(40, "c1", "Leave"),
         ask(50, "c1", "Move"),
@@ -142,8 +143,8 @@ SESSIONS = (
         rest=100,
     ),
     schedule(
-        "a write comes after its session has expired",
-        "an ephemeral node of an ended session would stay for ever",
+        "a write reaches the log after its session has expired",
+        "The write must have no effect, because its ephemeral znode would never be deleted.",
         at(30, Clog("s2", "log", 900 * MS)),
         ask(40, "c2", "Create", "/e", ephemeral=True),
         at(50, Crash("c2", 900 * MS)),
@@ -152,8 +153,8 @@ SESSIONS = (
         rest=200,
     ),
     schedule(
-        "an earlier Hello comes late",
-        "it must not take the session away from its newer connection",
+        "an earlier Attach reaches the log late",
+        "The stale Attach must not take the session away from its newer connection.",
         at(30, Clog("s2", "log", 220 * MS)),
         ask(40, "c1", "Move"),
         ask(90, "c1", "Move"),
@@ -162,8 +163,8 @@ SESSIONS = (
         rest=200,
     ),
     schedule(
-        "the old server does not know that its client has left",
-        "it learns of the move from the log, and serves the old connection no more",
+        "a client moves without its old server noticing",
+        "The old server must stop serving the connection when it applies the new Attach.",
         ask(20, "c1", "Exists", "/a", watch=True),
         at(30, Clog("c1", "s1", 600 * MS)),
         ask(40, "c1", "Move"),
@@ -173,8 +174,9 @@ SESSIONS = (
         rest=200,
     ),
     schedule(
-        "another server leads",
-        "it has heard no ping yet, and gives every session its whole time-out; the dead one ends all the same",
+        "the leader changes",
+        "A new leader must give every session a full timeout, and must still expire the session of a "
+        "crashed client.",
         _NODE,
         at(100, Crash("c3", 10 * MS)),
         ask(650, "log", "Appoint", server="s2"),
@@ -182,8 +184,8 @@ SESSIONS = (
         rest=1_100,
     ),
     schedule(
-        "a leader comes back to office",
-        "the deadlines of its earlier epoch are void",
+        "a former leader becomes the leader again",
+        "The leader must discard the deadlines from its earlier epoch.",
         ask(100, "log", "Appoint", server="s2"),
         ask(900, "log", "Appoint", server="s1"),
         clients=2,
@@ -191,8 +193,9 @@ SESSIONS = (
         rest=300,
     ),
     schedule(
-        "a deposed leader does not know it",
-        "it hears no more pings, and its expiries reach the log after its successor's epoch",
+        "a deposed leader is cut off from the log",
+        "It no longer learns of pings, and its Expire proposals reach the log after a new epoch has "
+        "begun.",
         _NODE,
         at(90, Cut("log", "s1", 900 * MS)),
         ask(100, "log", "Appoint", server="s2"),
@@ -203,7 +206,7 @@ SESSIONS = (
     ),
     schedule(
         "several sessions on one link",
-        "one expires and one says Goodbye: the third keeps its link and its node",
+        "One session expires and another is closed, but the third must keep its link and its znode.",
         ask(20, "c2", "Create", "/n-", ephemeral=True, sequential=True),
         ask(800, "c2", "Leave"),
         ask(900, "c2", "GetChildren", "/"),
@@ -213,8 +216,8 @@ SESSIONS = (
         rest=300,
     ),
     schedule(
-        "a server does not hear the log",
-        "it gives no Pong, and still proposes what its clients ask",
+        "a server receives nothing from the log",
+        "The server must stop replying to pings, but must still propose its clients' requests.",
         _NODE,
         at(30, Cut("log", "s2", 600 * MS)),
         ask(360, "c2", "Create", "/a"),
@@ -224,8 +227,8 @@ SESSIONS = (
         rest=100,
     ),
     schedule(
-        "clocks jump",
-        "a time-out is a duration, and no time of day",
+        "wall clocks jump",
+        "Session timeouts must be measured with the monotonic clock.",
         _NODE,
         at(100, JumpClock("s1", 10_000 * MS)),
         at(200, Crash("c2", 10 * MS)),

@@ -17,7 +17,7 @@ _TREE = [ask(20, "c1", "Create", path) for path in ("/a", "/a/x", "/b", "/c", "/
 WATCHES = (
     schedule(
         "one watch",
-        "nothing fails",
+        "There are no faults.",
         ask(20, "c1", "Create", "/a"),
         *_watched(40, "c2", "GetData /a"),
         ask(60, "c1", "SetData", "/a", data="1"),
@@ -28,7 +28,7 @@ WATCHES = (
     ),
     schedule(
         "every kind of watch, and every kind of change",
-        "each change fires its own watches, once, and no others",
+        "Each change must fire the matching watches once, and no others.",
         *_TREE,
         *_watched(40, "c2", "Exists /new", "GetData /new2", "GetChildren /new2", "Exists /c"),
         *_watched(40, "c2", "GetData /a", "GetChildren /", "GetChildren /b", "GetChildren /d"),
@@ -55,7 +55,7 @@ WATCHES = (
     ),
     schedule(
         "several sessions on one link",
-        "each has its own watches, and its own events",
+        "Each session has its own watches and must get its own events.",
         *_watched(20, "c1", "Exists /a", "Exists /b", "GetChildren /"),
         ask(40, "c2", "Create", "/a"),
         ask(60, "c1", "Leave"),
@@ -67,7 +67,7 @@ WATCHES = (
     ),
     schedule(
         "other reads of a watched path",
-        "one that fails, or has no watch, leaves the watch as it is",
+        "A read that fails or sets no watch must not affect an existing watch.",
         *_watched(20, "c1", "Exists /a", "GetData /a", "GetChildren /a", "GetChildren /"),
         ask(20, "c1", "Exists", "/a"),
         ask(20, "c1", "GetChildren", "/"),
@@ -78,8 +78,8 @@ WATCHES = (
     ),
     exact(
         schedule(
-            "forty clients watch, and one has a hundred watches",
-            "all are told in the step of the change",
+            "40 clients set watches, and one of them sets 100",
+            "All events must be sent immediately when the change is applied.",
             *[ask(20, "c1", "Create", "/n-", ephemeral=True, sequential=True)] * 100,
             *_watched(40, "c2", *(f"Exists /n-{n:010}" for n in range(100))),
             *(ask(40, f"c{n + 2}", "GetChildren", "/", watch=True) for n in range(39)),
@@ -91,8 +91,8 @@ WATCHES = (
         )
     ),
     schedule(
-        "a client changes what it watches",
-        "the event comes before the answer to the write",
+        "a client changes a znode that it watches",
+        "The event must arrive before the reply to the write.",
         ask(20, "c1", "Create", "/a"),
         *_watched(20, "c1", "GetData /a"),
         ask(20, "c1", "SetData", "/a", data="1"),
@@ -103,8 +103,8 @@ WATCHES = (
         rest=100,
     ),
     schedule(
-        "three watch, and one of them leaves",
-        "the others keep their watches, and are told when its nodes go",
+        "one of three watching clients leaves",
+        "The other clients must keep their watches and be notified when its ephemeral znodes are deleted.",
         ask(20, "c1", "Create", "/e", ephemeral=True),
         ask(20, "c1", "Create", "/f", ephemeral=True),
         *(
@@ -117,8 +117,8 @@ WATCHES = (
         rest=100,
     ),
     schedule(
-        "watches are brought to another server",
-        "those that have missed a change fire at once, the others later",
+        "watches are restored on another server",
+        "Watches that missed a change must fire immediately, and the others must be set again.",
         *_TREE,
         ask(20, "c1", "Create", "/e"),
         ask(20, "c1", "Create", "/f"),
@@ -143,8 +143,8 @@ WATCHES = (
         rest=100,
     ),
     schedule(
-        "the last change that a client has seen",
-        "a node whose zxid equals the client's has not changed since",
+        "watches are restored with no change in between",
+        "A znode whose zxid equals the client's last zxid has not changed, so its watches must not fire.",
         ask(20, "c1", "Create", "/a"),
         *_watched(20, "c1", "GetData /a", "GetChildren /a"),
         ask(50, "c1", "Move"),
@@ -153,8 +153,8 @@ WATCHES = (
         rest=100,
     ),
     schedule(
-        "a client comes back to a server",
-        "the watches of its earlier stay there are gone",
+        "a client returns to an earlier server",
+        "The watches from its earlier connection to that server must be gone.",
         ask(20, "c1", "Create", "/a"),
         *_watched(20, "c1", "GetData /a", "GetChildren /a", "Exists /b"),
         ask(40, "c1", "Move"),
