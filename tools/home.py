@@ -14,7 +14,7 @@ from distlab.trace.files import Head
 from distlab.trace.steps import roles, steps, to_html
 
 LAB, PART, BUG, PROMISE = "lab0_rpc", "B", "mutant:no-table", "RPC-S3"
-SCHEDULE = "the answer is lost"
+SCHEDULE = "the reply is lost"
 HIDDEN = ("Flush",)
 """Timers that have nothing to do with the bug."""
 

@@ -38,7 +38,10 @@ def test_the_run_on_the_home_page_is_stepped_to_its_broken_promise(site: Path, p
     assert said[0] == "The user asks the client: Add account=a amount=1."
     assert "The front sends Answer to the client, and it is dropped." in said
     assert said[-1] == "The front sends Call to the server again. balances = {'a': 2}"
-    assert broken.inner_text() == "Broken account a: +1 was applied twice"
+    assert (
+        broken.inner_text()
+        == "Broken Account 'a' has the wrong final balance: the balance includes +1 twice."
+    )
     phone.click(".steps button >> text=Previous")
     assert phone.inner_text(".steps ol") == said[-1]
     assert not broken.is_visible()

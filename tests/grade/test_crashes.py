@@ -45,7 +45,7 @@ def test_a_wrong_program_keeps_what_it_has_shown_whether_it_crashes_or_not() -> 
     assert earned(wrong) == earned(crashes) == {"RPC-S1": 4, "OP-S3": 5, "RPC-S2": 0, "RPC-L1": 0}
     (how,) = crashes.troubles
     assert how.startswith("ValueError in on_ask (solutions/lab0_rpc/reference/echo.py:")
-    assert crashes.troubles[how] == ("directed: three hundred questions at once",)
+    assert crashes.troubles[how] == ("directed: 300 questions are asked concurrently",)
 
 
 def test_a_crash_costs_what_it_is_about_and_no_more() -> None:

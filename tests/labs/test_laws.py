@@ -6,14 +6,14 @@ import labs  # noqa: F401
 from distlab.grade.solution import load_lab, load_solution
 
 LAWS = [
-    ("1A", "the partition of any key", "hash-of-the-process"),
+    ("1A", "any key can be partitioned", "hash-of-the-process"),
     ("2A", "the log matches a model across crashes", "file-without-name"),
     ("2F", "the partition of any key", "abs-for-mask"),
     ("2G1", "any group", "deals-to-everybody"),
     ("3B", "any container sizes", "asset-fairness"),
     ("5A1", "key_by with any keys", "modulo-parallelism"),
     ("5B2", "the windows of any event", "remainder-for-modulo"),
-    ("6A1", "any writes", "still-owns-the-deleted"),
+    ("6A1", "short generated sequences of writes", "still-owns-the-deleted"),
 ]
 
 

@@ -77,9 +77,27 @@ def test_runs_and_prices_are_the_same_sealed(lab_name: str, code: str) -> None:
 @pytest.mark.parametrize(
     ("lab_name", "code", "promise", "mutant", "unit_test"),
     [
-        ("lab0", "C", "RPC-S6", "moved-timer-keeps-its-span", "a timer that is moved"),
-        ("lab0", "C", "RPC-S6", "idle-timers-inherit", "a timer of no request"),
-        ("lab0", "C", "RPC-L3", "keeps-who-set", "the layer keeps nothing of what is over"),
+        (
+            "lab0",
+            "C",
+            "RPC-S6",
+            "moved-timer-keeps-its-span",
+            "a timer that is set again belongs to the later request",
+        ),
+        (
+            "lab0",
+            "C",
+            "RPC-S6",
+            "idle-timers-inherit",
+            "a timer that is set outside a request belongs to none",
+        ),
+        (
+            "lab0",
+            "C",
+            "RPC-L3",
+            "keeps-who-set",
+            "the layer keeps no state for completed operations",
+        ),
         ("lab5", "A1", "CH-C1", "remembers-all-keys", "keys without number"),
         ("lab6", "B", "ZK-C2", "keeps-the-ended", "a calm load, and four times as much"),
     ],

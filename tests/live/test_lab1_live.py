@@ -144,10 +144,10 @@ def test_many_small_files_become_few_documents(tmp_path: Path) -> None:
 def test_input_that_cannot_be_read_is_named(corpus: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     from grading.lab1_mapreduce import live
 
-    with pytest.raises(BadInput, match="there is no"):
+    with pytest.raises(BadInput, match="does not exist"):
         live.documents_in(corpus / "nothing")
     (corpus / "empty").mkdir()
-    with pytest.raises(BadInput, match="nothing to read"):
+    with pytest.raises(BadInput, match="no files to read"):
         live.documents_in(corpus / "empty")
     monkeypatch.setattr(
         os, "access", lambda path, mode: "c.txt" not in str(path)
@@ -160,7 +160,7 @@ def test_the_command_says_what_is_wrong_with_its_input(project: Path) -> None:
     process = start(project, "--input", "nowhere", "--solution", "reference")
     output, _ = process.communicate(timeout=60)
     assert process.returncode == 2
-    assert "there is no nowhere" in output
+    assert "nowhere does not exist" in output
 
 
 def test_a_slip_does_not_cost_the_outputs_of_the_last_run(project: Path) -> None:

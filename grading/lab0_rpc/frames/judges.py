@@ -13,7 +13,7 @@ from distlab.core import Message
 from distlab.grade.lab import Run, Situation
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
-from grading.lab0_rpc.frames.descriptions import corruption, frame_name
+from grading.lab0_rpc.frames.facts import corruption, frame_name
 from labs.lab0_rpc.protocol import HEADER_BYTES, Query, Response, echo, to_body
 
 CHECKSUM_BYTES = 4

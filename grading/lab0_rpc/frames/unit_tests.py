@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
-from grading.lab0_rpc.frames.descriptions import differences, frame_name
+from grading.lab0_rpc.frames.facts import differences, frame_name
 from labs.lab0_rpc import protocol, switch
 
 RFC_3720 = {

@@ -88,14 +88,10 @@ PARTS = (
                         "records",
                     ),
                     unit_test(
-                        "many sorted runs are merged correctly",
-                        output_unit_tests.merge_of_many_runs,
-                        "runs",
+                        "many sorted runs are merged", output_unit_tests.merge_of_many_runs, "runs"
                     ),
                     unit_test(
-                        "the mean is correct however the combiner is applied",
-                        output_unit_tests.mean_of_means,
-                        "my_app",
+                        "the combiner preserves the mean", output_unit_tests.mean_of_means, "my_app"
                     ),
                     DURABLE,
                     unit_test(
@@ -129,14 +125,10 @@ PARTS = (
                         "partition",
                     ),
                     unit_test(
-                        "partition_of() handles arbitrary keys",
-                        output_unit_tests.partition_law,
-                        "partition",
+                        "any key can be partitioned", output_unit_tests.partition_law, "partition"
                     ),
                     unit_test(
-                        "rows without keys are distributed evenly",
-                        output_unit_tests.rows_are_dealt,
-                        "map_side",
+                        "keyless rows spread evenly", output_unit_tests.rows_are_dealt, "map_side"
                     ),
                 ),
             ),
@@ -147,12 +139,10 @@ PARTS = (
                 "memory",
                 unit_tests=(
                     unit_test(
-                        "a map task processes 1 MB with 32 kB of memory",
-                        memory.mapped_in_little_memory,
-                        "map_side",
+                        "map 1 MB in 32 kB of memory", memory.mapped_in_little_memory, "map_side"
                     ),
                     unit_test(
-                        "a reduce task processes 1 MB with 32 kB of memory",
+                        "reduce 1 MB in 32 kB of memory",
                         memory.reduced_in_little_memory,
                         "reduce_side",
                     ),
@@ -215,9 +205,7 @@ PARTS = (
                 needs=(MESSAGE_LOST,),
                 unit_tests=(
                     unit_test(
-                        "the master acknowledges reports after the job has finished",
-                        nodes.late_reports_are_noted,
-                        "master",
+                        "late reports are acknowledged", nodes.late_reports_are_noted, "master"
                     ),
                 ),
             ),
@@ -278,14 +266,10 @@ PARTS = (
                         "master",
                     ),
                     unit_test(
-                        "any message renews a worker's lease",
-                        nodes.any_message_renews_the_lease,
-                        "master",
+                        "any message renews a lease", nodes.any_message_renews_the_lease, "master"
                     ),
                     unit_test(
-                        "a late Abandon does not stop the next attempt",
-                        nodes.late_abandon_stops_nothing,
-                        "worker",
+                        "a late Abandon is ignored", nodes.late_abandon_stops_nothing, "worker"
                     ),
                 ),
             ),
@@ -295,9 +279,7 @@ PARTS = (
                 judge=all_of(liveness.ends_in_time, words.who_works_says_so),
                 unit_tests=(
                     unit_test(
-                        "a worker asks for work again after Abandon",
-                        nodes.works_again_after_abandon,
-                        "worker",
+                        "work continues after Abandon", nodes.works_again_after_abandon, "worker"
                     ),
                     unit_test(
                         "a worker returns after many lease expiries",
@@ -396,11 +378,7 @@ PARTS = (
                 judge=all_of(reexecution.noted_is_remembered, reexecution.names_are_new),
                 needs=(seen.MASTER_BACK,),
                 unit_tests=(
-                    unit_test(
-                        "old checkpoints do not accumulate",
-                        nodes.checkpoints_stay_small,
-                        "checkpoint",
-                    ),
+                    unit_test("checkpoints stay small", nodes.checkpoints_stay_small, "checkpoint"),
                 ),
             ),
             Promise(

@@ -29,13 +29,7 @@ _LINKS_HOLD = {"timeout": 6_000, "servers": 1, "rest": 100}
 _BOTH_WAYS = ((("s1", "p1"), 350), (("p1", "s1"), 700))
 
 ELECTING = (
-    schedule(
-        "one pod",
-        "There are no faults, so the pod must keep the lease.",
-        leases=[600],
-        servers=1,
-        rest=800,
-    ),
+    schedule("one pod", "The pod must keep the lease.", leases=[600], servers=1, rest=800),
     schedule(
         "two pods start together",
         "Both pods find that the lease is free.",
@@ -384,7 +378,7 @@ ENDING = (
     ),
     schedule(
         "SIGTERM arrives during startup",
-        "The signal arrives before the app has started.",
+        "The app has not started yet.",
         *serve(10, 10),
         *sigterm(30),
     ),
