@@ -24,7 +24,7 @@ help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  \1 | \2/p' $(firstword $(MAKEFILE_LIST)) | \
 	 while IFS='|' read -r name text; do printf '%-17s%s\n' "$$name" "$$text"; done
 
-setup: .venv/stamp ## make .venv (every other command does it by itself)
+setup: .venv/stamp ## create .venv (the other commands do this automatically)
 
 demo grade watch replay show trace hint warmup own live doctor submit update: .venv/stamp
 	@$(DISTLAB) $@ $(OPTIONS)
@@ -34,16 +34,16 @@ demo:   ## catch a bug in Raft, grade the fix, run a live cluster
 # END UNRELEASED
 grade:  ## grade what is in labs/  [LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= SANDBOX=1 FRESH=1 SEARCH=10m]
 watch:  ## grade quickly on every save, last counterexample first  [LAB=]
-replay: ## run a saved counterexample on today's code  [ID= STEP=1 DEBUG=decisive]
-show:   ## make the page of a counterexample  [ID= BESIDE=reference]
-trace:  ## write a counterexample's events  [ID= FORMAT=shiviz|perfetto|jsonl]
-hint:   ## the next hint  [LAB=]
+replay: ## run a saved counterexample on your current code  [ID= STEP=1 DEBUG=decisive]
+show:   ## draw a counterexample as an HTML page  [ID= BESIDE=reference]
+trace:  ## export a counterexample's events  [ID= FORMAT=shiviz|perfetto|jsonl]
+hint:   ## show the next hint  [LAB=]
 warmup: ## recorded runs: what happens next?  [LAB=]
 own:    ## which known bugs does your own test catch?  [LAB=]
 live:   ## run a lab as real processes under real faults  [LAB= INPUT= SOLUTION= KEEP=1]
-doctor: ## is this machine fit?
-submit: ## make the file to hand in
-update: ## bring in a new release without losing work  [INPUT=]
+doctor: ## check that this machine is ready
+submit: ## create the file to hand in
+update: ## install a new release and keep your work  [INPUT=]
 
 docs: .venv/stamp-docs ## serve this documentation at http://127.0.0.1:8000  [PORT= WORKBENCH=1]
 	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(DISTLAB) $@ $(if $(value PORT),--port $(call quoted,$(value PORT)))

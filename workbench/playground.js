@@ -21,9 +21,9 @@ const call = (name, ...values) =>
   });
 const act = async (...action) => draw(await call("steer", ...action));
 
-function pause(value, status = value ? "Paused: clicks still count" : "Running") {
+function pause(value, status = value ? "Paused: you can still use the controls" : "Running") {
   isPaused = value;
-  $("pause").textContent = value ? "Go on" : "Pause";
+  $("pause").textContent = value ? "Resume" : "Pause";
   $("status").textContent = status;
 }
 
@@ -54,7 +54,7 @@ function layOut(names) {
   });
   const link = (one, other) => {
     const [[x1, y1], [x2, y2]] = [places[one], places[other]];
-    const attributes = { id: `${one}-${other}`, class: "link", "aria-label": `Cut the link of ${one} and ${other}` };
+    const attributes = { id: `${one}-${other}`, class: "link", "aria-label": `Cut the link between ${one} and ${other}` };
     const ends = { x1, y1, x2, y2 };
     return button(attributes, ["switch_link", one, other], shape("line", ends), shape("line", { ...ends, class: "grip" }));
   };
@@ -108,7 +108,7 @@ function draw(view) {
   const broken = view.promises.filter(([, , reason]) => reason).length;
   if (broken > brokenBefore) pause(true, "Paused: a promise is broken");
   brokenBefore = broken;
-  if (view.is_over) pause(true, "This run is over: begin anew");
+  if (view.is_over) pause(true, "This run has ended: press Reset cluster");
 }
 
 function logs(servers) {

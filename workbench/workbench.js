@@ -103,7 +103,7 @@ function choose() {
   $("files").replaceChildren(
     ...Object.keys(part.files).map((file) => element("button", { role: "tab", onclick: () => show(file) }, file)),
   );
-  $("given").replaceChildren(new Option("Given files, to read", ""), ...Object.keys(given[part.lab]).map((file) => new Option(file)));
+  $("given").replaceChildren(new Option("Given files (read-only)", ""), ...Object.keys(given[part.lab]).map((file) => new Option(file)));
   $("result").innerHTML = FIRST_WORDS;
   show(Object.keys(part.files)[0]);
 }
@@ -137,8 +137,8 @@ async function busy(status, work) {
     python.stop();
     python = new Python();
     const isStopped = error instanceof Stopped;
-    say(isStopped ? "Stopped" : "That has failed; your files are kept");
-    const why = isStopped ? "If grading did not move, look for a call that does not return." : error.message;
+    say(isStopped ? "Stopped" : "Something went wrong; your files are unchanged");
+    const why = isStopped ? "If grading made no progress, look for a call that does not return." : error.message;
     $("result").replaceChildren(element(isStopped ? "p" : "pre", {}, why));
   }
   setBusy(false);
@@ -176,7 +176,7 @@ function notePoints(earned) {
   const total = (of) => parts.filter((one) => one.lab === part.lab).reduce((sum, one) => sum + Number(of(one)), 0);
   const text = `All promises are kept. In this lab you have ${total(earnedIn)} of ${total((one) => one.points)} points. `;
   const next = parts[parts.indexOf(part) + 1];
-  const onwards = next ? element("button", { onclick: () => go(next.name) }, `Go on with ${next.name} ${next.title}`) : "";
+  const onwards = next ? element("button", { onclick: () => go(next.name) }, `Continue with ${next.name} ${next.title}`) : "";
   $("result").prepend(element("p", {}, text, onwards));
 }
 
@@ -192,7 +192,7 @@ const save = () =>
     const link = element("a", { href: URL.createObjectURL(new Blob([content])), download: "submission.tar.gz" });
     link.click();
     URL.revokeObjectURL(link.href);
-    say(`${link.download} has all your files of this lab: hand it in, or open it here again`);
+    say(`${link.download} contains all your files for this lab: hand it in, or open it here again`);
   });
 
 const base64 = (file) =>

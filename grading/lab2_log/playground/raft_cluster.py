@@ -51,16 +51,18 @@ PROGRAMS = {
         "Crash the leader, cut links, write in between. Without a majority the client waits, but no promise breaks.",
     ),
     "mutant:replies-at-once": Program(
-        "Bug: answers before it commits",
-        "Write once. Cut off the leader, and write again at once. Wait for the next leader, then read.",
+        "Bug: replies before it commits",
+        "Write once. Cut off the leader, and immediately write again. Wait for the next leader, then "
+        "read.",
     ),
     "mutant:entries-not-synced": Program(
         "Bug: does not wait for the disk",
-        "Write, and wait for the answer. Crash all five servers, mend everything, then read.",
+        "Write, and wait for the reply. Crash all five servers, press Heal all, then read.",
     ),
     "mutant:one-short": Program(
-        "Bug: takes two of five for a majority",
-        "Write once. Crash three followers, and write again at once. Crash the other two, and start the three.",
+        "Bug: counts two of five as a majority",
+        "Write once. Crash three followers, and immediately write again. Crash the other two, then "
+        "restart the first three.",
     ),
 }
 
@@ -231,5 +233,5 @@ def _in_words(call: Call) -> tuple[str, str]:
     operation = call.operation
     asked = f"write x={operation.value}" if isinstance(operation, Put) else "read x"
     if not call.is_ok:
-        return asked, "waits" if call.outcome is None else "given up"
+        return asked, "pending" if call.outcome is None else "outcome unknown"
     return asked, "done" if isinstance(operation, Put) else f"is {call.value or 'not set'}"

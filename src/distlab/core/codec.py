@@ -57,4 +57,4 @@ def crossed(value: Any, cls: Any) -> Any:
         OverflowError,
         RecursionError,
     ) as error:  # msgspec's own errors are ValueErrors
-        raise BadValue(f"{value!r} cannot cross to another process as {cls}: {error}") from None
+        raise BadValue(f"{value!r} cannot be sent to another process as {cls}: {error}") from None

@@ -52,7 +52,7 @@ class HandlerNamespace(dict[str, Any]):
     def __setitem__(self, name: str, value: Any) -> None:
         if name.startswith("on_") and name in self and inspect.isfunction(value):
             raise HandlerMistake(
-                f"{name} is defined twice in this class; Python would drop the first one in silence"
+                f"{name} is defined twice in this class; Python would silently drop the first one"
             )
         super().__setitem__(name, value)
 
@@ -69,8 +69,8 @@ def handlers_of(cls: type, scope: Mapping[str, Any]) -> Handlers:
             )
         if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
             raise HandlerMistake(
-                f"{cls.__name__}.{name} must not be async or contain yield: calling it would only make an object. "
-                "Handlers run to their end; set a timer to go on later"
+                f"{cls.__name__}.{name} must not be async or contain yield: calling it would not run its "
+                "body. Handlers run to completion; set a timer to continue later"
             )
         if name in LIFECYCLE:
             _check_lifecycle(cls, name, function)
@@ -105,7 +105,7 @@ def _check_lifecycle(cls: type, name: str, function: Callable[..., Any]) -> None
     takes = len(inspect.signature(function).parameters) - 1
     if takes != LIFECYCLE[name]:
         raise HandlerMistake(
-            f"{cls.__name__}.{name} takes {LIFECYCLE[name]} argument(s) beside self, not {takes}"
+            f"{cls.__name__}.{name} takes {LIFECYCLE[name]} argument(s) besides self, not {takes}"
         )
 
 
@@ -121,7 +121,7 @@ def _value_class(
         if (found := known.get(name)) is not None and issubclass(found, Timer):
             return found
         raise HandlerMistake(
-            f"{where} handles nothing: no Timer of that name is in reach.{_suggestion(name, known)}"
+            f"{where} handles nothing: no Timer of that name is in scope.{_suggestion(name, known)}"
         )
     try:
         hints = typing.get_type_hints(function, localns=dict(scope))
@@ -155,7 +155,7 @@ def _arity(cls: type, name: str, function: Callable[..., Any], value_class: type
     least = 0 if issubclass(value_class, Timer) else 1 if issubclass(value_class, Message) else most
     if not least <= takes <= most:
         raise HandlerMistake(
-            f"{cls.__name__}.{name}{signature} should take {most} argument(s) beside self"
+            f"{cls.__name__}.{name}{signature} should take {most} argument(s) besides self"
         )
     return takes
 

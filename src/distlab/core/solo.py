@@ -90,7 +90,7 @@ class Solo:
     def fire(self, timer: Timer) -> list[Effect]:
         """Let a timer expire now. Raises ``ScenarioError`` if it is not set."""
         if timer not in self.timers:
-            raise ScenarioError(f"{timer} is not set; set are {list(self.timers)}")
+            raise ScenarioError(f"{timer} is not set; the pending timers are {list(self.timers)}")
         self.time = max(self.time, self.timers.pop(timer))
         return self._handle(timer)
 
@@ -303,7 +303,8 @@ class Pair:
                     case fx.Sent(to, message):
                         if carried == limit:
                             raise ScenarioError(
-                                f"still talking after {limit} messages; the last was {message}"
+                                f"the nodes are still sending after {limit} messages; the last was "
+                                f"{message}"
                             )
                         carried += 1
                         self._nodes[to].deliver(message, sender)

@@ -146,7 +146,7 @@ class LiveStage(Struct, kw_only=True, metaclass=WithOldFields):
     def head(self) -> list[str]:
         """Workload, network and planned faults, in a few lines."""
         loss, duplicate = self.noise.loss, self.noise.duplicate
-        network = f"the network loses {loss:.0%} of all messages and repeats {duplicate:.0%}"
+        network = f"the network loses {loss:.0%} of all messages and duplicates {duplicate:.0%}"
         return [*self.about, *([network] if loss or duplicate else []), *self.dangers]
 
 
@@ -248,7 +248,7 @@ def perform(stage: LiveStage, folder: Path, tell: Callable[[Moment], None]) -> L
                 return LiveReport((), (), given_up=given_up, seconds=run.seconds)
             run.until_all_are_back()
             seconds, probes = run.seconds, live.probes(_ANSWER)
-            run.look("checking what came of it")
+            run.look("checking the results")
     except ProgramError as error:
         return LiveReport((), (), failure=error.failure, seconds=run.seconds)
     judged = _as_run(stage, live, probes)
@@ -294,11 +294,11 @@ class _Running:
     def why_give_up(self) -> str:
         """With a place for the operations that have not ended; empty while there is hope."""
         if time.monotonic() - self._active_at > PATIENCE:
-            return "nothing was done any more, and {} had not ended: stuck"
+            return "stuck: the nodes stopped making progress, and {} had not finished"
         if self.seconds > self._stage.limit:
             return (
-                f"after {self._stage.limit} s {{}} had not ended: either the program does not get on, "
-                "or this machine is too busy for it; try again when it is idle"
+                f"after {self._stage.limit} s, {{}} had not finished: either the program makes no "
+                "progress, or this machine is too busy; try again when it is idle"
             )
         return ""
 

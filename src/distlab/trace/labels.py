@@ -178,21 +178,21 @@ def event_words(event: Event) -> str:
         case Kind.CALL:
             return f"is asked to {name_of(what[1])} {fields_of(what[1])}".rstrip()
         case Kind.RETURN:
-            return f"answers operation {what[0]}: {outcome_words(what[1])}"
+            return f"finishes operation {what[0]}: {outcome_words(what[1])}"
         case Kind.FAULT:
             return f"fault: {fault_words(what)}"
         case Kind.HEAL:
-            return "everything is mended"
+            return "all faults are healed"
         case Kind.LOG:
             return f"logs [{what['subsystem']}] {what['text']} {fields_of(what['fields'])}".rstrip()
         case Kind.START:
             return (
                 "starts"
                 if event.incarnation == 0
-                else f"starts again (life {event.incarnation + 1})"
+                else f"restarts (incarnation {event.incarnation + 1})"
             )
         case Kind.PROBE:
-            return f"says of itself: {fields_of(what)}"
+            return f"reports its state: {fields_of(what)}"
         case _:
             return local_words(event.kind, what, event.peer)
 
@@ -225,13 +225,13 @@ def local_words(kind: str, what: Any, peer: str = "") -> str:
         case Kind.CONNECT:
             return f"session with {peer} opens"
         case Kind.DISCONNECT:
-            return f"session with {peer} is over"
+            return f"session with {peer} closes"
     return f"{kind} {fields_of(what)}".rstrip()
 
 
 def _crash_detail(why: str) -> str:
     return why.removeprefix("fault: ").replace(
-        " of the unsynced writes kept", " of what was unsynced kept"
+        " of the unsynced writes kept", " of the unsynced data kept"
     )
 
 
@@ -252,7 +252,7 @@ def outcome_words(outcome: Any, operation: str = "") -> str:
         case "Fail":
             return f"Fail: {outcome.get('reason', '')}".rstrip(": ")
         case _:
-            return "Info: nobody knows" + (
+            return "Info: outcome unknown" + (
                 f" ({outcome['reason']})" if outcome.get("reason") else ""
             )
 
@@ -261,10 +261,10 @@ def lost_because(why: str, receiver: str) -> str:
     """Why a message did not arrive."""
     known = {
         "drop": "dropped",
-        "loss": "lost on the way",
+        "loss": "lost in transit",
         "partition": "cut off",
         "down": f"{receiver} is down",
-        "garbled": "damaged",
+        "garbled": "corrupted",
     }
     return known.get(why, why)
 
@@ -284,12 +284,12 @@ def fault_words(action: Any) -> str:
         case "Clog":
             return f"messages {link} are held back{lasts}"
         case "Crash":
-            kept = f"{known.get('unsynced')} of what was unsynced kept"
+            kept = f"{known.get('unsynced')} of the unsynced data kept"
             return f"{node} crashes, {kept}"
         case "Pause":
-            return f"{node} stands still{lasts}"
+            return f"{node} is paused{lasts}"
         case "Twin":
-            return f"a second {node} starts, the first lives on{lasts}"
+            return f"a second {node} starts while the first still runs{lasts}"
         case "SlowNode":
             return f"{node} is slow{lasts}"
         case "KillJob":
@@ -305,9 +305,9 @@ def fault_words(action: Any) -> str:
         case "FillDisk":
             return f"{node}'s disk is full{lasts}"
         case "Rot":
-            return f"a bit of a file of {node} flips"
+            return f"a bit flips in a file of {node}"
         case "Hold":
-            return "from now on nothing happens but what is chosen"
+            return "from here on, only the chosen events happen"
         case "Release":
             return f"message {known['n']} from {link} arrives"
         case "Fire":
@@ -321,5 +321,5 @@ def fault_words(action: Any) -> str:
         case "Duplicate":
             return "duplicated"
         case "Flip":
-            return "a bit flips on the way"
+            return "a bit flips in transit"
     return f"{name_of(action)} {fields_of(action)}"

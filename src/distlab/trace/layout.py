@@ -241,7 +241,7 @@ class _Composer:
             if event.kind == Kind.HEAL:
                 ends = []
             if event.kind == Kind.SEND and event.id not in arrived:
-                marks.append(self._message(event, event, Shape.UNDER_WAY, "still under way"))
+                marks.append(self._message(event, event, Shape.UNDER_WAY, "still in flight"))
             elif event.id not in told and (mark := self._mark(event)) is not None:
                 marks.append(mark)
             if event.kind == Kind.FAULT:
@@ -267,7 +267,7 @@ class _Composer:
             case Kind.START if event.incarnation == 0 and event.time == 0:
                 return None
             case Kind.START:
-                return self._point(event, "start", f"{event.node} starts again", 1.6)
+                return self._point(event, "start", f"{event.node} restarts", 1.6)
             case Kind.CRASH:
                 fault = self.faults.get(self.crash_faults.get(event.id, 0))
                 return self._point(event, "crash", f"{event.node} {self._crash(event)}", 1.2, fault)
@@ -280,13 +280,13 @@ class _Composer:
                     event=event.id,
                     time=event.time,
                     shape=Shape.BAR,
-                    words="everything is mended",
+                    words="all faults are healed",
                     rank=3,
                 )
             case Kind.SYNC if event.id in self.synced:
                 return None
             case Kind.SYNC:
-                return self._point(event, "sync", f"sync of {' '.join(what)} is never done", 5)
+                return self._point(event, "sync", f"sync of {' '.join(what)} never completes", 5)
             case Kind.SYNC_FAILED:
                 return self._point(event, "crash", local_words(event.kind, what), 1.8)
             case Kind.DISCONNECT:
@@ -361,10 +361,10 @@ class _Composer:
             return local_words(event.kind, plain(event.what))
         kept = plain(self.by_id[fault].what).get("unsynced", "")
         return {
-            "nothing": "crashes, loses all it had not synced",
+            "nothing": "crashes, loses all unsynced data",
             "all": "crashes, its disk stays as it was",
             "torn": "crashes, its last write is torn",
-        }.get(kept, "crashes, may lose what it had not synced")
+        }.get(kept, "crashes, may lose unsynced data")
 
     def _fault(self, event: Event, what: Any) -> Mark:
         number, name = self.faults[event.id], name_of(what)
@@ -386,10 +386,10 @@ class _Composer:
         name = name_of(what)
         duration = what.get("duration") if isinstance(what, dict) else None
         ended = {
-            "Partition": "the partition is over",
-            "Pause": f"{event.node} wakes",
-            "Cut": f"{what.get('source')} to {what.get('to')} is open again",
-            "Clog": f"{what.get('source')} to {what.get('to')} flows again",
+            "Partition": "the partition heals",
+            "Pause": f"{event.node} resumes",
+            "Cut": f"link {what.get('source')} to {what.get('to')} heals",
+            "Clog": f"link {what.get('source')} to {what.get('to')} resumes",
             "Twin": f"the first {event.node} ends",
         }
         if not duration or name not in ended:

@@ -67,7 +67,7 @@ def _sentence(mark: Mark, names: dict[str, str], again: str) -> str:
     elif mark.symbol == "call":
         text = f"the user asks {node}: {mark.words}"
     elif mark.symbol == "timer":
-        text = f"{node} has waited long enough: {_short(mark)}"
+        text = f"{node} times out: {_short(mark)}"
     elif mark.symbol == "sync":
         text = f"{node} has it {_short(mark)}"
     else:

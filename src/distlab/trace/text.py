@@ -100,7 +100,7 @@ class _Drawing:
             why = (
                 "no room"
                 if self.dropped
-                else "only what is left out above"
+                else "only in omitted rows"
                 if gaps
                 else "nothing happens there"
             )

@@ -67,16 +67,16 @@ class Diagnosis:
         bad = sum(found.level == "fail" for found in self.findings)
         odd = sum(found.level == "warn" for found in self.findings)
         verdict = (
-            "This machine is fit."
+            "This machine is ready."
             if not bad and not odd
-            else f"{bad} to mend, {odd} to know about."
+            else f"{bad} to fix, {odd} to be aware of."
         )
         return [*lines, Text(), styled(verdict, "head")]
 
 
 @click.command()
 def doctor() -> int:
-    """Is this machine fit? Looks at Python, disk, network and terminal."""
+    """Check this machine's Python, disk, network and terminal."""
     findings = [_examined(name, *check) for name, check in CHECKS.items()]
     Screen().show(Diagnosis(findings))
     return SETUP if any(found.level == "fail" for found in findings) else PASSED
@@ -137,15 +137,15 @@ def _zmq() -> tuple[str, str, str]:
 
     with socket_folder() as folder:
         if not _round_trip(f"ipc://{folder}/s"):
-            return "fail", "Unix sockets carry no messages", "live runs need them"
+            return "fail", "Unix sockets do not work", "live runs need them"
     text = f"pyzmq {zmq.__version__}, libzmq {zmq.zmq_version()}"
     if not _round_trip("tcp://127.0.0.1:*"):
         return (
             "warn",
-            f"{text}: 127.0.0.1 carries no messages",
+            f"{text}: TCP on 127.0.0.1 does not work",
             "the documentation and Dask need it. Is the loopback interface up? Linux: sudo ip link set lo up",
         )
-    return "ok", f"{text}: ipc and tcp carry messages", ""
+    return "ok", f"{text}: ipc and tcp work", ""
 
 
 def _round_trip(endpoint: str) -> bool:
@@ -165,7 +165,7 @@ def _ports() -> tuple[str, str, str]:
         one.bind(("127.0.0.1", 0))
         other.bind(("127.0.0.1", 0))
         ports = sorted((one.getsockname()[1], other.getsockname()[1]))
-    return "ok", f"the system gives free ones (now {ports[0]} and {ports[1]})", ""
+    return "ok", f"free ports are available (such as {ports[0]} and {ports[1]})", ""
 
 
 def _sync() -> tuple[str, str, str]:
@@ -189,7 +189,7 @@ def _sync() -> tuple[str, str, str]:
         return (
             "warn",
             text,
-            "too fast to be true: this disk does not wait for the device, so live crashes prove less",
+            "fsync seems to return before the data is on disk, so live crash tests prove less",
         )
     return "ok", text, ""
 
@@ -200,7 +200,7 @@ def _space() -> tuple[str, str, str]:
     return (
         ("ok", text, "")
         if free > LEAST_SPACE
-        else ("fail", text, "make room: distlab wants half a gigabyte")
+        else ("fail", text, "free some space: distlab needs 500 MB")
     )
 
 
@@ -229,18 +229,18 @@ def _processes() -> tuple[str, str, str]:
 
 def _terminal() -> tuple[str, str, str]:
     screen = Screen()
-    letters = "ASCII only" if screen.ascii_only else "all letters"
-    colours = "no colours" if os.environ.get("NO_COLOR") or not screen.is_terminal else "colours"
+    letters = "ASCII only" if screen.ascii_only else "Unicode"
+    colours = "no colors" if os.environ.get("NO_COLOR") or not screen.is_terminal else "colors"
     text = f"{screen.console.width} columns, {letters}, {colours}"
     if screen.console.width < 80:
-        return "warn", text, "diagrams want 80 columns: make the window wider"
+        return "warn", text, "diagrams need 80 columns: make the window wider"
     if screen.ascii_only:
         return "warn", text, "diagrams look better with UTF-8: export LC_ALL=C.UTF-8"
     return "ok", text, ""
 
 
 _REINSTALL = "reinstall distlab; in a project with a Makefile: make clean, then make setup"
-_FOLDER = "is the project on a network disk that does not answer? Work on one of this machine"
+_FOLDER = "is the project on a network disk that is not responding? Move it to a local disk"
 CHECKS: dict[str, tuple[Callable[[], tuple[str, str, str]], str]] = {
     "python": (_python, _REINSTALL),
     "environment": (_environment, _REINSTALL),
@@ -251,6 +251,6 @@ CHECKS: dict[str, tuple[Callable[[], tuple[str, str, str]], str]] = {
     "messages": (_zmq, "live runs need Unix sockets, in a folder that can be written: TMPDIR=/tmp"),
     "ports": (_ports, "is the loopback interface up? Linux: sudo ip link set lo up"),
     "processes": (_processes, MORE_FILES),
-    "terminal": (_terminal, "make grade | cat shows all without a terminal"),
+    "terminal": (_terminal, "make grade | cat prints the full report without a terminal"),
 }
 """Name of a check -> (the check, advice if it fails or times out)."""

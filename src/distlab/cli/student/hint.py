@@ -35,7 +35,7 @@ def hint(lab: str, part: str, promise: str) -> int:
     screen.say("")
     screen.lines(styled(line) for line in wrapped(revealed.text, screen.width, "  "))
     left = revealed.of - revealed.number
-    more = f"{left} more: the same command again" if left else "that was the last one"
+    more = f"run the command again for {left} more" if left else "that was the last one"
     again = "" if revealed.is_new else "shown before; "
     screen.say("")
     screen.say(f"  {again}{revealed.kind}, hint {revealed.number} of {revealed.of}; {more}", "dim")
@@ -50,7 +50,7 @@ def _lab_of_last_failure() -> str:
             return lab.name
     names = lab_names()
     if len(names) != 1:
-        usage("which lab? Say LAB=1: nothing is broken in the last results")
+        usage("which lab? Add LAB=1, for example: the last grading had no failure")
     return names[0]
 
 

@@ -53,22 +53,26 @@ _EVERY = 5.0
 
 @click.command()
 @click.option("--lab", default="", help="which lab: 0, lab1, lab1_mapreduce")
-@click.option("--part", default="", help="a part that has a live run of its own: d of lab 2")
+@click.option(
+    "--part", default="", help="run only this part, if it has its own live run (such as d in lab 2)"
+)
 @click.option(
     "--input",
     "source",
     type=Typed(),
     default="",
-    help="what it works on: a folder, for labs that read one",
+    help="input folder, for labs that read one",
 )
-@click.option("--solution", default="own", help="whose: own, reference, alternative")
+@click.option("--solution", default="own", help="whose code to run: own, reference, alternative")
 @click.option(
-    "--keep", is_flag=True, help="no faults and no judge: run it until Ctrl-C, to be used"
+    "--keep",
+    is_flag=True,
+    help="run until Ctrl-C without faults or checks, so that you can use the cluster",
 )
 def live(lab: str, part: str, source: str, solution: str, keep: bool) -> int:
     """Run a lab as real processes under real faults."""
     if not lab:
-        usage("which lab? Say LAB=1")
+        usage("which lab? Add LAB=1, for example")
     if solution not in SOLUTIONS:
         raise NoSuchThing("solution", solution, SOLUTIONS)
     name = find_lab_name(lab)
@@ -81,7 +85,7 @@ def live(lab: str, part: str, source: str, solution: str, keep: bool) -> int:
         module = f"grading.{name}.playground"
     if importlib.util.find_spec(module) is None:
         if keep:
-            usage(f"{name} cannot be kept running: it has nothing for people to use")
+            usage(f"{name} cannot be kept running: it has no service to connect to")
         raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
     with _locked_folder(own_folder() / "live", name) as folder:
         if keep:
@@ -108,7 +112,7 @@ def _run(module: str, known: Lab, solution: str, source: Path | None, folder: Pa
     except NotFit as error:
         raise NotReady(str(error)) from error
     except Exception as error:
-        screen.say(f"{known.name} cannot begin: {adapt_commands(why_not(error, known))}", "bad")
+        screen.say(f"{known.name} cannot start: {adapt_commands(why_not(error, known))}", "bad")
         return FAILED
     screen.show(Head(f"{known.name} live", solution, [*stage.head, *_stand_ins(missing)]))
     _forget_earlier(folder)
@@ -143,7 +147,7 @@ def why_not(error: Exception, known: Lab) -> str:
 def _stand_ins(missing: Sequence[Part]) -> list[str]:
     """Lines that say which parts the reference solution plays, because the student has not written them."""
     codes = ", ".join(part.code for part in missing)
-    return [f"not written yet, and played by the reference: {codes}"] if missing else []
+    return [f"not written yet, so our solution is used: {codes}"] if missing else []
 
 
 def _keep(module: str, known: Lab, solution: str, folder: Path) -> int:
@@ -152,7 +156,7 @@ def _keep(module: str, known: Lab, solution: str, folder: Path) -> int:
         loaded, missing = load_whole(known, solution)
         playground = importlib.import_module(f"{module}.cluster").playground(loaded)
     except Exception as error:
-        screen.say(f"{known.name} cannot begin: {adapt_commands(why_not(error, known))}", "bad")
+        screen.say(f"{known.name} cannot start: {adapt_commands(why_not(error, known))}", "bad")
         return FAILED
     screen.show(Head(f"{known.name} running", solution, [*playground.about, *_stand_ins(missing)]))
     _forget_earlier(folder)
@@ -231,9 +235,7 @@ class Table:
 
     def render(self, width: int) -> list[Text]:
         moment = self.moment
-        head = (
-            f"  {'node':<12}{'is':<10}{'pid':>8}{'life':>6}{'jobs':>6}{'messages/s':>12}{'MB/s':>8}"
-        )
+        head = f"  {'node':<12}{'state':<10}{'pid':>8}{'boot':>6}{'jobs':>6}{'messages/s':>12}{'MB/s':>8}"
         lines = [styled(head, "dim")]
         for row in moment.rows:
             style = "" if row.state == "up" else "fault"
@@ -270,9 +272,7 @@ def fault_words(event: Event) -> str:
             return f"stopped (SIGSTOP) for {event.what.duration / 1e6:.1f} s"
         if name == "Crash":
             after = event.what.restart_after
-            return "killed (kill -9)" + (
-                f", to start again after {after / 1e6:.1f} s" if after else ""
-            )
+            return "killed (kill -9)" + (f", restarts after {after / 1e6:.1f} s" if after else "")
     if event.kind == Kind.CRASH:
         return f"its process ends: {str(event.what).splitlines()[0]}"
     return event_words(event)
@@ -336,7 +336,7 @@ class Ending:
         for one in report.judged:
             lines += judged_lines(one, width)
         for fault in report.missed:
-            text = f"{fault} never struck, so this run does not show that it is survived"
+            text = f"{fault} was never triggered, so this run did not test that fault"
             lines += [styled(line, "odd") for line in wrapped(text, width, " " * 18, "  ?       ")]
         lines.append(Text())
         word, style = ("passed", "good") if report.is_passed else ("FAILED", "bad")
@@ -347,7 +347,7 @@ class Ending:
             and not report.is_passed
             and all(one.verdict.is_kept for one in report.judged)
         ):
-            word, style = "kept, but not put to the test", "odd"
+            word, style = "no failure, but not fully tested", "odd"
         lines.append(joined("  ", (word, style), f" after {report.seconds:.1f} s"))
         lines += [styled(f"  output  {text}") for text in report.kept]
         if self.folder is not None:
@@ -361,7 +361,7 @@ class Ending:
         head = (
             f"not finished: {failure.reason.partition(': ')[2] or failure.reason} ({failure.address})"
             if unfinished
-            else f"{failure.address} raised"
+            else f"{failure.address} raised an exception"
         )
         style = "odd" if unfinished else "bad"
         lines = [styled(line, style) for line in wrapped(head, width, "    ", "  ")]

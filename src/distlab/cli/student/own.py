@@ -19,7 +19,7 @@ def own(lab: str) -> int:
     from distlab.grade.lints.verdict_lint import verdict_mistakes
 
     if not lab:
-        usage("which lab? Say LAB=0")
+        usage("which lab? Add LAB=0, for example")
     name = find_lab_name(lab)
     with contextlib.suppress(OSError):  # scoring reports a missing or unreadable file
         files = own_test_files(root() / "labs" / name)
@@ -30,7 +30,9 @@ def own(lab: str) -> int:
         result = score_own(name, lambda done, of: bar.update(done * 100 // of - bar.pos))
     if result.objection:
         click.echo(f"Your own test scores nothing yet: {result.objection}")
-        click.echo("A test must let every correct solution pass before it may accuse a wrong one.")
+        click.echo(
+            "Your test must pass on every correct solution before the bugs that it catches count."
+        )
         return FAILED
     for part in result.parts:
         total = len(part.caught) + len(part.missed)

@@ -62,12 +62,12 @@ DECISIVE = "decisive"
     "--neighbours",
     type=click.IntRange(0),
     default=NEIGHBOURS,
-    help="how many to try if it passes now",
+    help="number of similar runs to try if it passes now",
 )
 def replay(
     name: str, debug: str | None, step: str, world: str, solution: str, neighbours: int
 ) -> int:
-    """Run a saved counterexample on today's code."""
+    """Run a saved counterexample on your current code."""
     if world == "live":
         raise NotReady(
             "replay in the live world is not built yet; WORLD=sim replays it in the simulator"
@@ -97,7 +97,7 @@ def replay(
         answer = ask_again(lab, saved, solution, 0 if step else neighbours, progress)
     if step and step not in ("0", "no", "false"):
         if not answer.trace:
-            raise NotReady("this program does not get as far as a first event")
+            raise NotReady("the program fails before its first event")
         trace, head = read(Path(answer.trace).read_bytes())
         step_through(screen, trace, head)
         screen.show(ReplayVerdict(saved, answer))
@@ -137,7 +137,7 @@ def _find_stop(test: FailedTest, event: int | None) -> Stop | None:
 def _grade_again(failure: Report, solution: str) -> int:
     """Grade again what has no run to replay: the broken promise, or its part if the failure is no promise's own."""
     lab, part, promise = of_one_promise(failure)
-    click.echo(f"{why_no_run(promise)} It is graded again:\n")
+    click.echo(f"{why_no_run(promise)} Grading it again:\n")
     code: int = click.get_current_context().invoke(
         grade,
         lab=lab.name,
@@ -164,14 +164,14 @@ def find(name: str) -> Counterexample:
     ids = known()
     if not name:
         if not ids:
-            usage("no counterexample has been saved yet: make grade finds them, if there are any")
+            usage("no counterexample has been saved yet: run make grade first")
         last = shown_before().counterexample
         return load(last if last in ids else ids[0])
     if name.endswith(".json"):
         return load(expanded(name))
     matching = [one for one in ids if one.startswith(name.lower())]
     if len(matching) > 1:
-        usage(f"{name} may be any of {', '.join(matching)}")
+        usage(f"{name} is ambiguous: it matches {', '.join(matching)}")
     if not matching:
         raise NoSuchThing("counterexample", name, ids[:10])
     return load(matching[0])
@@ -189,9 +189,7 @@ def ask_again(
     with open_children() as children:
         answer = children.ask(ask, "0", progressed)
     if answer is None:
-        raise NotReady(
-            "the process that replayed it had to be killed: the program no longer answers"
-        )
+        raise NotReady("the replay process was killed because the program stopped responding")
     if not isinstance(answer, Replayed):
         raise HarnessBug(f"unexpected answer {answer}")
     return answer

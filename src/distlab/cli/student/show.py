@@ -24,12 +24,14 @@ from distlab.trace.page import Run
 @click.command()
 @click.option("--id", "name", default="", help="which counterexample; default: the one shown last")
 @click.option("--open", "open_it", is_flag=True, help="also open it in a browser")
-@click.option("--beside", default="", help="also what this solution does: reference, alternative")
+@click.option(
+    "--beside", default="", help="also show the same run with this solution: reference, alternative"
+)
 @click.option(
     "--input", "file", type=Typed(exists=True, dir_okay=False), help="a trace file instead"
 )
 def show(name: str, open_it: bool, beside: str, file: str | None) -> int:
-    """Draw the picture of a counterexample: one page that needs nothing else."""
+    """Draw a counterexample as a self-contained HTML page."""
     trace, head, saved = load_trace(name, file)
     runs = [Run(trace, head)]
     if beside:
@@ -48,6 +50,6 @@ def _other(saved: Counterexample, solution: str) -> Run:
     with Progress(Screen()) as progress:
         answer = ask_again(load_lab(saved.lab), saved, solution, 0, progress)
     if not answer.trace:
-        raise NotReady(f"{solution} does not get as far as a first event")
+        raise NotReady(f"{solution} fails before its first event")
     trace, head = read(Path(answer.trace).read_bytes())
     return Run(trace, head, solution)

@@ -40,7 +40,7 @@ _HEAD = b"\x1f\x8b\x08\0\0\0\0\0\x02\xff"
     help="default: submission.tar.gz",
 )
 def submit(lab: str, output: Path | None) -> int:
-    """Make the file to hand in: everything of yours in labs/, and what the last grading said."""
+    """Create the file to hand in, from your files in labs/."""
     labs = root() / "labs"
     folders = (
         [labs / find_lab_name(lab)] if lab else sorted(f for f in labs.glob("lab*_*") if f.is_dir())
@@ -55,7 +55,9 @@ def submit(lab: str, output: Path | None) -> int:
         f"{shown(target)}: {plural(len(files), 'file')} of {', '.join(f.name for f in folders)}"
     )
     if not target.name.lower().endswith(ARCHIVES):
-        screen.say(f"  call it {target.name}.tar.gz: graders look at the name", "odd")
+        screen.say(
+            f"  rename it to {target.name}.tar.gz: the grader needs the file extension", "odd"
+        )
     else:
         taken = read(target)
         if taken.refused:
@@ -65,7 +67,7 @@ def submit(lab: str, output: Path | None) -> int:
     for text in submission_warnings(folders):
         screen.say(f"  {text}", "bad")
     if report is None:
-        screen.say(adapt_commands("  it has not been graded here; make grade does it"), "odd")
+        screen.say(adapt_commands("  it has not been graded here; run make grade"), "odd")
     else:
         screen.say(
             f"  last graded here: {report.earned}/{report.points} points with practice seeds", "dim"

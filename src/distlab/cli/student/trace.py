@@ -32,13 +32,13 @@ from distlab.trace.text import diagram
     "kind",
     type=click.Choice(["text", "shiviz", "perfetto", "jsonl"]),
     default="text",
-    help="for whom",
+    help="output format",
 )
 @click.option(
     "--input", "file", type=Typed(exists=True, dir_okay=False), help="a trace file instead"
 )
 @click.option(
-    "--output", "--out", type=Typed(dir_okay=False), help="where to; - for standard output"
+    "--output", "--out", type=Typed(dir_okay=False), help="output file; - for standard output"
 )
 def trace(name: str, kind: str, file: str | None, output: str | None) -> int:
     """Write a counterexample's events for other tools."""
@@ -88,7 +88,7 @@ _FORMATS: dict[str, tuple[str, bytes, Callable[[Trace, Head], str | bytes]]] = {
 def _show_without_run(failure: Report) -> NoReturn:
     """Show the failure again, and how to repeat it: it has no run to draw."""
     lab, part, promise = of_one_promise(failure)
-    click.echo(f"{why_no_run(promise)} This is what was seen:\n")
+    click.echo(f"{why_no_run(promise)} This was the failure:\n")
     Screen().show(failure_screen(failure, lab, part, promise))
     raise Exit(FAILED)
 
@@ -104,7 +104,7 @@ def load_trace(name: str, file: str | None) -> tuple[Trace, Head, Counterexample
         events, head = read(trace_file(saved.id).read_bytes(), saved.id)
     except FileNotFoundError:
         raise NotReady(
-            f"{saved.id} has no recorded run beside it (it did not come far enough, or was made elsewhere); "
-            f"make replay ID={saved.id} runs it"
+            f"{saved.id} has no recorded trace (the run ended too early, or it was saved elsewhere); make "
+            f"replay ID={saved.id} runs it"
         ) from None
     return events, head, saved

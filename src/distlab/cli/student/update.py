@@ -31,7 +31,7 @@ _OURS = ("__pycache__", ".distlab", ".venv")
     help="the folder of the new release; default after `distlab init`: the installed course",
 )
 def update(source: Path | None) -> int:
-    """Bring in a new release without losing work."""
+    """Install a new release and keep your work."""
     if has_readable_solutions(require_project()):
         raise NotReady(
             "this is the whole project and not a student's release, so there is nothing to update: use git. "
@@ -76,17 +76,17 @@ def deliver(tree: Mapping[str, bytes], folder: Path, screen: Screen) -> tuple[in
     apply(folder, tree, todo, manifest=MANIFEST)
     kept = [change for change in todo if change.kind == "keep"]
     if same := [change.path for change in kept if change.is_old_news]:
-        screen.say(f"  kept      {', '.join(same)}: yours, and the release has nothing new there")
+        screen.say(f"  kept      {', '.join(same)}: changed by you, unchanged in the release")
     others = [change.path for change in kept if not change.is_old_news]
     for path in others:
         screen.say(f"  kept      {path}: you have changed it", "odd")
         if path in tree:
             beside = write(folder / ".distlab" / "update" / path, tree[path])
-            screen.say(f"            the release's own is {shown(beside)}", "dim")
+            screen.say(f"            the new version is in {shown(beside)}", "dim")
         else:
-            screen.say("            the release has it no more", "dim")
+            screen.say("            the new release no longer has this file", "dim")
     if set(others) & tree.keys():
-        screen.say("  to take the release's own, copy it over yours", "dim")
+        screen.say("  to use the new version, copy it over yours", "dim")
     return len(todo) - len(kept), len(kept)
 
 

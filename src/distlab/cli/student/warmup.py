@@ -32,7 +32,7 @@ from distlab.trace.text import diagram
 def warmup(lab: str, record_them: bool) -> int:
     """Look at recorded runs: what happens next, and which promise breaks?"""
     if not lab:
-        usage("which lab? Say LAB=0")
+        usage("which lab? Add LAB=0, for example")
     name = find_lab_name(lab)
     found = questions(name)
     if not found:
@@ -64,7 +64,7 @@ def _ask(screen: Screen, lab_name: str, question: Question) -> bool:
         answer = click.prompt("Your answer", type=click.IntRange(1, len(question.choices)))
     is_right = answer == question.answer
     if answer:
-        screen.say("Right." if is_right else f"It is {question.answer}.")
+        screen.say("Right." if is_right else f"The answer is {question.answer}.")
     _show(screen, answered(trace, question), head)
     for line in wrapped(f"{question.answer}: {question.why}", screen.width):
         screen.say(line)

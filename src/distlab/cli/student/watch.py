@@ -52,7 +52,7 @@ Stamp = dict[str, tuple[int, int]]
 def watch(lab: str, part: str, promise: str, seed: int, solution: str, prior: str) -> int:
     """Grade quickly on every save, last counterexample first."""
     if not lab and not part:
-        usage("which lab? Say LAB=1")
+        usage("which lab? Add LAB=1, for example")
     if solution != "own":
         usage("watch grades your own work; make grade takes SOLUTION=")
     request = chosen(lab, part, promise, seed, solution, prior, runs=QUICK_RUNS)
@@ -153,7 +153,7 @@ class _Watch:
         if self.failures:
             self._show_failure()
         runs = (
-            "all runs" if request.runs is None else f"quick: {plural(request.runs, 'run')} a part"
+            "all runs" if request.runs is None else f"quick: {plural(request.runs, 'run')} per part"
         )
         self.screen.say(
             f"  {runs}, {seconds(time.monotonic() - began)}. Waiting for a save.", "dim"

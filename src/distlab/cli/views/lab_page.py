@@ -56,7 +56,7 @@ class PartPage:
         lines = [joined((title, "head"), " " * gap, (numbers, "dim"))]
         if part.fault:
             text = f"the grader itself failed: {part.fault.splitlines()[0]}"
-            text += ". Nothing was found out about your program; please report it."
+            text += ". This is not a result for your program. Please report it."
             left = " " * (2 + STATE)
             return [
                 *lines,
@@ -83,7 +83,9 @@ class PartPage:
         where = start[0] or ", ".join(self.part.modules)
         text = f"{plural(len(self.part.promises), 'promise')} to keep. "
         passed = unit_tests_passed(self.part)
-        text += f"{plural(passed, 'unit test')} passed so far; go on in " if passed else "Begin in "
+        text += (
+            f"{plural(passed, 'unit test')} passed so far; continue in " if passed else "Begin in "
+        )
         text += where
         lines = wrapped(
             text + (f": {start[1]}" if start[1] else ""),
@@ -174,7 +176,7 @@ def how_looked(promise: PromiseResult) -> str:
             Source.SCHEDULE: "by a schedule",
             Source.UNIT_TEST: "by a unit test",
             Source.EXHAUSTIVE: "exhaustive",
-            Source.IMPORT: "at its import",
+            Source.IMPORT: "on import",
         }
         state = (
             "two runs differ" if promise.state is State.NOT_DETERMINISTIC else promise.state.value
@@ -189,8 +191,8 @@ def how_looked(promise: PromiseResult) -> str:
 
 def why_unknown(promise: PromiseResult) -> str:
     if promise.unseen:
-        return "never seen: " + "; ".join(promise.unseen)
-    return "no run came far enough to judge it"
+        return "never happened: " + "; ".join(promise.unseen)
+    return "no run got far enough to check it"
 
 
 def unit_tests_passed(part: PartResult) -> int:

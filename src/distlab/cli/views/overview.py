@@ -61,7 +61,7 @@ class Overview:
         )
         under = " " * (len(left) + BAR + 12)
         refused = [part for part in lab.parts if part.refused]
-        more = f"a class's grading refuses what {_parts(refused)} does" if refused else ""
+        more = f"the class sandbox would refuse calls in {_parts(refused)}" if refused else ""
         return [
             first,
             *(styled(under + line, style) for line in text[1:]),
@@ -92,8 +92,8 @@ def _parts(parts: list[PartResult]) -> str:
 
 
 TOGETHER = (
-    "Your parts have not been graded together yet: under each of them the others were the reference's."
-    " Do it when those are written, too."
+    "Your parts have not been graded together yet: each was graded with our versions of the others. "
+    "Grade them together once you have written them all."
 )
 
 
@@ -177,7 +177,7 @@ class Substitutes:
 def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
     """(state of a lab in a few words, style)."""
     if is_apart:
-        return "each part done by itself", "good"
+        return "each part passes separately", "good"
     if is_done(lab):
         return "done", "good"
     todo = [part for part in lab.parts if part.is_not_started]

@@ -59,9 +59,7 @@ def _part(lab: LabResult, part: PartResult, pictures: Container[str]) -> str:
     looked = f"{plural(part.runs, 'run')} in {seconds(part.seconds)}" if part.runs else ""
     seen = ", ".join(f"{escape(what)} in {times}" for what, times in sorted(part.seen.items()))
     how = (
-        f'<p class="dim">How hard we looked: {looked}{"; " + seen if seen else ""}.</p>\n'
-        if looked
-        else ""
+        f'<p class="dim">Tested with {looked}{"; " + seen if seen else ""}.</p>\n' if looked else ""
     )
     return (
         f"<h3>{lab.number}{part.code} {escape(part.title)}</h3>\n{promises_of(part, pictures)}{how}"

@@ -32,7 +32,9 @@ class ReplayVerdict:
     def words(self, name: str, grading: str) -> tuple[str, str, str]:
         """(verdict, its style, a sentence); ``name`` is the run's, ``grading`` says how to grade the part."""
         saved, answer = self.saved, self.answer
-        breaks = f"breaks {saved.promise}" if saved.promise else "ends in an error of the program"
+        breaks = (
+            f"breaks {saved.promise}" if saved.promise else "ends with an error in your program"
+        )
         keeps = f"keeps {saved.promise}" if saved.promise else "ends without an error"
         match answer.outcome:
             case Outcome.BROKEN:
@@ -41,18 +43,19 @@ class ReplayVerdict:
                 text = f"{name} {breaks}, {how}."
             case Outcome.FIXED:
                 word, style = "fixed", "good"
-                text = (
-                    f"{name} {keeps} now, and so do {plural(answer.neighbours, 'neighbour')} of it."
-                )
+                text = f"{name} {keeps} now, and so do {plural(answer.neighbours, 'similar run')}."
                 if not answer.neighbours:
-                    text = f"{name} {keeps} now; no neighbours were tried."
-                text += f" To look everywhere: {grading}"
+                    text = f"{name} {keeps} now; no similar runs were tried."
+                text += f" To run all checks: {grading}"
             case Outcome.MOVED:
                 word, style = "moved", "bad"
-                text = f"{name} passes now, but its neighbour no. {answer.neighbours} {breaks}."
+                text = f"{name} passes now, but similar run {answer.neighbours} {breaks}."
             case _:
                 word, style = "no longer applies", "odd"
-                text = f"some faults of {name} found nothing to strike, so it proves nothing about today's code:"
+                text = (
+                    f"some faults of {name} were never triggered, so it proves nothing about your current "
+                    "code:"
+                )
         return word, style, text
 
     def _same(self) -> bool:
@@ -69,7 +72,7 @@ def as_report(
     state = answer.broken.problem.state if answer.broken.problem else State.FAILED
     by_code = {promise.code: promise for promise in part.promises}
     promised = by_code.get(saved.promise)
-    title = saved.title or "the program runs without an error of its own"
+    title = saved.title or "The program must run without errors."
     points, page = (promised.points, part.page_of(promised)) if promised else (0, "")
     promise = PromiseResult(saved.promise, title, points, state, 1, answer.broken, page=page)
     modules = tuple(f"labs/{lab.name}/{module}.py" for module in part.modules)

@@ -51,7 +51,7 @@ from distlab.grade.reports.result import (
 from distlab.grade.solution import NoSuchThing, find_lab_name, lab_names, load_lab, root
 
 _OTHER_HASH_SEED = "4242"
-_KILLED = "the grading process had to be killed: it no longer answered"
+_KILLED = "the grading process was killed because it stopped responding"
 
 
 class Request(Struct, frozen=True, kw_only=True):
@@ -319,7 +319,7 @@ def _run_children(
                 result = _with_hash_seeds_compared(children, part, ask, result, sample, inputs)
         case None if ask.isolation == "sealed":  # the student's program runs in another process
             raise HarnessBug(
-                f"the process that grades part {lab.number}{part.code} died, or fell silent"
+                f"the process that grades part {lab.number}{part.code} died or stopped responding"
             )
         case None:
             result = _all(part, Problem(State.STUCK, _KILLED, frames=tuple(stood)))
@@ -371,8 +371,8 @@ def _with_hash_seeds_compared(
     for (found, digest), (_, digest_of_other) in zip(one.digests, other.digests, strict=True):
         if digest != digest_of_other:
             text = (
-                f'"{found}" depends on PYTHONHASHSEED: the program iterates over a set of strings into an effect, '
-                "or uses hash()"
+                f'"{found}" depends on PYTHONHASHSEED: the program acts on a set of strings in iteration '
+                "order, or uses hash()"
             )
             return _all(part, Problem(State.NOT_DETERMINISTIC, text), result)
     return result

@@ -78,7 +78,7 @@ class DoesNotReturn(Exception):
     """A schedule or property of the student's does not return; the text names it."""
 
     def __init__(self, what: str) -> None:
-        super().__init__(f"{what} did not return within {RUN_LIMIT:g} s of computing")
+        super().__init__(f"{what} did not return within {RUN_LIMIT:g} s of CPU time")
 
 
 def own_test_file(lab: Lab) -> Path:
@@ -143,7 +143,7 @@ def _score(lab: Lab, progress: Callable[[int, int], None]) -> OwnResult:
     known = {part.code for part in lab.parts}
     for item in items:
         if item.part.upper() not in known:
-            return OwnResult((), f"part {item.part!r} is none of {', '.join(sorted(known))}")
+            return OwnResult((), f"part {item.part!r} is not one of {', '.join(sorted(known))}")
     addressed = {item.part.upper() for item in items}
     tests: dict[str, list[str]] = {}
     for solution in ("reference", "alternative"):

@@ -20,49 +20,55 @@ from distlab.grade.commands import adapt_commands
 from distlab.grade.solution import root
 
 BANNED = {
-    "time": "node code uses self.now, self.monotonic and set_timer: wall-clock time cannot be replayed",
-    "datetime.datetime.now": "node code uses self.now: wall-clock time cannot be replayed",
-    "random": "node code uses self.random, its own seeded stream: other randomness cannot be replayed",
-    "secrets": "node code uses self.random: operating-system randomness cannot be replayed",
-    "uuid": "node code makes identifiers from its own address and a counter: a uuid cannot be replayed",
-    "threading": "node code has no threads: use run_job for long work, set_timer to act later",
-    "multiprocessing": "node code starts no processes: use run_job",
-    "concurrent": "node code has no pools: use run_job for long work",
+    "time": "use self.now, self.monotonic and set_timer: wall-clock time cannot be replayed",
+    "datetime.datetime.now": "use self.now: wall-clock time cannot be replayed",
+    "random": "use self.random, which is seeded: other randomness cannot be replayed",
+    "secrets": "use self.random: operating-system randomness cannot be replayed",
+    "uuid": "build identifiers from the node's address and a counter: a uuid cannot be replayed",
+    "threading": "a node must not use threads: use run_job for long work, set_timer to act later",
+    "multiprocessing": "a node must not start processes: use run_job",
+    "concurrent": "a node must not use thread or process pools: use run_job for long work",
     "queue": "node code runs one handler at a time: use a list or collections.deque",
-    "asyncio": "node code is event handlers: the world runs the loop",
-    "socket": "node code talks through send and on_<message> only",
-    "select": "node code talks through send and on_<message> only",
-    "zmq": "node code talks through send and on_<message> only: the live world owns the sockets",
-    "os": "node code uses self.disk, self.store and run_job: the operating system cannot be simulated",
-    "pathlib": "node code uses self.disk: files that the simulator cannot see cannot be lost or torn",
-    "shutil": "node code uses self.disk: files that the simulator cannot see cannot be lost or torn",
-    "subprocess": "node code uses run_job: a process that the simulator cannot see cannot be killed",
-    "signal": "node code gets no signals: on_<job> says how a process ended",
+    "asyncio": "a node must not run its own event loop: write event handlers",
+    "socket": "a node must communicate only through send and on_<message>",
+    "select": "a node must communicate only through send and on_<message>",
+    "zmq": "a node must communicate only through send and on_<message>: distlab manages the sockets",
+    "os": "use self.disk, self.store and run_job: the operating system cannot be simulated",
+    "pathlib": "use self.disk: the simulator cannot inject faults into other files",
+    "shutil": "use self.disk: the simulator cannot inject faults into other files",
+    "subprocess": "use run_job: the simulator cannot control other processes",
+    "signal": "a node receives no signals: on_<job> reports how a job ended",
     "pickle": "pickle runs code when it loads: messages are msgspec Structs",
     "distlab.cli": "labs import distlab.core only",
     "distlab.grade": "labs import distlab.core only",
     "distlab.check": "labs import distlab.core only",
-    "distlab.sim": "labs import distlab.core only: a node does not know its world",
-    "distlab.explore": "labs import distlab.core only: a node does not know its world",
-    "distlab.live": "labs import distlab.core only: a node does not know its world",
-    "distlab.faults": "labs import distlab.core only: a node does not know what will go wrong",
+    "distlab.sim": "labs import distlab.core only: a node must run both simulated and live",
+    "distlab.explore": "labs import distlab.core only: a node must run both simulated and live",
+    "distlab.live": "labs import distlab.core only: a node must run both simulated and live",
+    "distlab.faults": "labs import distlab.core only: a node must not know which faults are planned",
     "distlab.trace": "labs import distlab.core only: use self.log",
 }
 """Module -> advice. Equal to ``banned-api`` in pyproject.toml; a test compares them."""
 
 CALLS = {
     "hash": "hash() of text differs in every process: use zlib.crc32(text.encode())",
-    "id": "id() is a place in memory, different in every run: name things yourself",
+    "id": "id() is a memory address, which differs in every run: use a counter or a name",
     "open": BANNED["pathlib"],
-    "input": "nobody is there to answer: a node is asked by messages and operations",
+    "input": "a node has no standard input: it receives only messages and operations",
 }
 """Built-in function that a node must not call -> advice."""
 
 BREAKPOINTS = ("breakpoint", "pdb.set_trace", "set_trace")
 BREAKPOINT = "ignored while grading. To stop there, run make replay in a terminal"
 
-SHARED = "is changed by functions of this module: all nodes share it and no crash empties it; declare it in the node"
-DEFAULT = "a mutable default is made once and shared by all calls: write None, and make it inside"
+SHARED = (
+    "this module-level variable is modified, so all nodes share it and it survives crashes; declare it in "
+    "the node"
+)
+DEFAULT = (
+    "a mutable default is created once and shared by all calls: default to None, and create the value in the "
+    "function"
+)
 ORDER = "the order of a set differs from process to process, and here it decides what happens first: use sorted(...)"
 
 _EFFECTS = {

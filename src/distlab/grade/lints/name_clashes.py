@@ -75,8 +75,8 @@ def _only_in_later_parts(lab: Lab, part: Part) -> set[str]:
 
 def _told(file: Path, line: int, member: str, mine: Name, other: Name) -> Finding:
     text = (
-        f"{other[1]}, which the reference plays in this part, defines {member!r} as well, and both are one object: "
-        "give yours another name"
+        f"our version of {other[1]}, which is used to grade this part, also defines {member!r} on the "
+        "same object: give yours another name"
     )
     shown = file.relative_to(root()) if file.is_relative_to(root()) else file
     return Finding(shown.as_posix(), line, f"{mine[1]}.{member}", text)
