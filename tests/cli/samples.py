@@ -190,7 +190,7 @@ LAB3 = LabResult(
             FAILED,
             UNKNOWN,
             seen=SEEN,
-            warnings=(f"{FILE}:3: time: node code uses self.now",),
+            warnings=(f"{FILE}:3: time: use self.now",),
         ),
         part("B", "Many writers", HANGS, DIFFERS),
         part("C", "Crashes", NOT_STARTED, runs=0, seconds=0.0),

@@ -107,7 +107,7 @@ def test_a_broken_promise_is_exit_code_1_and_its_screen_comes_last(
     assert (done.returncode, done.stderr) == (1, "")
     assert "FAIL     0/10   TOY-S1" in done.stdout
     assert "Broken:   Keep(id=7) was answered Ok, and its effect was lost" in done.stdout
-    assert "server crashes, loses all it had not synced" in done.stdout
+    assert "server crashes, loses all unsynced data" in done.stdout
     assert "in on_put\n" in done.stdout
     assert "|         self.send(sender, Stored(put.id))\n" in done.stdout
     assert done.stdout.rstrip().endswith(f"make show ID={saved_id(toy)}")
@@ -128,7 +128,7 @@ def test_what_cannot_be_replayed_is_warned_of_and_costs_nothing(toy: Toy) -> Non
     toy.write("import time\n\n\n" + reference())
     done = toy.run("grade", "--lab", "9")
     assert done.returncode == 0
-    assert "warning labs/lab9_toy/keeper.py:1: time: node code uses self.now" in done.stdout
+    assert "warning labs/lab9_toy/keeper.py:1: time: use self.now" in done.stdout
 
 
 def test_not_started_is_exit_code_1_and_names_what_to_write(toy: Toy) -> None:
@@ -332,7 +332,7 @@ def test_a_replay_says_still_broken_then_fixed(tmp_path: Path) -> None:
     after = toy.run("replay", "--id", saved_id(toy)[:4], "--neighbours", "20")
     assert after.returncode == 0
     assert "fixed: " in after.stdout
-    assert "20 neighbours" in after.stdout
+    assert "20 similar runs" in after.stdout
 
 
 def _first_letter_lost(text: str) -> str:

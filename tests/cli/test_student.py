@@ -212,7 +212,7 @@ def test_the_pages_are_served(student: Student) -> None:
 
 def test_the_rest_of_its_commands_answer(student: Student) -> None:
     assert "Nothing was graded" in student.types("make warmup LAB=0")
-    assert "0 to mend" in student.types("make doctor")
+    assert "0 to fix" in student.types("make doctor")
     copy = shutil.copytree(student.folder, student.folder.parent / "new", symlinks=True)
     (copy / "labs/lab0_rpc/server.py").write_text("# as released today\n")
     assert "1 file brought up to date" in student.types(f"make update INPUT={copy}")

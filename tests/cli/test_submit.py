@@ -22,7 +22,7 @@ def test_it_is_said_what_graders_will_leave_out(toy: Toy) -> None:
     said = " ".join(toy.run("submit").stdout.split())
     assert "graders will leave out" in said
     assert "its name is not plain" in said
-    assert "call it mine.tar.gz" in toy.run("submit", "--out", "mine").stdout
+    assert "rename it to mine.tar.gz" in toy.run("submit", "--out", "mine").stdout
 
 
 def test_caches_and_litter_are_not_handed_in(toy: Toy) -> None:

@@ -71,7 +71,7 @@ distlab  4 labs, seed 1
 
 def test_what_was_only_graded_part_by_part_is_to_be_graded_together() -> None:
     apart = text(Overview(s.apart("reference")))
-    assert "lab5 apart  ██████████    12/12   each part done by itself" in apart
+    assert "lab5 apart  ██████████    12/12   each part passes separately" in apart
     assert "Next: make grade LAB=5 PRIOR=own" in apart
     assert "have not been graded together yet" in apart
     shown = text(NextStep(s.apart("reference"), s.apart("reference").labs[1]))
@@ -80,7 +80,7 @@ def test_what_was_only_graded_part_by_part_is_to_be_graded_together() -> None:
     )
     pieces = text(NextStep(s.apart("reference"), s.apart("reference").labs[1], "D"))
     assert "make grade LAB=5 PART=d PRIOR=own" in pieces
-    assert "each part done by itself" in progress_page(s.apart("reference"))
+    assert "each part passes separately" in progress_page(s.apart("reference"))
 
 
 def test_what_was_graded_together_is_done() -> None:
@@ -102,7 +102,7 @@ def test_the_lab_page_has_a_word_for_every_state() -> None:
     page = text(LabPage(s.LAB3))
     for word in ("ok       6/6", "FAIL     0/8", "unknown  0/4", "STUCK", "VARIES", "to do"):
         assert word in page
-    assert "never seen: a majority was cut off" in page
+    assert "never happened: a majority was cut off" in page
     assert "seen in 600 runs: concurrent operations 63 %, drop 41 %" in page
     assert "warning labs/lab3_register/register.py:3: time" in page
     assert "Begin in labs/lab3_register/register.py:20" in page
@@ -117,7 +117,7 @@ def test_whoever_has_written_one_half_is_told_that_it_stands() -> None:
     )
     part = s.part("C", "Crashes", begun, runs=1)
     page = text(LabPage(msgspec.structs.replace(s.LAB3, parts=(part,))))
-    assert "3 unit tests passed so far; go on in" in page
+    assert "3 unit tests passed so far; continue in" in page
     assert "read     docs/labs/lab3.md" in page
 
 

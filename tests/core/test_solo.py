@@ -211,7 +211,7 @@ def test_a_pair_that_never_stops_talking_is_stopped() -> None:
 
     left, right = Solo(Echo, address="left"), Solo(Echo, address="right")
     left.send(Address("right"), Put(1))
-    with pytest.raises(ScenarioError, match="still talking"):
+    with pytest.raises(ScenarioError, match="still sending"):
         Pair(left, right).settle(limit=50)
 
 

@@ -161,7 +161,7 @@ def test_the_playground_shows_a_write_that_a_bug_loses(page: Page) -> None:
     for number in range(1, 6):
         page.click(f"#s{number}")
         page.wait_for_selector(f"#s{number}.down")
-    page.click("text=Mend everything >> nth=-1")
+    page.click("text=Heal all >> nth=-1")
     page.click("#pause")
     page.click("text=See the run")
     page.frame_locator("#run iframe").get_by_role("button", name="Decisive event").wait_for()

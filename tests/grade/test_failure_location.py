@@ -79,7 +79,7 @@ def test_where_something_never_happened_no_line_is_quoted_but_what_each_node_did
     never = msgspec.structs.replace(bounded_liveness(None, 4_000, "the end"), events=(1,))
     assert decisive_line(performance(), never) == ()
     assert standing(performance(), never) == (
-        "c, at 0 ms: answers operation 1: Ok",
+        "c, at 0 ms: finishes operation 1: Ok",
         "front, at 0 ms: sends Answer to c",
         "s, at 0 ms: sends Answer to front",
     )

@@ -168,7 +168,7 @@ def test_an_update_keeps_what_somebody_has_changed(tree: dict[str, bytes], tmp_p
     assert not (folder / gone).exists()
     said = run(folder, "update", "--input", str(tmp_path / "new"))
     assert "0 files brought up to date, 1 kept" in said
-    assert f"{mine}: yours, and the release has nothing new there" in " ".join(said.split())
+    assert f"{mine}: changed by you, unchanged in the release" in " ".join(said.split())
     assert "which release?" in run(folder, "update", "--input", str(tmp_path), code=2)
 
 
@@ -189,7 +189,7 @@ def test_a_release_takes_nothing_from_the_folder_of_an_earlier_one(
     assert (out / "README.md").read_text() == (out / "docs/labs/lab1.md").read_text() == "edited\n"
     for kept in (".git/: not", "labs/lab0_rpc/ours.py: not", "README.md: you", "lab1.md: you"):
         assert kept in said
-    assert "to take the release's own, copy it over yours" in said
+    assert "to use the new version, copy it over yours" in said
     assert (out / ".distlab/update/README.md").read_bytes() == release_tree(PROJECT, 0)["README.md"]
     assert (out / "LICENSE").exists()
     assert not (out / "labs/lab1_mapreduce").exists()

@@ -62,7 +62,7 @@ def test_a_test_that_accuses_the_reference_scores_nothing(tmp_path: Path) -> Non
         ("import os; os._exit(0)", "ended the process"),
         (
             "from distlab.testing import Property\nPROPERTIES = [Property('x', 'Z', None)]",
-            "part 'Z' is none of A",
+            "part 'Z' is not one of A",
         ),
         (
             "from distlab.testing import Property\nPROPERTIES = [Property('x', 'A', lambda run: run.nothing)]",

@@ -100,4 +100,4 @@ def test_a_run_without_a_majority_comes_to_its_end(playground):
         while cluster.view().may_call:
             cluster.write()
         cluster.advance(10 * SECOND)
-    assert {outcome for _, outcome in cluster.view().calls} <= {"waits", "given up"}
+    assert {outcome for _, outcome in cluster.view().calls} <= {"pending", "outcome unknown"}

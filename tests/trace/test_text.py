@@ -97,14 +97,14 @@ CRASHES: list[tuple[int, str, str, int, str, Any]] = [
 FAULTS = """\
   ms  a            b
  1.0  ◔            │            timer ElectionTimeout term=2
- 1.0  ▪            │            sync of wal / is never done
- 2.5  ✗            │            a crashes, loses all it had not synced (fault 1)
- 3.0               ‖            b stands still for 2 ms (fault 2)
+ 1.0  ▪            │            sync of wal / never completes
+ 2.5  ✗            │            a crashes, loses all unsynced data (fault 1)
+ 3.0               ‖            b is paused for 2 ms (fault 2)
  4.0  ══ partition a | b for 1 ms (fault 3) ══
- 5.0               ▲            b wakes (fault 2)
- 5.0  ══ the partition is over (fault 3) ══
- 7.5  ▲            │            a starts again
- 9.0  ══ everything is mended ══"""
+ 5.0               ▲            b resumes (fault 2)
+ 5.0  ══ the partition heals (fault 3) ══
+ 7.5  ▲            │            a restarts
+ 9.0  ══ all faults are healed ══"""
 
 
 def test_crashes_pauses_partitions_and_their_ends_are_drawn() -> None:

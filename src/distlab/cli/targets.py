@@ -46,7 +46,7 @@ def chosen(
             usage(f"part {part} is not of lab {lab}")
         lab, part = both[1], both[2]
     if part and not lab:
-        usage(f"which lab's part {part}? Say LAB=1 PART={part}, or PART=1{part}")
+        usage(f"which lab's part {part}? Add LAB=1 PART={part}, or PART=1{part}")
     if promise and not lab:
         lab = _lab_that_promises(promise, names)
     if solution not in SOLUTIONS and not solution.startswith(CHANGED):
