@@ -39,7 +39,7 @@ PART_G1 = Part(
     promises=(
         Promise(
             "CG-S1",
-            "every partition goes to exactly one member that subscribes to its topic",
+            "Every partition must be assigned to exactly one member that subscribes to its topic.",
             2,
             "one-share",
             unit_tests=(
@@ -49,7 +49,7 @@ PART_G1 = Part(
         ),
         Promise(
             "CG-S5",
-            "shares are balanced, and sticky ones move no more than they must",
+            "Assignments must be balanced, and sticky assignors must move as few partitions as possible.",
             4,
             "balance",
             unit_tests=(
@@ -66,7 +66,7 @@ PART_G1 = Part(
         ),
         Promise(
             "CG-S4",
-            "the cooperative assignor gives away nothing that another still owns",
+            "The cooperative assignor must not assign a partition that another member may still own.",
             2,
             "two-steps",
             unit_tests=(unit_test("who owns it lets go first", assignors.lets_go_first),),
@@ -88,7 +88,8 @@ PART_G2 = Part(
     promises=(
         Promise(
             "CG-S1",
-            "in a generation each member has one share, and no partition is in two of them",
+            "Within a generation, each member must get one assignment, and no partition may have two "
+            "owners.",
             2,
             "one-share",
             judge=each_group(coordinators.one_owner),
@@ -104,7 +105,8 @@ PART_G2 = Part(
         ),
         Promise(
             "CG-S2",
-            "a commit is taken from members of the newest generation only",
+            "Zombie fencing: the coordinator must accept commits only from members of the current "
+            "generation.",
             3,
             "fencing-commits",
             judge=each_group(coordinators.fenced),
@@ -116,7 +118,7 @@ PART_G2 = Part(
         ),
         Promise(
             "CG-S3",
-            "an acknowledged commit is remembered, whoever coordinates",
+            "An acknowledged offset commit must never be lost, even if the coordinator fails over.",
             3,
             "acknowledged-commits",
             judge=each_group(coordinators.remembered),
@@ -134,7 +136,7 @@ PART_G2 = Part(
         ),
         Promise(
             "CG-L1",
-            "soon after all is well the group is whole, and has read everything",
+            "Once the system is stable, every partition must get one owner and be consumed within 1 s.",
             1,
             "whole-again",
             judge=each_group(liveness.is_whole),
@@ -150,7 +152,7 @@ PART_G2 = Part(
         ),
         Promise(
             "CG-L2",
-            "a change costs one rebalance, two if cooperative; a fail-over costs none",
+            "A group change must cause at most one rebalance (two if cooperative), and a failover none.",
             1,
             "no-herd",
             judge=each_group(coordinators.few_rebalances),
@@ -164,7 +166,7 @@ PART_G2 = Part(
         ),
         Promise(
             "CG-L4",
-            "nobody is thrown out who speaks in time",
+            "The coordinator must not remove a member that sends heartbeats and rejoins on time.",
             1,
             "in-time-for-the-group",
             judge=each_group(coordinators.nobody_in_time_is_out),
@@ -201,7 +203,7 @@ PART_G3 = Part(
     promises=(
         Promise(
             "CG-S2",
-            "nobody hands out or commits what it does not own",
+            "A member must deliver records and commit offsets only for partitions that it owns.",
             2,
             "fencing-commits",
             judge=each_group(all_of(members.owns_while_it_commits, members.hands_out_its_own)),
@@ -209,7 +211,8 @@ PART_G3 = Part(
         ),
         Promise(
             "CG-S3",
-            "nothing is skipped: members begin at what is committed, and commit what is processed",
+            "At-least-once delivery: members must resume at the committed offset and commit only "
+            "processed records.",
             3,
             "nothing-skipped",
             judge=each_group(
@@ -227,7 +230,7 @@ PART_G3 = Part(
         ),
         Promise(
             "CG-S4",
-            "a partition is processed by one member at a time",
+            "A partition must be processed by only one member at a time.",
             2,
             "one-at-a-time",
             judge=each_group(members.one_at_a_time),
@@ -235,7 +238,7 @@ PART_G3 = Part(
         ),
         Promise(
             "CG-L1",
-            "soon after all is well the group is whole, and has read everything",
+            "Once the system is stable, every partition must get one owner and be consumed within 1 s.",
             1,
             "whole-again",
             judge=each_group(all_of(members.says_farewell, liveness.polls_end, liveness.is_whole)),
@@ -243,7 +246,8 @@ PART_G3 = Part(
         ),
         Promise(
             "CG-L2",
-            "nobody joins without need, and cooperative members keep what they may",
+            "A member must rejoin only when needed, and sticky members must report the partitions that "
+            "they own.",
             1,
             "no-herd",
             judge=each_group(all_of(coordinators.joins_once, liveness.keeps_its_share)),
@@ -255,7 +259,7 @@ PART_G3 = Part(
         ),
         Promise(
             "CG-L3",
-            "a member whose program is stuck leaves",
+            "A member must leave the group if its application does not poll within max_poll_interval.",
             1,
             "stuck",
             judge=each_group(liveness.stuck_is_out),
@@ -263,7 +267,7 @@ PART_G3 = Part(
         ),
         Promise(
             "CG-L5",
-            "where nothing goes wrong, nothing is read twice",
+            "In a fault-free run, a rebalance must not cause any record to be delivered twice.",
             1,
             "twice",
             judge=each_group(liveness.commits_on_the_way),

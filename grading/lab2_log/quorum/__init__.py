@@ -33,7 +33,8 @@ CRASHED = Situation("a server crashed", struck("crash"))
 def _vote(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RF-S6",
-        "a server's term never goes back, and it votes once in a term, over all its lives",
+        "A server's term must never decrease, and it must vote at most once per term, even across "
+        "restarts.",
         points,
         "one-vote",
         judge=judged("RF-S6", follows("term", "vote")),
@@ -45,7 +46,7 @@ def _vote(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ())
 def _complete(points: int, *needs: Situation) -> Promise:
     return Promise(
         "RF-S4",
-        "what is committed is in the log of every later leader",
+        "Leader completeness: every later leader must have all committed entries.",
         points,
         "leader-completeness",
         judge=judged("RF-S4", follows("up to date", "complete")),
@@ -56,7 +57,7 @@ def _complete(points: int, *needs: Situation) -> Promise:
 def _states(points: int, *needs: Situation) -> Promise:
     return Promise(
         "RF-S5",
-        "all servers execute the same committed entries in the same order, each command once",
+        "State machine safety: servers must apply the same committed entries in order, each command once.",
         points,
         "same-state",
         judge=judged("RF-S5", follows("one commit"), safety.same_state),
@@ -67,7 +68,7 @@ def _states(points: int, *needs: Situation) -> Promise:
 def _linear(points: int, *needs: Situation) -> Promise:
     return Promise(
         "RF-S7",
-        "to its clients the store is one machine: reads see what was written, writes happen once",
+        "Linearizability: reads must see all completed writes, and each write must take effect once.",
         points,
         "one-machine",
         judge=judged("RF-S7", safety.linear),
@@ -78,7 +79,8 @@ def _linear(points: int, *needs: Situation) -> Promise:
 def _names(points: int, *needs: Situation) -> Promise:
     return Promise(
         "RF-S8",
-        "index and term name one entry for ever, and what was acknowledged is never forgotten",
+        "An index and term must identify one entry forever, and acknowledged entries must survive "
+        "crashes.",
         points,
         "one-name",
         judge=judged("RF-S8", follows("one name")),
@@ -89,7 +91,7 @@ def _names(points: int, *needs: Situation) -> Promise:
 def _in_time(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RF-L1",
-        "with a majority up and connected, commands are answered within ten election time-outs",
+        "While a majority is up and connected, commands must complete within ten election timeouts.",
         points,
         "in-time",
         judge=judged("RF-L1", liveness.answered_in_time),
@@ -101,7 +103,7 @@ def _in_time(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = 
 def _caught_up(points: int, *needs: Situation) -> Promise:
     return Promise(
         "RF-L3",
-        "whoever was away has caught up two seconds after all is well",
+        "A lagging follower must catch up within 2 s once the system is stable.",
         points,
         "catching-up",
         judge=judged("RF-L3", liveness.has_caught_up),
@@ -126,7 +128,7 @@ PART_D1 = Part(
     promises=(
         Promise(
             "RF-S1",
-            "a term has at most one leader",
+            "Election safety: a term must have at most one leader.",
             8,
             "one-leader",
             judge=judged("RF-S1", follows("one leader")),
@@ -137,7 +139,7 @@ PART_D1 = Part(
         _in_time(6, CHANGED, DIVIDED),
         Promise(
             "RF-L4",
-            "a leader that a majority hears is not deposed by the trouble of others",
+            "A leader that can reach a majority must not be deposed because of another server's faults.",
             4,
             "a-leader-stays",
             judge=judged("RF-L4", liveness.leader_stays),
@@ -161,7 +163,8 @@ PART_D2 = Part(
     promises=(
         Promise(
             "RF-S3",
-            "logs that share an entry are equal up to it, and nothing acknowledged is cut without a conflict",
+            "Log matching: logs that share an entry must agree up to it; only a conflict may truncate a "
+            "log.",
             6,
             "log-matching",
             judge=judged("RF-S3", follows("one name")),
@@ -179,7 +182,7 @@ PART_D2 = Part(
         ),
         Promise(
             "RF-L2",
-            "with enough to do, a command is committed per round trip, though a fifth of all messages is lost",
+            "Under load, the leader must commit one command per round trip, even with 20% message loss.",
             3,
             "pace",
             judge=judged("RF-L2", liveness.throughput),
@@ -188,7 +191,7 @@ PART_D2 = Part(
         _caught_up(3, DIVIDED),
         Promise(
             "RF-C3",
-            "a leader with nothing to say sends little more than heartbeats",
+            "An idle leader must send few messages other than heartbeats.",
             2,
             "quiet",
             judge=judged("RF-C3", cost.quiet_when_idle, cost.batches_are_bounded),
@@ -242,7 +245,7 @@ PART_D4 = Part(
         _vote(1, VOTER_BACK, UNSYNCED_LOST),
         Promise(
             "RF-C1",
-            "the log does not grow for ever, neither in memory nor on disk",
+            "Snapshots must keep the size of the log bounded, both in memory and on disk.",
             1,
             "a-short-log",
             judge=judged("RF-C1", cost.log_is_short),
@@ -253,7 +256,7 @@ PART_D4 = Part(
         ),
         Promise(
             "RF-C2",
-            "a read adds nothing to the log",
+            "A read must not add an entry to the log, and it must get exactly one reply.",
             1,
             "reads",
             judge=judged("RF-C2", cost.reads_cost_nothing),
@@ -279,7 +282,8 @@ PART_D5 = Part(
     promises=(
         Promise(
             "RF-M1",
-            "members change one at a time, and from firm ground",
+            "A leader must change one member at a time, and only after committing an entry of its own "
+            "term.",
             2,
             "one-at-a-time",
             judge=judged("RF-M1", follows("firm ground", "one by one")),
@@ -291,7 +295,7 @@ PART_D5 = Part(
         ),
         Promise(
             "RF-M2",
-            "a change that was answered is in force, and who is removed leads no more",
+            "An acknowledged membership change must take effect, and a removed leader must step down.",
             2,
             "in-force",
             judge=judged("RF-M2", liveness.in_force),
@@ -299,7 +303,7 @@ PART_D5 = Part(
         ),
         Promise(
             "RF-S1",
-            "a term has at most one leader",
+            "Election safety: a term must have at most one leader.",
             1,
             "one-leader",
             judge=judged("RF-S1", follows("one leader")),

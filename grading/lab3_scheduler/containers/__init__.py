@@ -50,7 +50,8 @@ PART_A = Part(
     promises=(
         Promise(
             "SC-S1",
-            "what runs on a node fits into it, at every instant, and what a node says is over is over",
+            "Containers must never exceed a node's capacity, and a node must not report a running one as "
+            "ended.",
             6,
             "capacity",
             judge=safety.fits_the_node,
@@ -64,7 +65,7 @@ PART_A = Part(
         ),
         Promise(
             "SC-S2",
-            "in each container something is started once, on its node, and with a live lease",
+            "A container must be started at most once, on its own node, and only with a valid lease.",
             7,
             "once-with-a-live-lease",
             judge=safety.once_with_a_live_lease,
@@ -80,7 +81,7 @@ PART_A = Part(
         ),
         Promise(
             "SC-S4",
-            "a task runs on a node of its label, in a container that it fits into",
+            "A task must run on a node with the task's label, in a container that is large enough.",
             3,
             "labels-and-sizes",
             judge=safety.where_it_may,
@@ -89,7 +90,8 @@ PART_A = Part(
         ),
         Promise(
             "SC-L1",
-            "every application that can run ends well, soon after all is well; the others are refused",
+            "Valid applications must complete soon after the system is stable, and invalid ones must be "
+            "rejected.",
             5,
             "every-application-ends",
             judge=liveness.ends_in_time,
@@ -98,7 +100,7 @@ PART_A = Part(
         ),
         Promise(
             "SC-L2",
-            "when all applications are over, everything is given back",
+            "When all applications have finished, all of their containers must be released.",
             3,
             "given-back",
             judge=liveness.given_back,
@@ -113,7 +115,7 @@ PART_A = Part(
         ),
         Promise(
             "SC-C1",
-            "no application is given more than it can use",
+            "An application must not be granted more containers than it can use.",
             3,
             "no-surplus",
             judge=liveness.no_surplus,
@@ -127,7 +129,8 @@ PART_A = Part(
         ),
         Promise(
             "SC-C2",
-            "a lease goes to a task whose data is there, if there is one",
+            "Data locality: a container must go to a waiting task whose data is on that node, if there "
+            "is one.",
             2,
             "late-binding",
             judge=liveness.late_binding,
@@ -136,7 +139,8 @@ PART_A = Part(
         ),
         Promise(
             "SC-C3",
-            "nobody speaks to the RM more often than its heartbeats ask for",
+            "Nodes and ApplicationMasters must send the ResourceManager at most two messages per "
+            "heartbeat interval.",
             1,
             "no-chatter",
             judge=liveness.few_messages,
@@ -164,7 +168,8 @@ PART_E1 = Part(
     promises=(
         Promise(
             "SC-S7",
-            "what runs and is held when another RM takes over goes on, and its end is told truly",
+            "Containers in use must survive a ResourceManager failover, and their exits must be reported "
+            "correctly.",
             7,
             "work-goes-on",
             judge=failover.work_goes_on,
@@ -184,7 +189,8 @@ PART_E1 = Part(
         ),
         Promise(
             "SC-S2",
-            "in each container something is started once, and never with a lease of an RM known to be replaced",
+            "A node must start a container at most once, and must reject leases from an epoch it knows "
+            "is stale.",
             4,
             "no-word-of-the-old-rm",
             judge=safety.once_with_a_live_lease,
@@ -198,7 +204,8 @@ PART_E1 = Part(
         ),
         Promise(
             "SC-S1",
-            "what runs on a node fits into it, whoever granted it",
+            "Containers must never exceed a node's capacity, even if different ResourceManagers granted "
+            "them.",
             3,
             "capacity",
             judge=safety.fits_the_node,
@@ -207,7 +214,8 @@ PART_E1 = Part(
         ),
         Promise(
             "SC-L1",
-            "every application ends, however often RMs die, soon after all is well",
+            "Every application must finish soon after the system is stable, despite ResourceManager "
+            "failovers.",
             4,
             "every-application-ends",
             judge=liveness.ends_in_time,
@@ -221,7 +229,7 @@ PART_E1 = Part(
         ),
         Promise(
             "SC-L2",
-            "when all applications are over, everything is given back, to whoever leads then",
+            "When all applications have finished, all containers must be released, even after a failover.",
             2,
             "given-back",
             judge=liveness.given_back,

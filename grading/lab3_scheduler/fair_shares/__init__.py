@@ -40,7 +40,7 @@ PART_B = Part(
     promises=(
         Promise(
             "SC-S1",
-            "on no node runs more than it has",
+            "The containers on a node must never exceed its memory or its vcores.",
             3,
             "capacity",
             judge=JUDGES.judge("SC-S1"),
@@ -48,7 +48,7 @@ PART_B = Part(
         ),
         Promise(
             "SC-S2",
-            "a number is given once, and only to who asked",
+            "Container IDs must be unique, and containers must be granted only on request.",
             2,
             "once",
             judge=JUDGES.judge("SC-S2"),
@@ -57,17 +57,22 @@ PART_B = Part(
         ),
         Promise(
             "SC-S3",
-            "no queue uses more than its max, or its quota",
+            "A queue must not use more resources than its max or its quota allows.",
             6,
             "max",
             judge=JUDGES.judge("SC-S3"),
         ),
         Promise(
-            "SC-S4", "labels and places are respected", 4, "labels", judge=JUDGES.judge("SC-S4")
+            "SC-S4",
+            "A container must be placed on a node that matches the label and location in its request.",
+            4,
+            "labels",
+            judge=JUDGES.judge("SC-S4"),
         ),
         Promise(
             "SC-S5",
-            "the next container goes to whoever has the least dominant share, at each level",
+            "Dominant resource fairness: the queue or application with the lowest dominant share must go "
+            "next.",
             10,
             "turns",
             judge=JUDGES.judge("SC-S5"),
@@ -80,7 +85,8 @@ PART_B = Part(
         ),
         Promise(
             "SC-L1",
-            "what fits is granted",
+            "Work conservation: the scheduler must grant every request that fits on the node and within "
+            "its limits.",
             4,
             "what-fits",
             judge=JUDGES.judge("SC-L1"),
@@ -89,7 +95,7 @@ PART_B = Part(
         ),
         Promise(
             "SC-L4",
-            "a large cluster is filled in time",
+            "The scheduler must fill a cluster of 200 nodes within the time limit.",
             3,
             "in-time",
             unit_tests=(
@@ -103,7 +109,7 @@ PART_B = Part(
         ),
         Promise(
             "SC-S10",
-            "what makes no sense is refused, and changes nothing",
+            "The scheduler must reject an invalid call and leave its state unchanged.",
             3,
             "refused",
             judge=JUDGES.judge("SC-S10"),

@@ -38,14 +38,14 @@ PART_D = Part(
     promises=(
         Promise(
             "SC-S1",
-            "nothing is placed where there is no room",
+            "A container must be placed only on a node that has enough free resources.",
             2,
             "room",
             judge=JUDGES.judge("SC-S1"),
         ),
         Promise(
             "SC-S6",
-            "a gang starts as a whole, or not at all",
+            "Gang scheduling: all containers of a gang must be placed together, or none of them.",
             5,
             "gangs",
             judge=JUDGES.judge("SC-S6"),
@@ -54,7 +54,7 @@ PART_D = Part(
         ),
         Promise(
             "SC-S8",
-            "only backfill ends for a job, only if it must, and no more of it than must",
+            "Only backfill containers may be preempted for a job, and each preemption must be necessary.",
             4,
             "backfill",
             judge=JUDGES.judge("SC-S8"),
@@ -62,7 +62,7 @@ PART_D = Part(
         ),
         Promise(
             "SC-S14",
-            "nodes are reserved for the oldest job that waits, and for no other",
+            "Nodes must be reserved only for the oldest waiting job.",
             4,
             "reservations",
             judge=JUDGES.judge("SC-S14"),
@@ -70,7 +70,8 @@ PART_D = Part(
         ),
         Promise(
             "SC-L1",
-            "the oldest job is placed when all that ran before it has ended",
+            "No starvation: the oldest waiting job must be placed once the containers ahead of it have "
+            "ended.",
             5,
             "the-oldest",
             judge=JUDGES.judge("SC-L1"),
@@ -78,14 +79,14 @@ PART_D = Part(
         ),
         Promise(
             "SC-L3",
-            "whole nodes stay whole",
+            "The scheduler must pack containers tightly, so that whole nodes stay free for large jobs.",
             3,
             "whole-nodes",
             unit_tests=(unit_test("packing beats spreading on seeded traces", unit_tests.packs),),
         ),
         Promise(
             "SC-L4",
-            "a large cluster is filled in time, node by node",
+            "The scheduler must place 24,000 containers on 6,000 nodes within the time limit.",
             3,
             "many-nodes",
             unit_tests=(
@@ -100,7 +101,7 @@ PART_D = Part(
         ),
         Promise(
             "SC-L5",
-            "what can be placed is placed",
+            "Work conservation: every waiting job that fits on the available nodes must be placed.",
             4,
             "nothing-idle",
             judge=JUDGES.judge("SC-L5"),

@@ -30,7 +30,8 @@ PART_E2 = Part(
     promises=(
         Promise(
             "SC-S9",
-            "one attempt acts at a time, and the results are those of one commit",
+            "Only one ApplicationMaster attempt may act at a time, and all results must come from a "
+            "single commit.",
             4,
             "one-master-one-commit",
             judge=safety.one_master_one_commit,
@@ -43,7 +44,7 @@ PART_E2 = Part(
         ),
         Promise(
             "SC-S15",
-            "the next master has nothing started that runs or is done",
+            "A new ApplicationMaster must not start a task that a worker has reported as running or done.",
             2,
             "nothing-twice",
             judge=safety.nothing_twice,
@@ -56,7 +57,8 @@ PART_E2 = Part(
         ),
         Promise(
             "SC-S16",
-            "attempts that died are counted, and preempted ones are not",
+            "Failed ApplicationMaster attempts must count toward the attempt limit, but preempted ones "
+            "must not.",
             2,
             "who-counts",
             judge=attempts.attempts_count,
@@ -68,7 +70,8 @@ PART_E2 = Part(
         ),
         Promise(
             "SC-L1",
-            "the application ends, soon after all is well",
+            "The application must finish soon after the system is stable, even if its ApplicationMaster "
+            "fails.",
             2,
             "every-application-ends",
             judge=attempts.ends_in_time,

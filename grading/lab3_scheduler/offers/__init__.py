@@ -36,7 +36,7 @@ PART_F = Part(
     promises=(
         Promise(
             "ME-S1",
-            "what is offered or used on a machine is there, and is nobody else's",
+            "Running tasks and outstanding offers together must never exceed a machine's capacity.",
             4,
             "nobody-elses",
             judge=judge("ME-S1"),
@@ -56,7 +56,7 @@ PART_F = Part(
         ),
         Promise(
             "ME-S2",
-            "a task runs once, and only on an offer that was out when it was taken",
+            "A task attempt must be launched at most once, and only by accepting an outstanding offer.",
             3,
             "only-on-an-offer",
             judge=judge("ME-S2"),
@@ -70,7 +70,8 @@ PART_F = Part(
         ),
         Promise(
             "ME-S3",
-            "what runs goes on when the master is replaced, and only what is lost is called lost",
+            "Running tasks must survive a master failover, and a task must be reported LOST only if it "
+            "is lost.",
             3,
             "only-what-is-lost",
             judge=judge("ME-S3"),
@@ -78,7 +79,7 @@ PART_F = Part(
         ),
         Promise(
             "ME-S4",
-            "how a task fares is told in order, and until it is acknowledged",
+            "A task's status updates must be sent in order and repeated until they are acknowledged.",
             2,
             "until-it-is-acknowledged",
             judge=judge("ME-S4"),
@@ -86,7 +87,8 @@ PART_F = Part(
         ),
         Promise(
             "ME-S5",
-            "who is guaranteed something gets it in time, and never loses it to others",
+            "A framework must get its guaranteed share in time, and must never be preempted below that "
+            "share.",
             1,
             "guaranteed",
             judge=judges.guaranteed,
@@ -103,7 +105,7 @@ PART_F = Part(
         ),
         Promise(
             "ME-L1",
-            "every job ends, soon after all is well",
+            "Every job must finish soon after the system is stable.",
             3,
             "every-job-ends",
             judge=judges.ends_in_time,
@@ -111,7 +113,8 @@ PART_F = Part(
         ),
         Promise(
             "ME-L2",
-            "who can use a machine is offered it in turn",
+            "No starvation: a framework that can use a machine's free resources must get an offer within "
+            "600 ms.",
             1,
             "in-turn",
             judge=judges.asked_in_turn,
@@ -123,7 +126,8 @@ PART_F = Part(
         ),
         Promise(
             "ME-C1",
-            "an offer is answered at once, and who has declined, or wants nothing, is left alone",
+            "Frameworks must answer offers promptly, and the master must not send offers that they have "
+            "refused.",
             1,
             "left-alone",
             judge=judge("ME-C1"),
@@ -131,7 +135,8 @@ PART_F = Part(
         ),
         Promise(
             "ME-C2",
-            "one scheduler for a job's tasks keeps its rules on offers and on requests",
+            "The job scheduler must follow its placement rules under both resource offers and resource "
+            "requests.",
             2,
             "one-job-two-clusters",
             judge=judges.apart_on_both,

@@ -31,7 +31,8 @@ PART_C = Part(
     promises=(
         Promise(
             "SC-S3",
-            "whoever is owed, and can be served, has a claim",
+            "The plan must claim room for a waiting queue below its guaranteed minimum, if room can be "
+            "made.",
             6,
             "owed",
             judge=JUDGES.judge("SC-S3"),
@@ -39,7 +40,8 @@ PART_C = Part(
         ),
         Promise(
             "SC-S8",
-            "only what is preemptible goes, only from who has more than its min, and no more than is needed",
+            "Preemption victims must be preemptible, necessary, and from queues above their guaranteed "
+            "minimum.",
             9,
             "victims",
             judge=JUDGES.judge("SC-S8"),
@@ -47,7 +49,7 @@ PART_C = Part(
         ),
         Promise(
             "SC-S11",
-            "claims are for what is owed, and no more",
+            "A plan must claim room only for pending requests of queues below their guaranteed minimum.",
             5,
             "claims",
             judge=JUDGES.judge("SC-S11"),
@@ -55,7 +57,7 @@ PART_C = Part(
         ),
         Promise(
             "SC-S12",
-            "who must go is warned a grace before",
+            "A container must be warned for the full grace period before it is preempted.",
             5,
             "warned",
             judge=JUDGES.judge("SC-S12"),
@@ -63,7 +65,7 @@ PART_C = Part(
         ),
         Promise(
             "SC-L1",
-            "a claim is served soon",
+            "A queue for which the plan claims room must get a container within 150 ms.",
             5,
             "served",
             judge=JUDGES.judge("SC-L1"),
@@ -71,7 +73,8 @@ PART_C = Part(
         ),
         Promise(
             "SC-L2",
-            "nobody is owed because of a plan, and no plan changes without a reason",
+            "Preemption must not push a queue below its minimum, and a plan must change only if the "
+            "cluster does.",
             5,
             "ping-pong",
             judge=JUDGES.judge("SC-L2"),
