@@ -17,13 +17,11 @@ from grading.lab2_log.groups.unit_tests import members as member_unit_tests
 PAGE = "labs/lab2-groups.md"
 
 TAKEN_OVER = Situation(
-    "a partition went from one member to another", in_some_group(situations.was_taken_over)
+    "a partition moved from one member to another", in_some_group(situations.was_taken_over)
 )
-REFUSED = Situation(
-    "a commit came too late, and was refused", in_some_group(situations.was_refused)
-)
+REFUSED = Situation("a stale commit was rejected", in_some_group(situations.was_refused))
 FAILED_OVER = Situation("another coordinator took over", in_some_group(situations.failed_over))
-STUCK = Situation("a program was stuck", in_some_group(situations.was_stuck))
+STUCK = Situation("an application stopped polling", in_some_group(situations.was_stuck))
 KEPT = Situation(
     "a member kept a partition through a rebalance", in_some_group(situations.kept_some)
 )
@@ -43,8 +41,11 @@ PART_G1 = Part(
             2,
             "one-share",
             unit_tests=(
-                unit_test("everything goes to exactly one", assignors.exactly_once),
-                unit_test("any group", assignors.exactly_once_law),
+                unit_test("every partition has exactly one owner", assignors.exactly_once),
+                unit_test(
+                    "every partition has exactly one owner in generated groups",
+                    assignors.exactly_once_law,
+                ),
             ),
         ),
         Promise(
@@ -57,10 +58,10 @@ PART_G1 = Part(
                 unit_test("Javadoc: round-robin", assignors.javadoc_round_robin),
                 unit_test("Javadoc: sticky", assignors.javadoc_sticky),
                 unit_test("KAFKA-7026", assignors.kafka_7026),
-                unit_test("range cuts each topic", assignors.cuts_each_topic),
-                unit_test("round-robin deals in order", assignors.deals_in_order),
+                unit_test("range splits each topic", assignors.cuts_each_topic),
+                unit_test("round-robin assigns in order", assignors.deals_in_order),
                 unit_test("sticky is balanced", assignors.balanced),
-                unit_test("sticky moves little", assignors.moves_little),
+                unit_test("sticky moves few partitions", assignors.moves_little),
                 unit_test("a large group grows", assignors.scales_out),
             ),
         ),
@@ -69,7 +70,11 @@ PART_G1 = Part(
             "The cooperative assignor must not assign a partition that another member may still own.",
             2,
             "two-steps",
-            unit_tests=(unit_test("who owns it lets go first", assignors.lets_go_first),),
+            unit_tests=(
+                unit_test(
+                    "a partition is revoked before it is reassigned", assignors.lets_go_first
+                ),
+            ),
         ),
     ),
 )
@@ -95,11 +100,15 @@ PART_G2 = Part(
             judge=each_group(coordinators.one_owner),
             needs=(FAILED_OVER,),
             unit_tests=(
-                unit_test("not before it is in the log", group_log.not_before_the_log),
-                unit_test("all leave, others come", group_log.all_gone),
-                unit_test("tools are answered", group_log.tools),
-                unit_test("what members say of themselves", rebalances.says_what_it_was_told),
-                unit_test("a late word of the log", group_log.a_late_word_of_the_log),
+                unit_test("replies wait for the log", group_log.not_before_the_log),
+                unit_test("all members leave and others join", group_log.all_gone),
+                unit_test("admin requests get replies", group_log.tools),
+                unit_test(
+                    "the leader receives the latest subscriptions", rebalances.says_what_it_was_told
+                ),
+                unit_test(
+                    "the log confirms an old assignment late", group_log.a_late_word_of_the_log
+                ),
                 unit_test("a member with another assignor", rebalances.rejects_another_assignor),
             ),
         ),
@@ -112,8 +121,8 @@ PART_G2 = Part(
             judge=each_group(coordinators.fenced),
             needs=(REFUSED,),
             unit_tests=(
-                unit_test("a zombie on the bench", commits.zombie),
-                unit_test("last words", commits.last_words),
+                unit_test("a zombie's commit is rejected", commits.zombie),
+                unit_test("commits during a rebalance", commits.last_words),
             ),
         ),
         Promise(
@@ -124,14 +133,19 @@ PART_G2 = Part(
             judge=each_group(coordinators.remembered),
             needs=(FAILED_OVER, TAKEN_OVER),
             unit_tests=(
-                unit_test("echoes of commits", commits.echo),
+                unit_test("duplicate commits", commits.echo),
                 unit_test(
-                    "a commit that is overtaken in one partition",
+                    "a commit is stale for one of its partitions",
                     commits.overtaken_in_part,
                 ),
-                unit_test("overtaken on the way to the log", commits.overtaken_on_the_way),
-                unit_test("not before the log is read", group_log.not_before_it_is_read),
-                unit_test("what is not in the log yet", group_log.only_what_is_in_the_log),
+                unit_test(
+                    "a stale commit arrives during a log write", commits.overtaken_on_the_way
+                ),
+                unit_test("requests wait until the log is loaded", group_log.not_before_it_is_read),
+                unit_test(
+                    "an offset is not visible before it is logged",
+                    group_log.only_what_is_in_the_log,
+                ),
             ),
         ),
         Promise(
@@ -141,11 +155,13 @@ PART_G2 = Part(
             "whole-again",
             judge=each_group(liveness.is_whole),
             unit_tests=(
-                unit_test("the leader dies between Join and Sync", rebalances.leader_dies),
-                unit_test("a member does not join again", rebalances.does_not_come),
-                unit_test("a member leaves in a rebalance", rebalances.leaves_in_a_rebalance),
                 unit_test(
-                    "a member dies with its coordinator",
+                    "the leader crashes between JoinGroup and SyncGroup", rebalances.leader_dies
+                ),
+                unit_test("a member does not rejoin", rebalances.does_not_come),
+                unit_test("a member leaves during a rebalance", rebalances.leaves_in_a_rebalance),
+                unit_test(
+                    "a member and the coordinator crash together",
                     rebalances.dies_with_its_coordinator,
                 ),
             ),
@@ -157,10 +173,10 @@ PART_G2 = Part(
             "no-herd",
             judge=each_group(coordinators.few_rebalances),
             unit_tests=(
-                unit_test("another coordinator goes on", group_log.goes_on),
-                unit_test("an echo of a JoinGroup", rebalances.echo_of_a_join),
+                unit_test("a failover causes no rebalance", group_log.goes_on),
+                unit_test("a duplicate JoinGroup", rebalances.echo_of_a_join),
                 unit_test("an empty group waits for others", rebalances.waits_for_others),
-                unit_test("a quiet group", group_log.a_quiet_group),
+                unit_test("heartbeats are not logged", group_log.a_quiet_group),
                 under_load("G2", cluster.stage, generate.load),
             ),
         ),
@@ -171,17 +187,23 @@ PART_G2 = Part(
             "in-time-for-the-group",
             judge=each_group(coordinators.nobody_in_time_is_out),
             unit_tests=(
-                unit_test("whoever waits is not silent", rebalances.waits_patiently),
-                unit_test("the answer to a JoinGroup is lost", rebalances.the_answer_is_lost),
-                unit_test("a JoinGroup is answered again", rebalances.answers_again),
-                unit_test("who commits is not silent", rebalances.speaks_by_commits),
-                unit_test("each has its own rebalance timeout", rebalances.each_its_own_time),
-                unit_test("each has its own session timeout", rebalances.each_its_own_silence),
                 unit_test(
-                    "an echo of a JoinGroup in the next rebalance",
+                    "a member that waits for Joined does not expire", rebalances.waits_patiently
+                ),
+                unit_test("the reply to a JoinGroup is lost", rebalances.the_answer_is_lost),
+                unit_test("a retried JoinGroup gets the same reply", rebalances.answers_again),
+                unit_test("commits keep a session alive", rebalances.speaks_by_commits),
+                unit_test(
+                    "each member has its own rebalance timeout", rebalances.each_its_own_time
+                ),
+                unit_test(
+                    "each member has its own session timeout", rebalances.each_its_own_silence
+                ),
+                unit_test(
+                    "a duplicate JoinGroup in the next rebalance",
                     rebalances.echo_while_it_works,
                 ),
-                unit_test("an echo of a LeaveGroup", rebalances.echo_of_a_farewell),
+                unit_test("a duplicate LeaveGroup", rebalances.echo_of_a_farewell),
             ),
         ),
     ),

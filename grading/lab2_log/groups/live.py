@@ -141,7 +141,7 @@ def stage(solution: Solution) -> LiveStage:
             f"three members read {ROUNDS * RECORDS * PARTITIONS} records from {PARTITIONS} partitions",
         ],
         dangers=[
-            "m1 and the coordinator k1 will be killed (-9), and m2 will be stopped (SIGSTOP)",
+            "m1 and the coordinator k1 will be killed (SIGKILL), and m2 will be paused (SIGSTOP)",
         ],
         cluster=Cluster(members),
         faults=FAULTS,
@@ -167,7 +167,8 @@ def _all_read(run: Run) -> Verdict:
     for entry in run.history:
         if isinstance(entry.operation, UntilRead) and not entry.is_ok:
             return broken(
-                f"{PATIENCE // SECOND} s after records were written they were not read",
+                f"The group had not consumed and committed all records {PATIENCE // SECOND} s after they "
+                "were produced.",
                 entry.call,
                 expected="Ok",
                 got=repr(entry.outcome),

@@ -17,15 +17,17 @@ PAGE = "labs/lab2-quorum.md"
 
 CHANGED = Situation("a leader was replaced", situations.leader_changed)
 COLLIDED = Situation("an election was contested", situations.votes_collided)
-CUT = Situation("a log had a tail that no other had", situations.tail_was_cut)
-VOTER_BACK = Situation("a server that had voted crashed and came back", situations.voter_came_back)
-AGAIN = Situation("a command stood in the log twice", situations.asked_again)
+CUT = Situation("two leaders wrote different entries at the same index", situations.tail_was_cut)
+VOTER_BACK = Situation("a server voted, crashed and restarted", situations.voter_came_back)
+AGAIN = Situation("a command was in the log twice", situations.asked_again)
 LOST = Situation("a message was lost", struck("loss"))
-DIVIDED = Situation("the network was divided", struck("partition"))
-STEADY = Situation("one follower was in trouble, and the others were not", situations.was_steady)
+DIVIDED = Situation("the network was partitioned", struck("partition"))
+STEADY = Situation(
+    "one follower had a fault while the others stayed connected", situations.was_steady
+)
 INSTALLED = Situation("a server needed a snapshot", situations.snapshot_was_sent)
-READ = Situation("something was read after a change of leaders", situations.read_under_change)
-MOVED = Situation("one server came, and one went", situations.members_changed)
+READ = Situation("a client read a key in a run with a leader change", situations.read_under_change)
+MOVED = Situation("one server was added and one was removed", situations.members_changed)
 DEPARTED = Situation("a leader was removed", situations.leader_was_removed)
 CRASHED = Situation("a server crashed", struck("crash"))
 
@@ -177,7 +179,10 @@ PART_D2 = Part(
             2,
             CHANGED,
             unit_tests=(
-                unit_test("a follower names its leader", unit_tests.a_follower_names_its_leader),
+                unit_test(
+                    "a follower redirects a client to its leader",
+                    unit_tests.a_follower_names_its_leader,
+                ),
             ),
         ),
         Promise(
@@ -217,7 +222,9 @@ PART_D3 = Part(
             5,
             VOTER_BACK,
             UNSYNCED_LOST,
-            unit_tests=(unit_test("votes of many terms", unit_tests.votes_of_many_terms),),
+            unit_tests=(
+                unit_test("votes survive crashes over many terms", unit_tests.votes_of_many_terms),
+            ),
         ),
         _names(6, UNSYNCED_LOST),
         _states(3, UNSYNCED_LOST),
@@ -250,7 +257,7 @@ PART_D4 = Part(
             "a-short-log",
             judge=judged("RF-C1", cost.log_is_short),
             unit_tests=(
-                unit_test("four hundred entries, twenty snapshots", unit_tests.files_stay_small),
+                unit_test("files stay small after 400 entries", unit_tests.files_stay_small),
                 under_load("D4", cluster.stage, generate.load, free=SNAPSHOTS),
             ),
         ),
@@ -260,7 +267,7 @@ PART_D4 = Part(
             1,
             "reads",
             judge=judged("RF-C2", cost.reads_cost_nothing),
-            unit_tests=(unit_test("a read is answered once", unit_tests.read_once),),
+            unit_tests=(unit_test("a read gets exactly one reply", unit_tests.read_once),),
         ),
         _in_time(1, CHANGED),
         _caught_up(1, INSTALLED),
@@ -289,8 +296,11 @@ PART_D5 = Part(
             judge=judged("RF-M1", follows("firm ground", "one by one")),
             needs=(MOVED,),
             unit_tests=(
-                unit_test("a change that changes nothing", unit_tests.changes_nothing),
-                unit_test("somebody is left", unit_tests.somebody_is_left),
+                unit_test(
+                    "adding a member or removing a non-member has no effect",
+                    unit_tests.changes_nothing,
+                ),
+                unit_test("the last member cannot be removed", unit_tests.somebody_is_left),
             ),
         ),
         Promise(
@@ -314,7 +324,9 @@ PART_D5 = Part(
             1,
             MOVED,
             CHANGED,
-            unit_tests=(unit_test("a change is answered", unit_tests.a_change_is_answered),),
+            unit_tests=(
+                unit_test("a membership change gets a reply", unit_tests.a_change_is_answered),
+            ),
         ),
         _caught_up(1, MOVED),
     ),

@@ -80,7 +80,7 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
     notes: dict[str, Any] = {}
     if "play" in shape:
         if not SCRIPTS[shape["play"]].shape.items() <= shape.items():
-            raise ScenarioError(f"the play {shape['play']!r} needs its whole cast")
+            raise ScenarioError(f"the scripted test {shape['play']!r} needs all of its nodes")
         peers = tuple(name for name in everybody if name != STUDENT)
         script = notes["play"] = Script(SCRIPTS[shape["play"]].steps, peers)
         script.has_members = _has_members(solution)

@@ -113,7 +113,7 @@ class Facts:
         if term < before:
             self._note(
                 "term",
-                f"{node} was in term {before} and is back in term {term}",
+                f"{node}'s term decreased from {before} to {term}.",
                 said,
                 event.id,
                 expected=f"a term of at least {before}",
@@ -137,11 +137,11 @@ class Facts:
         if claim is not None and bound is not None and claim[:2] < bound[1:3]:
             self._note(
                 "up to date",
-                f"{event.node} votes for {event.peer}, whose log ends before its own does",
+                f"{event.node} voted for {event.peer}, whose log is less up to date than its own.",
                 bound[3],
                 claim[2],
                 event.id,
-                expected=f"no vote: its own log has entry {bound[2]} of term {bound[1]}",
+                expected=f"no vote, because the voter has entry {bound[2]} of term {bound[1]}",
                 got=f"a vote for a log that ends with entry {claim[1]} of term {claim[0]}",
             )
 
@@ -151,11 +151,11 @@ class Facts:
         if other != candidate:
             self._note(
                 "vote",
-                f"{voter} voted twice in term {term}: for {other} and for {candidate}",
+                f"{voter} voted for both {other} and {candidate} in term {term}.",
                 earlier,
                 event.id,
-                expected="one vote in a term, also after a crash",
-                got=f"a second one, in its life {event.incarnation + 1}",
+                expected="one vote per term, even across restarts",
+                got=f"a second vote, in incarnation {event.incarnation + 1}",
             )
 
     # -- leaders ----------------------------------------------------------------------------------------------------
@@ -167,14 +167,18 @@ class Facts:
             term, (event.node, event.incarnation, event.id)
         )
         if (node, incarnation) != (event.node, event.incarnation):
-            who = f"{node} and {event.node}" if node != event.node else f"{node}, in two lives"
+            who = (
+                f"{node} and {event.node} both became leader"
+                if node != event.node
+                else f"{node} acted as leader both before and after a restart"
+            )
             self._note(
                 "one leader",
-                f"term {term} has two leaders: {who}",
+                f"{who} in term {term}.",
                 first,
                 event.id,
-                expected="one leader in a term, in one life of it",
-                got=f"{event.node} (life {event.incarnation + 1}) leads it, too",
+                expected="at most one leader per term",
+                got=f"{event.node} (incarnation {event.incarnation + 1}) as a second leader",
             )
 
     def _entries(self, event: Event) -> None:
@@ -191,11 +195,14 @@ class Facts:
                 what = "commands" if known.entry != entry else "predecessors"
                 self._note(
                     "one name",
-                    f"entry {index} of term {entry.term} has two {what}",
+                    f"Log entry {index} of term {entry.term} was sent with two different {what}, but an "
+                    "index and a term must identify a single entry.",
                     known.event,
                     event.id,
-                    expected=known.entry if what == "commands" else f"term {known.before} before",
-                    got=entry if what == "commands" else f"term {before} before it",
+                    expected=known.entry
+                    if what == "commands"
+                    else f"a preceding entry of term {known.before}",
+                    got=entry if what == "commands" else f"a preceding entry of term {before}",
                 )
             self._must_have(event, m.term, index, entry.term)
             before = entry.term
@@ -226,20 +233,21 @@ class Facts:
             if members is not None and commit < at:
                 self._note(
                     "firm ground",
-                    f"{event.node} changes the members in entry {index}, and the change before it, entry {at}, was not "
-                    "committed",
+                    f"{event.node} started a membership change in entry {index} before the previous "
+                    f"change, entry {at}, was committed.",
                     known.event,
                     event.id,
-                    expected=f"entry {at} is committed first",
+                    expected=f"a commit index of at least {at}",
                     got=f"a commit index of {commit}",
                 )
             at, before = at - 1, known.before
         if commit < first:
             self._note(
                 "firm ground",
-                f"{event.node} changes the members before any entry of its term {term} is committed",
+                f"{event.node} started a membership change before it had committed an entry of its own "
+                f"term, {term}.",
                 event.id,
-                expected=f"entry {first}, the first of its term, is committed first",
+                expected=f"a commit index of at least {first}, the first entry of its term",
                 got=f"a commit index of {commit}",
             )
         if at == 0 and members is None:
@@ -248,10 +256,13 @@ class Facts:
         if len(moved) > 1 or len({*entry.members}) < len(entry.members):
             self._note(
                 "one by one",
-                f"{event.node} makes {', '.join(members or ())} into {', '.join(entry.members)}",
+                f"{event.node} changed the membership from [{', '.join(members or ())}] to "
+                f"[{', '.join(entry.members)}], but a change must add or remove a single server.",
                 event.id,
-                expected="one server more, or one less",
-                got=f"{len(moved)} come or go" if len(moved) > 1 else "one that is there twice",
+                expected="one server added or removed",
+                got=f"{len(moved)} servers added or removed"
+                if len(moved) > 1
+                else "a server that is listed twice",
             )
 
     @property
@@ -265,11 +276,11 @@ class Facts:
         if done is not None and done.leader_term <= leader_term and done.term != term:
             self._note(
                 "complete",
-                f"entry {index} was committed in term {done.leader_term}, and {event.node}, the leader of "
-                f"term {leader_term}, has another one there",
+                f"Entry {index} was committed in term {done.leader_term}, but {event.node}, the leader of "
+                f"term {leader_term}, has a different entry at that index.",
                 done.event,
                 event.id,
-                expected=f"the entry of term {done.term}, in the logs of all leaders to come",
+                expected=f"the committed entry of term {done.term}",
                 got=f"an entry of term {term}",
             )
 
@@ -290,11 +301,11 @@ class Facts:
                     return
                 self._note(
                     "one commit",
-                    f"two entries are committed at index {index}",
+                    f"Two different entries were committed at log index {index}.",
                     done.event,
                     event.id,
                     expected=f"the entry of term {done.term}",
-                    got=f"{event.node} says: the entry of term {term}",
+                    got=f"an entry of term {term}, committed by {event.node}",
                 )
                 return
             self.committed[index] = Committed(term, leader_term, event.id)

@@ -51,11 +51,11 @@ def stage(solution: Solution) -> LiveStage:
     rounds = [_round(number) for number in range(ROUNDS)]
     return LiveStage(
         about=[
-            f"{len(CLIENTS)} clients write, append and read on {len(SERVERS)} servers, "
-            f"{sum(map(len, rounds))} times altogether",
+            f"{len(CLIENTS)} clients run {sum(map(len, rounds))} writes, appends and reads against "
+            f"{len(SERVERS)} servers",
         ],
         dangers=[
-            "s1 and s3 will be killed (-9) in the act of writing, and s2 will be stopped (SIGSTOP)",
+            "s1 and s3 will be killed (SIGKILL) during a disk write, and s2 will be paused (SIGSTOP)",
         ],
         cluster=Cluster(members),
         faults=FAULTS,
@@ -93,5 +93,5 @@ class Terms(Operations):
             self.leader = line.node
 
     def lines(self) -> list[str]:
-        leads = f"leader {self.leader or 'nobody'}, the {self.changes}. one"
+        leads = f"leader {self.leader or 'none'}  leaders so far {self.changes}"
         return [self.ended(), f"{leads}  messages lost {self.lost}"]

@@ -54,7 +54,9 @@ def one_leader(world: World) -> str | None:
     leaders: dict[int, Address] = {}
     for node in world.up():
         if node.role == "leader" and leaders.setdefault(node.term, node.address) != node.address:
-            return f"{leaders[node.term]} and {node.address} both lead in term {node.term}"
+            return (
+                f"{leaders[node.term]} and {node.address} both became leader in term {node.term}."
+            )
     return None
 
 
@@ -65,7 +67,7 @@ def one_vote(modules: Any) -> Any:
             vote: Any = parcel.message
             key = (parcel.source, vote.term)
             if vote.granted and given.setdefault(key, parcel.to) != parcel.to:
-                return f"{parcel.source} votes for {given[key]} and {parcel.to} in term {vote.term}"
+                return f"{parcel.source} voted for both {given[key]} and {parcel.to} in term {vote.term}."
         return None
 
     return invariant
@@ -106,8 +108,9 @@ def figure_8(solution: str = "reference") -> Scope:
                     theirs = _term_at(node.raft_log, index)
                     if node.term <= leader.term and mine != theirs:
                         return (
-                            f"{node.address} holds entry {index} of term {theirs} for committed; "
-                            f"{leader.address}, who leads term {leader.term}, has one of term {mine}"
+                            f"{node.address} committed entry {index} of term {theirs}, but "
+                            f"{leader.address}, the leader of term {leader.term}, does not have it (its "
+                            f"term at that index: {mine})."
                         )
         return None
 

@@ -41,20 +41,28 @@ def files_stay_small(solution: Solution) -> None:
         message = AppendEntries(1, prev, 1 if prev else 0, (Entry(1, command),), index)
         effects = server.deliver(message, "s2")
         if not _agreed(effects, index):
-            raise Wrong(f"entry {index} of a leader's log was not taken", got=effects[-1:])
+            raise Wrong(
+                f"The follower did not acknowledge a valid AppendEntries that carried entry {index}.",
+                got=effects[-1:],
+            )
         prev = index
     files = server.files
     size = sum(files.size(name) for name in files.files())
     if size > ROOM:
         raise Wrong(
-            f"after {ROUNDS} entries and a snapshot after every {SNAPSHOT_AFTER}, the files hold {size:,} bytes",
-            f"at most {ROOM:,}",
+            f"The server's files hold {size:,} bytes after {ROUNDS} entries, although it should compact "
+            f"its log every {SNAPSHOT_AFTER} entries.",
+            f"at most {ROOM:,} bytes",
             f"{size:,}",
         )
     server.crash()
     server.start()
     status: Status = server.node.probe()
-    expect(status.last_index, ROUNDS, "after a restart from a snapshot the log ends elsewhere")
+    expect(
+        status.last_index,
+        ROUNDS,
+        "After the server restarted from its snapshot, its last log index was wrong.",
+    )
 
 
 def _agreed(effects: list[Effect], index: int) -> bool:
@@ -78,7 +86,7 @@ def votes_of_many_terms(solution: Solution) -> None:
             again = sent(server.deliver(RequestVote(term, 0, 0), "s3"), VoteReply)
             if any(reply.granted for reply in again):
                 raise Wrong(
-                    f"a server voted for s2 in term {term}, crashed, and votes for s3 in that term",
+                    f"s1 voted for s2 in term {term}, restarted, and then voted for s3 in the same term.",
                     "granted=False",
                     again[0],
                 )
@@ -116,7 +124,7 @@ def a_follower_names_its_leader(solution: Solution) -> None:
     told = sent(server.deliver(request, "c1"), NotLeader)
     if not told or told[0].leader != "s2":
         raise Wrong(
-            "a server follows s2, and does not tell a client so",
+            "s1 is a follower of s2, but it did not redirect a client's request to s2.",
             "NotLeader, with leader s2",
             told or "nothing",
         )
@@ -129,7 +137,8 @@ def a_change_is_answered(solution: Solution) -> None:
         heard = leader.ask(operation)
         if not any(isinstance(m, Reply) and m.seq == leader.seq for m in heard):
             raise Wrong(
-                f"all servers have {operation}, and the client that asked for it is not told",
+                f"All servers stored {operation}, but the leader did not reply to the client that "
+                "requested it.",
                 "a Reply",
                 heard or "nothing",
             )
@@ -143,9 +152,10 @@ def changes_nothing(solution: Solution) -> None:
         for index, entry in leader.entries.items():
             if entry.members is not None:
                 raise Wrong(
-                    f"{operation} changes nothing, and entry {index} says who the members are",
+                    f"{operation} does not change the membership, but the leader set `members` in entry "
+                    f"{index}.",
                     "an entry without members",
-                    ", ".join(entry.members) or "nobody",
+                    ", ".join(entry.members) or "an empty membership",
                 )
 
 
@@ -157,13 +167,17 @@ def somebody_is_left(solution: Solution) -> None:
     status: Status = leader.node.probe()
     if status.members != MEMBERS[:1] or status.role != "leader":
         raise Wrong(
-            "s1 is the only member, and was told to remove itself",
-            "s1 leads, and is the only member",
-            f"s1 is a {status.role}; members: {', '.join(status.members) or 'nobody'}",
+            "s1 was asked to remove itself as the last member. It must ignore that change and remain "
+            "leader, but it did not.",
+            "s1 as leader and only member",
+            f"s1 as {status.role}, with members: {', '.join(status.members) or 'none'}",
         )
     if not any(isinstance(m, Reply) for m in heard):
         raise Wrong(
-            "a change that would leave nobody is not answered", "a Reply", heard or "nothing"
+            "The leader did not reply to a RemoveServer for the last member, which must succeed without "
+            "any effect.",
+            "a Reply",
+            heard or "nothing",
         )
 
 
@@ -172,7 +186,7 @@ def read_once(solution: Solution) -> None:
     heard = Leader(solution, MEMBERS).ask(Get("k"))
     if len(heard) != 1 or not isinstance(heard[0], Reply):
         raise Wrong(
-            "a client asked once for what a key holds",
+            "A client sent one Get to the leader but did not receive exactly one Reply.",
             "one Reply",
-            f"{len(heard)} answers in 150 ms" if heard else "none in 150 ms",
+            f"{len(heard)} messages in 150 ms" if heard else "none in 150 ms",
         )

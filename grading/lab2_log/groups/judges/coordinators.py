@@ -47,16 +47,17 @@ def one_owner(run: Run) -> Verdict:
             continue
         if answer.generation != told.question.generation:
             return broken(
-                f"{member} asked for its share in generation {told.question.generation}",
+                f"{member} sent SyncGroup for generation {told.question.generation}, but the coordinator "
+                "replied with an assignment from another generation.",
                 told.asked.id,
                 told.event.id,
-                expected=f"that of generation {told.question.generation}",
+                expected=f"an assignment of generation {told.question.generation}",
                 got=f"one of generation {answer.generation}",
             )
         before = shares.setdefault((answer.generation, member), told)
         if before.answer.partitions != answer.partitions:
             return broken(
-                f"{member} got two shares in generation {answer.generation}",
+                f"{member} received two different assignments in generation {answer.generation}.",
                 before.event.id,
                 told.event.id,
                 expected=names(before.answer.partitions),
@@ -66,7 +67,7 @@ def one_owner(run: Run) -> Verdict:
             other = owners.setdefault((answer.generation, part), told)
             if other.question.member != member:
                 return broken(
-                    f"{part} was given to two members in generation {answer.generation}",
+                    f"Partition {part} was assigned to two members in generation {answer.generation}.",
                     other.event.id,
                     told.event.id,
                     expected=f"{other.question.member} only",
@@ -88,8 +89,8 @@ def fenced(run: Run) -> Verdict:
         generation, members, event = newest
         if ask.generation < generation:
             return broken(
-                f"{told.life[0]} took a commit of {ask.member} in generation {ask.generation}, "
-                f"and had begun generation {generation} by then",
+                f"{told.life[0]} accepted a commit from {ask.member} for generation {ask.generation}, "
+                f"although it had already started generation {generation}.",
                 event,
                 told.asked.id,
                 told.event.id,
@@ -98,7 +99,8 @@ def fenced(run: Run) -> Verdict:
             )
         if ask.generation == generation and members and ask.member not in members:
             return broken(
-                f"{told.life[0]} took a commit of {ask.member}, which is no member of generation {generation}",
+                f"{told.life[0]} accepted a commit from {ask.member}, which is not a member of generation "
+                f"{generation}.",
                 event,
                 told.asked.id,
                 told.event.id,
@@ -147,21 +149,22 @@ def remembered(run: Run) -> Verdict:
         for position in told.answer.positions:
             if position.offset is not None and position not in asked:
                 return broken(
-                    f"{told.asked.node} says that offset {position.offset} of {position.partition} is committed, and "
-                    "nobody in the group has committed it",
+                    f"{told.asked.node} returned committed offset {position.offset} for partition "
+                    f"{position.partition}, but no member of this group committed that offset.",
                     told.asked.id,
                     told.event.id,
-                    expected="what members of this group have committed",
+                    expected="an offset that a member of this group committed",
                     got=position.offset,
                 )
             known = acked.get(position.partition)
             if known is not None and (position.offset is None or position.offset < known[0]):
                 return broken(
-                    f"{known[1].question.member} was told that offset {known[0]} of {position.partition} is "
-                    "committed, and whoever asks later is told something older",
+                    f"Lost commit: the coordinator acknowledged {known[1].question.member}'s commit of "
+                    f"offset {known[0]} for partition {position.partition}, but a later OffsetFetch "
+                    "returned an older offset or none.",
                     known[1].event.id,
                     told.event.id,
-                    expected=f"{known[0]}, or something newer",
+                    expected=f"offset {known[0]} or later",
                     got=position.offset,
                 )
     return kept()
@@ -195,13 +198,14 @@ def nobody_in_time_is_out(run: Run) -> Verdict:
                 found, told, before, subscription.member
             ):
                 return broken(
-                    f"{subscription.member} was in generation {before.answer.generation}, spoke in time, and is "
-                    f"not in generation {told.answer.generation}",
+                    f"The coordinator left {subscription.member} out of generation "
+                    f"{told.answer.generation}, although it was a member of generation "
+                    f"{before.answer.generation} and neither of its timeouts had expired.",
                     before.event.id,
                     found.heard[told.life, subscription.member][-1].id,
                     told.event.id,
-                    expected="it is waited for",
-                    got="it is left out",
+                    expected="a generation that includes the member",
+                    got="a generation without it",
                 )
     return kept()
 
@@ -309,7 +313,8 @@ def few_rebalances(run: Run) -> Verdict:
     if len(generations) > allowed:
         first = next(t for t in begun if t.answer.generation == generations[allowed])
         return broken(
-            f"{changes(run)} changes brought {len(generations)} rebalances",
+            f"The group rebalanced {len(generations)} times in a fault-free run, although its members or "
+            f"partitions changed at most {changes(run)} times.",
             first.event.id,
             expected=f"at most {allowed}",
             got=len(generations),
@@ -342,7 +347,8 @@ def joins_once(run: Run) -> Verdict:
         ids.add(event.what.id)
         if len(ids) > allowed:
             return broken(
-                f"{event.node} joined for the {len(ids)}th time, after at most {changes(run)} changes",
+                f"{event.node} joined the group {len(ids)} times, although its members or partitions "
+                f"changed at most {changes(run)} times.",
                 event.id,
                 expected=f"at most {allowed} times",
                 got=f"{len(ids)} times",

@@ -67,9 +67,10 @@ def is_whole(run: Run) -> Verdict:
     ]
     if late:
         return never(
-            f"the group still rebalances {(run.time - over_at(run)) // MS} ms after the last change",
+            f"The group was still rebalancing more than {WHOLE_AGAIN // MS} ms after the last fault or "
+            "group change.",
             late[-1].event.id,
-            expected=f"one that is stable after {WHOLE_AGAIN // MS} ms",
+            expected=f"a stable group within {WHOLE_AGAIN // MS} ms",
             got=f"generation {late[-1].answer.generation}",
         )
     shares = {name: _share(found, name) for name in running}
@@ -87,9 +88,9 @@ def is_whole(run: Run) -> Verdict:
         lacking = missing[0].partition
         who = [name for name, share in shares.items() if lacking in share]
         return never(
-            f"{WHOLE_AGAIN // MS} ms after the last change {lacking} has "
-            f"{'no owner' if not who else 'several owners'}",
-            expected="each partition has one owner",
+            f"Partition {lacking} had {'no owner' if not who else 'several owners'} {WHOLE_AGAIN // MS} "
+            "ms after the last fault or group change.",
+            expected="one owner for each partition",
             got="; ".join(f"{name}: {names(tuple(sorted(s)))}" for name, s in shares.items()),
         )
     for tenure in found.tenures if not excused else ():
@@ -97,9 +98,10 @@ def is_whole(run: Run) -> Verdict:
         is_surplus = tenure.ended is None and tenure.part not in told.what.partitions
         if is_surplus and told.node in running and run.time > told.time + WHOLE_AGAIN:
             return never(
-                f"{told.node}'s share lacks {tenure.part}, and it keeps it: nobody else can get it",
+                f"{told.node} kept partition {tenure.part}, although its latest assignment no longer "
+                "includes it, so no other member can take it over.",
                 told.id,
-                expected="it joins again, and does not claim it",
+                expected="a JoinGroup that does not list the partition as owned",
                 got=f"no such JoinGroup in {(run.time - told.time) // MS} ms",
             )
     return _all_read(run, found, ends)
@@ -127,13 +129,15 @@ def _all_read(run: Run, found: Facts, ends: list[Ends]) -> Verdict:
             continue
         if read.get(end.partition, 0) < due:
             return never(
-                f"{end.partition} is not read, though all is well",
-                expected=f"all before offset {due} is processed",
-                got=f"all before offset {read.get(end.partition, 0)}",
+                f"Some records of partition {end.partition} were never processed, although the system was "
+                "stable.",
+                expected=f"records processed up to offset {due}",
+                got=f"records processed up to offset {read.get(end.partition, 0)}",
             )
         if commits and found.committed.get(end.partition, 0) < due:
             return never(
-                f"what was read of {end.partition} is not committed, though all is well",
+                f"The processed records of partition {end.partition} were not all committed, although "
+                "auto-commit is on and the system was stable.",
                 expected=f"offset {due} or more",
                 got=found.committed.get(end.partition, 0),
             )
@@ -208,11 +212,11 @@ def stuck_is_out(run: Run) -> Verdict:
                 if _stood_still(run, event.node, since.time):
                     continue
                 return broken(
-                    f"{event.node}'s program has not polled for {(event.time - since.time) // MS} ms, and its heart "
-                    "beats on",
+                    f"{event.node} kept sending heartbeats, although its application had not polled for "
+                    f"{(event.time - since.time) // MS} ms, which exceeds max_poll_interval.",
                     since.id,
                     event.id,
-                    expected=f"it leaves after {limit // MS} ms",
+                    expected=f"no heartbeats after {limit // MS} ms",
                     got="a heartbeat",
                 )
     return kept()
@@ -232,7 +236,7 @@ def polls_end(run: Run) -> Verdict:
         lasted = _end_of(run, poll) - poll.began
         if lasted > wait + SLACK:
             return never(
-                f"{poll.client}'s program wants to wait for {wait // MS} ms, and its poll goes on",
+                f"A poll on {poll.client} did not return within its timeout of {wait // MS} ms.",
                 poll.call,
                 expected=f"{wait // MS} ms",
                 got=f"{lasted // MS} ms",
@@ -260,10 +264,11 @@ def keeps_its_share(run: Run) -> Verdict:
     for event, _, gone in facts(run).claims:
         if event.what.assignor in (STICKY, COOPERATIVE) and gone and not _was_stuck(run, event):
             return broken(
-                f"{event.node} was given {names(gone)}, and does not claim it when it joins",
+                f"{event.node} was assigned {names(gone)} but omitted that from `owned` when it rejoined, "
+                "so the sticky assignor cannot preserve the assignment.",
                 event.id,
-                expected="all that it was given last",
-                got=f"it claims {names(event.what.owned)}",
+                expected="all partitions of its latest assignment",
+                got=f"owned: {names(event.what.owned)}",
             )
     return kept()
 
@@ -287,11 +292,12 @@ def commits_on_the_way(run: Run) -> Verdict:
             before = seen.setdefault((tenure.part, offset), event)
             if before is not event:
                 return broken(
-                    f"{tenure.part}:{offset} was handed out to {before.node}, processed, and handed out to "
-                    f"{event.node}, though nothing went wrong",
+                    f"The record at offset {offset} of partition {tenure.part} was delivered to "
+                    f"{before.node} and again to {event.node} in a fault-free run. A member must commit "
+                    "before it releases a partition.",
                     before.id,
                     event.id,
-                    expected="what is processed is committed before it is let go of",
-                    got="handed out twice",
+                    expected="one delivery",
+                    got="two deliveries",
                 )
     return kept()

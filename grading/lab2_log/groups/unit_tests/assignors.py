@@ -63,7 +63,11 @@ def javadoc_range(solution: Solution) -> None:
     got = ask(solution, RANGE, [member("C0", "t0 t1"), member("C1", "t0 t1")], TWO)
     expected = {"C0": parts("t0p0 t0p1 t1p0 t1p1"), "C1": parts("t0p2 t1p2")}
     require(
-        got == expected, "range, two consumers, t0 and t1 of three", shown(expected), shown(got)
+        got == expected,
+        "The range assignor returned the wrong assignment for two members and two topics of three "
+        "partitions each.",
+        shown(expected),
+        shown(got),
     )
 
 
@@ -71,7 +75,13 @@ def javadoc_round_robin(solution: Solution) -> None:
     """RoundRobinAssignor's Javadoc: the same two; and three with unequal subscriptions."""
     got = ask(solution, ROUND_ROBIN, [member("C0", "t0 t1"), member("C1", "t0 t1")], TWO)
     expected = {"C0": parts("t0p0 t0p2 t1p1"), "C1": parts("t0p1 t1p0 t1p2")}
-    require(got == expected, "round-robin, t0 and t1 of three", shown(expected), shown(got))
+    require(
+        got == expected,
+        "The round-robin assignor returned the wrong assignment for two members and two topics of three "
+        "partitions each.",
+        shown(expected),
+        shown(got),
+    )
     three = [member("C0", "t0"), member("C1", "t0 t1"), member("C2", "t0 t1 t2")]
     got = ask(solution, ROUND_ROBIN, three, {"t0": 1, "t1": 2, "t2": 3})
     expected = {
@@ -79,7 +89,13 @@ def javadoc_round_robin(solution: Solution) -> None:
         "C1": parts("t1p0"),
         "C2": parts("t1p1 t2p0 t2p1 t2p2"),
     }
-    require(got == expected, "round-robin, unequal subscriptions", shown(expected), shown(got))
+    require(
+        got == expected,
+        "The round-robin assignor returned the wrong assignment for three members with different "
+        "subscriptions.",
+        shown(expected),
+        shown(got),
+    )
 
 
 def javadoc_sticky(solution: Solution) -> None:
@@ -97,8 +113,9 @@ def javadoc_sticky(solution: Solution) -> None:
         for m in ("C0", "C2"):
             require(
                 set(start[m]) <= set(got[m]) and len(got[m]) == 4,
-                f"{name}: C1 leaves, {m} keeps what it has and gets its part of the rest",
-                f"four, with {' '.join(map(str, start[m]))}",
+                f"After C1 left the group, the {name!r} assignor did not give {m} its previous partitions "
+                "plus a fair part of C1's.",
+                f"four partitions, including {' '.join(map(str, start[m]))}",
                 " ".join(map(str, got[m])),
             )
 
@@ -115,14 +132,16 @@ def kafka_7026(solution: Solution) -> None:
         kept = set(m.owned) & set(got[m.member])
         require(
             len(got[m.member]) == 2 and len(kept) == 2,
-            f"KAFKA-7026: {m.member} keeps two of its three",
+            "Member A rejoined with claims from an old generation, and the sticky assignor did not leave "
+            f"{m.member} exactly two of its three partitions (KAFKA-7026).",
             f"two of {' '.join(map(str, m.owned))}",
             " ".join(map(str, got[m.member])),
         )
     got = ask(solution, COOPERATIVE, members, {"t": 6})
     require(
         got["A"] == (),
-        "KAFKA-7026, cooperative: B and C have not let go of anything yet",
+        "The cooperative assignor gave member A partitions that B or C still owns. A's claims are from "
+        "an older generation (KAFKA-7026).",
         "A: nothing",
         shown(got),
     )
@@ -212,20 +231,42 @@ def _check_exactly_once(
         got = ask(solution, name, members, sizes)
         require(
             set(got) == {m.member for m in members},
-            f"{name}: every member has a share, if only an empty one",
+            f"The result of the {name!r} assignor must have exactly one entry per member, even for a "
+            "member that gets no partitions.",
             sorted(m.member for m in members),
             sorted(got),
         )
         dealt = [p for share in got.values() for p in share]
-        require(len(dealt) == len(set(dealt)), f"{name}: something is given twice", "", shown(got))
+        require(
+            len(dealt) == len(set(dealt)),
+            f"The {name!r} assignor assigned a partition more than once.",
+            "",
+            shown(got),
+        )
         for m in members:
             stray = [p for p in got[m.member] if p.topic not in m.topics or p not in wanted]
-            require(not stray, f"{name}: {m.member} gets {stray[:1]}, which it does not want")
+            require(
+                not stray,
+                f"The {name!r} assignor gave {m.member} partition {''.join(map(str, stray[:1]))}, which does "
+                "not exist or belongs to a topic that it does not subscribe to.",
+            )
         if name != COOPERATIVE:
             missing = sorted(wanted - set(dealt))
-            require(not missing, f"{name}: nobody gets {missing[:1]}", "", shown(got))
+            require(
+                not missing,
+                f"The {name!r} assignor did not assign partition {''.join(map(str, missing[:1]))} to any "
+                "member.",
+                "",
+                shown(got),
+            )
         other = ask(solution, name, list(reversed(members)), dict(reversed(sizes.items())))
-        require(other == got, f"{name}: the order of the members matters", shown(got), shown(other))
+        require(
+            other == got,
+            f"The {name!r} assignor returned a different assignment when the members and topics were listed "
+            "in reverse order.",
+            shown(got),
+            shown(other),
+        )
 
 
 def cuts_each_topic(solution: Solution) -> None:
@@ -245,7 +286,8 @@ def cuts_each_topic(solution: Solution) -> None:
                 has = [p.number for p in got[reader] if p.topic == topic]
                 require(
                     has == piece,
-                    f"range: {size} partitions of {topic} for {', '.join(readers)}",
+                    f"The range assignor split the {size} partitions of topic {topic!r} incorrectly among "
+                    f"{', '.join(readers)}.",
                     f"{reader}: {piece}",
                     f"{reader}: {has}",
                 )
@@ -259,7 +301,10 @@ def deals_in_order(solution: Solution) -> None:
         members = [member(f"m{n}", " ".join(sizes)) for n in range(count)]
         got = ask(solution, ROUND_ROBIN, members, sizes)
         expected = {f"m{n}": tuple(everything[n::count]) for n in range(count)}
-        why = f"round-robin, {count} members, topics of {', '.join(map(str, sizes.values()))} partitions"
+        why = (
+            f"The round-robin assignor returned the wrong assignment for {count} members and topics with "
+            f"{', '.join(map(str, sizes.values()))} partitions."
+        )
         require(got == expected, why, shown(expected), shown(got))
 
 
@@ -275,7 +320,8 @@ def balanced(solution: Solution) -> None:
                 gap = len(got[giver.member]) - len(got[taker.member])
                 require(
                     not could or gap <= 1,
-                    f"sticky: {giver.member} has {gap} more than {taker.member}, which could have {could[:1]}",
+                    f"The sticky assignment is unbalanced: {giver.member} has {gap} more partitions than "
+                    f"{taker.member}, which could take {''.join(map(str, could[:1]))}.",
                     "a difference of one at most",
                     shown(got),
                 )
@@ -299,7 +345,8 @@ def moves_little(solution: Solution) -> None:
         stays = sum(len(mine[m] & set(share)) for m, share in got.items())
         require(
             stays >= best,
-            f"sticky: {stays} partitions stay where they are, and {best} could",
+            f"The sticky assignor left only {stays} partitions with their owners, but a balanced "
+            f"assignment can leave {best}.",
             best,
             f"{stays}: {shown(got)}, of {[(m.member, m.generation, list(map(str, m.owned))) for m in members]}",
         )
@@ -308,7 +355,8 @@ def moves_little(solution: Solution) -> None:
         )
         require(
             again == got,
-            "sticky: nothing has changed, and something moves",
+            "The sticky assignor moved partitions when it was given its own previous assignment and an "
+            "unchanged group.",
             shown(got),
             shown(again),
         )
@@ -326,8 +374,9 @@ def lets_go_first(solution: Solution) -> None:
                 others = sorted(owners.get(p, {m}) - {m})
                 require(
                     not others,
-                    f"cooperative: {m} gets {p}, which {others[:1]} may still own",
-                    f"{p} goes to nobody in this round",
+                    f"The cooperative assignor gave partition {p} to {m}, although {''.join(others[:1])} "
+                    "may still own it.",
+                    f"no owner for {p} in this round",
                     shown(got),
                 )
         wanted = {
@@ -346,8 +395,9 @@ def lets_go_first(solution: Solution) -> None:
         dealt = {p for share in got.values() for p in share}
         require(
             dealt == wanted,
-            f"cooperative: after {rounds + 1} rounds {sorted(wanted - dealt)[:1]} has no owner",
-            "everything has one",
+            "The cooperative assignor had still not assigned partition "
+            f"{''.join(map(str, sorted(wanted - dealt)[:1]))} after {rounds + 1} rounds.",
+            "an owner for every partition",
             shown(got),
         )
 
@@ -365,19 +415,22 @@ def scales_out(solution: Solution) -> None:
                 got = ask(
                     solution, name, [member(m, "t", s, 2) for m, s in got.items()], {"t": size}
                 )
-            why = f"{name}: a group with {size} partitions grows from {old} to {old + new} members"
+            why = (
+                f"A group with {size} partitions and the {name!r} assignor grew from {old} to {old + new} "
+                "members"
+            )
             share = size // (old + new)
             counts = [len(got.get(m, ())) for m in before]
             require(
                 set(counts) == {share},
-                f"{why}, but the shares are not balanced",
+                f"{why}, but the new assignment is not balanced.",
                 f"{share} each",
                 counts,
             )
             kept = sum(len(set(owned) & set(got[m])) for m, owned in before.items())
             require(
                 kept == old * share,
-                f"{why}, and too few partitions stay with their owners",
+                f"{why}, and too few partitions stayed with their owners.",
                 old * share,
                 kept,
             )

@@ -20,24 +20,35 @@ def zombie(solution: Solution) -> None:
     """Two members; one is silent, the other takes over and commits; then the first one commits."""
     group = Coordinator(solution)
     old = group.gather("a-1", "b-1")
-    require(group.commit("a-1", old, 5), "a member's commit is not answered")
+    require(
+        group.commit("a-1", old, 5),
+        "The coordinator did not reply to an OffsetCommit from a member of a stable group.",
+    )
     new = group.goes_on_alone("b-1", old)
     require(
-        [c.error for c in group.commit("b-1", new, 9)] == [""], "the new owner's commit is refused"
+        [c.error for c in group.commit("b-1", new, 9)] == [""],
+        "The coordinator did not accept a commit from the partition's new owner in the current "
+        "generation.",
     )
     for generation in (old, new):
         errors = [c.error for c in group.commit("a-1", generation, 6)]
         require(
             bool(errors) and errors[0] in (UNKNOWN_MEMBER, ILLEGAL_GENERATION),
-            f"a-1 was thrown out, and commits in generation {generation}",
+            "a-1 was removed from the group, but the coordinator did not reject its commit for "
+            f"generation {generation} with a fencing error.",
             UNKNOWN_MEMBER,
             errors,
         )
-    expect(group.committed(), 9, "the zombie's commit has put the offset back")
+    expect(
+        group.committed(),
+        9,
+        "A commit from a-1, which had been removed from the group, changed the committed offset.",
+    )
     errors = [c.error for c in group.commit("b-1", old, 7)]
     require(
         errors == [ILLEGAL_GENERATION],
-        f"b-1 commits in generation {old}, and the group is in {new}",
+        f"b-1 sent a commit for generation {old} while the group was in generation {new}, but the "
+        "coordinator did not reply with ILLEGAL_GENERATION.",
         ILLEGAL_GENERATION,
         errors,
     )
@@ -51,8 +62,9 @@ def last_words(solution: Solution) -> None:
     errors = [c.error for c in group.commit("a-1", old, 5)]
     require(
         errors == [""] and group.committed() == 5,
-        "a-1 hears that its group rebalances, and commits before it joins",
-        "no error, and the offset is 5",
+        "The coordinator did not accept a commit that a-1 sent during a rebalance, before it rejoined. A "
+        "member may commit until the next generation starts.",
+        "no error, and offset 5",
         f"{errors}, {group.committed()}",
     )
     group.join("a-1")
@@ -61,7 +73,8 @@ def last_words(solution: Solution) -> None:
     errors = [c.error for c in group.commit("a-1", new, 6)]
     require(
         errors == [REBALANCE_IN_PROGRESS],
-        "a-1 commits while the leader's assignment is awaited",
+        "a-1 sent a commit while the coordinator was waiting for the leader's assignment, but the reply "
+        "was not REBALANCE_IN_PROGRESS.",
         REBALANCE_IN_PROGRESS,
         errors,
     )
@@ -75,14 +88,30 @@ def echo(solution: Solution) -> None:
     group.commit("a-1", generation, 5, 20)
     group.commit("a-1", generation, 8, 21)
     group.commit("a-1", generation, 5, 20)
-    expect(group.committed(), 8, "an echo of an older commit counts")
+    expect(
+        group.committed(),
+        8,
+        "A delayed duplicate of an older commit overwrote a newer committed offset.",
+    )
     group.commit("a-1", generation, 3, 22, P1)
     group.commit("a-1", generation, 1, 19, P1)
-    expect(group.committed(P1), 3, "a commit that was overtaken counts")
+    expect(
+        group.committed(P1),
+        3,
+        "A member's commits arrived out of order, and the older one overwrote the newer one.",
+    )
     other = group.restarted(solution)
-    expect(other.committed(), 8, "after a fail-over")
+    expect(
+        other.committed(),
+        8,
+        "After a failover, the new coordinator returned the wrong committed offset.",
+    )
     other.commit("a-1", generation, 5, 20)
-    expect(other.committed(), 8, "an echo, after a fail-over, counts")
+    expect(
+        other.committed(),
+        8,
+        "After a failover, a delayed duplicate of an older commit overwrote a newer committed offset.",
+    )
 
 
 def overtaken_on_the_way(solution: Solution) -> None:
@@ -98,7 +127,12 @@ def overtaken_on_the_way(solution: Solution) -> None:
         group.advance(40 * MS)
         group.beat("a-1", generation)
     if any(not answer.error for answer in group.heard("a-1", OffsetCommitted, 21)):
-        expect(group.committed(), 8, "a commit was overtaken by one that was not in the log yet")
+        expect(
+            group.committed(),
+            8,
+            "An older commit arrived while a newer one was being written to the log, and it overwrote the "
+            "newer one.",
+        )
 
 
 def overtaken_in_part(solution: Solution) -> None:
@@ -113,5 +147,6 @@ def overtaken_in_part(solution: Solution) -> None:
         expect(
             (group.committed(P0), group.committed(P1)),
             (5, 8),
-            f"a commit of {P0} and {P1} is acknowledged, and a newer one of {P1} had overtaken it",
+            f"The coordinator acknowledged a delayed commit for {P0} and {P1} but has the wrong offsets. "
+            f"It must apply the offset for {P0} and keep the newer commit for {P1}.",
         )

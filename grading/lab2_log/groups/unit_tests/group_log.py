@@ -49,7 +49,8 @@ def a_late_word_of_the_log(solution: Solution) -> None:
     got = [s.partitions for s in group.heard("c-1", Synced) if not s.error]
     require(
         bool(got) and got[-1] == (P0,),
-        f"in generation {second.generation} the leader gives {P0} to c-1",
+        f"The leader assigned {P0} to c-1 in generation {second.generation}, but c-1 did not receive it. "
+        "The log had just confirmed the previous generation's assignment late.",
         (P0,),
         got,
     )
@@ -62,7 +63,10 @@ def not_before_the_log(solution: Solution) -> None:
     group.is_quiet = True
     answers = [c for c in group.commit("a-1", generation, 5) if not c.error]
     require(
-        not answers, "a commit is acknowledged that is not in the log", "no answer yet", answers[:1]
+        not answers,
+        "The coordinator acknowledged a commit before the log had confirmed the write.",
+        "no reply yet",
+        answers[:1],
     )
     group = Coordinator(solution)
     group.is_quiet = True
@@ -70,7 +74,12 @@ def not_before_the_log(solution: Solution) -> None:
     group.advance(60 * MS)
     group.sync("a-1", group.joined("a-1").generation, {"a-1": [P0, P1]})
     got = [s for s in group.heard("a-1", Synced) if not s.error]
-    require(not got, "a member gets a share that is not in the log", "no answer yet", got[:1])
+    require(
+        not got,
+        "The coordinator sent a member its assignment before the log had confirmed the write.",
+        "no reply yet",
+        got[:1],
+    )
 
 
 def only_what_is_in_the_log(solution: Solution) -> None:
@@ -83,7 +92,11 @@ def only_what_is_in_the_log(solution: Solution) -> None:
     group.tell("tool", OffsetFetch(1, "g", (P0,)))
     told = [a.positions[0].offset for a in group.heard("tool", OffsetsFetched) if not a.error]
     require(
-        8 not in told, "offset 8 is not in the log yet, and counts as committed", "5, or wait", told
+        8 not in told,
+        "OffsetFetch returned offset 8 before the log had confirmed that commit, so a failover could "
+        "lose it.",
+        "offset 5, or no reply yet",
+        told,
     )
 
 
@@ -94,16 +107,26 @@ def goes_on(solution: Solution) -> None:
     group.commit("a-1", generation, 5)
     other = group.restarted(solution)
     other.ids = dict(group.ids)
-    expect(other.committed(), 5, "what was committed is forgotten")
+    expect(
+        other.committed(),
+        5,
+        "After a failover, the new coordinator did not return the committed offset.",
+    )
     for name in ("a-1", "b-1"):
         error = other.beat(name, generation)
-        require(not error, f"after a fail-over {name} has to join again", "no error", error)
+        require(
+            not error,
+            f"After a failover, the new coordinator rejected {name}'s heartbeat, which forces a needless "
+            "rebalance.",
+            "no error",
+            error,
+        )
         other.sync(name, generation)
         other.advance(SOON)
         before, after = group.heard(name, Synced)[-1], other.heard(name, Synced)
         require(
             bool(after) and after[-1].partitions == before.partitions,
-            f"after a fail-over {name} has another share",
+            f"After a failover, the new coordinator did not return {name}'s existing assignment.",
             before.partitions,
             after,
         )
@@ -119,7 +142,7 @@ def not_before_it_is_read(solution: Solution) -> None:
     told = [a for a in group.heard("tool", OffsetsFetched) if not a.error]
     require(
         not told,
-        "a coordinator that has not read its log says what is committed",
+        "The coordinator returned committed offsets before it had loaded its log.",
         "COORDINATOR_LOAD_IN_PROGRESS",
         told[:1],
     )
@@ -127,7 +150,7 @@ def not_before_it_is_read(solution: Solution) -> None:
     errors = [a.error for a in group.heard("a-1", HeartbeatAnswer)]
     require(
         UNKNOWN_MEMBER not in errors,
-        "a coordinator that has not read its log does not know a member",
+        "The coordinator rejected a member as unknown before it had loaded its log.",
         "COORDINATOR_LOAD_IN_PROGRESS",
         errors,
     )
@@ -136,14 +159,14 @@ def not_before_it_is_read(solution: Solution) -> None:
     group.join("b-1")
     group.advance(60 * MS)
     for answers, does in (
-        (group.heard("tool", GroupDescribed), "says what a group has committed"),
-        (group.heard("tool", GroupsListed), "says which groups there are"),
-        (group.heard("b-1", Joined), "begins a generation"),
+        (group.heard("tool", GroupDescribed), "described a group"),
+        (group.heard("tool", GroupsListed), "listed its groups"),
+        (group.heard("b-1", Joined), "started a generation"),
     ):
         told = [answer for answer in answers if not answer.error]
         require(
             not told,
-            f"a coordinator that has not read its log {does}",
+            f"The coordinator {does} before it had loaded its log.",
             "COORDINATOR_LOAD_IN_PROGRESS",
             told[:1],
         )
@@ -161,8 +184,9 @@ def a_quiet_group(solution: Solution) -> None:
     grown = len(group.entries) - before
     require(
         grown < beats // 2,
-        f"{beats} heartbeats come to a stable group, and nothing else",
-        "next to nothing is written into the log",
+        f"The coordinator wrote {grown} log records while a stable group sent only {beats} heartbeats. "
+        "Heartbeats must not be logged.",
+        "almost no log records",
         f"{grown} records",
     )
 
@@ -171,8 +195,8 @@ def _a_tool_sets_an_offset(group: Coordinator, which: str) -> None:
     errors = [c.error for c in group.commit("", NO_GENERATION, 3)]
     require(
         errors == [""] and group.committed() == 3,
-        f"a tool sets an offset of a group {which}",
-        "no error, and the offset is 3",
+        f"The coordinator did not accept an admin tool's offset commit for a group {which}.",
+        "no error, and offset 3",
         f"{errors}, {group.committed()}",
     )
 
@@ -183,19 +207,32 @@ def all_gone(solution: Solution) -> None:
     old = group.gather("a-1")
     group.commit("a-1", old, 5)
     errors = [c.error for c in group.commit("", NO_GENERATION, 1)]
-    require(bool(errors) and errors[0] != "", "a tool set an offset of a group that has members")
+    require(
+        bool(errors) and errors[0] != "",
+        "An admin tool committed an offset for a group that has members, but the coordinator did not reply "
+        "with an error.",
+    )
     group.tell("a-1", LeaveGroup(group.id("a-1"), "g", "a-1"))
-    expect(group.committed(), 5, "all members left, and the offsets are gone")
+    expect(
+        group.committed(),
+        5,
+        "The coordinator lost the group's committed offsets when the last member left.",
+    )
     _a_tool_sets_an_offset(group, "without members")
     again = group.restarted(solution)
     for each in (group, again):
         each.join("c-1", assignor="roundrobin")
         each.advance(60 * MS)
         error, new = each.joined("c-1").error, each.joined("c-1").generation
-        require(not error, "nobody is left, and one who comes may not choose", "no error", error)
+        require(
+            not error,
+            "The coordinator rejected a JoinGroup with a new assignor, although the group was empty.",
+            "no error",
+            error,
+        )
         require(
             new > old,
-            "all members left, others came, and a generation comes again",
+            "The coordinator reused a generation number after all members had left and a new one joined.",
             f"more than {old}",
             new,
         )
@@ -206,20 +243,28 @@ def tools(solution: Solution) -> None:
     group = Coordinator(solution)
     group.tell("tool", DescribeGroup(1, "g"))
     (nobody,) = group.heard("tool", GroupDescribed, 1)
-    expect(nobody.state, "Dead", "a group that nobody knows")
+    expect(
+        nobody.state,
+        "Dead",
+        "DescribeGroup returned the wrong state for a group that does not exist.",
+    )
     generation = group.gather("a-1", "b-1")
     group.commit("a-1", generation, 5)
     group.tell("tool", ListGroups(2))
     (listed,) = group.heard("tool", GroupsListed, 2)
     require(
         [(g.group, g.state) for g in listed.groups] == [("g", "Stable")],
-        "ListGroups",
+        "ListGroups did not return the one stable group.",
         [("g", "Stable")],
         listed.groups,
     )
     group.tell("tool", OffsetFetch(4, "g"))
     (fetched,) = group.heard("tool", OffsetsFetched, 4)
-    expect(fetched.positions, (Position(P0, 5),), "OffsetFetch that names no partition: everything")
+    expect(
+        fetched.positions,
+        (Position(P0, 5),),
+        "An OffsetFetch that lists no partitions did not return all of the group's committed offsets.",
+    )
     group.tell("tool", DescribeGroup(3, "g"))
     (described,) = group.heard("tool", GroupDescribed, 3)
     shares = {m.member: (m.address, m.partitions) for m in described.members}
@@ -227,7 +272,7 @@ def tools(solution: Solution) -> None:
         (described.state, described.generation) == ("Stable", generation)
         and shares == {"a-1": ("a", (P0,)), "b-1": ("b", (P1,))}
         and [(p.partition, p.offset) for p in described.positions] == [(P0, 5)],
-        "DescribeGroup",
+        "DescribeGroup returned the wrong state, generation, members or offsets for a stable group.",
         f"Stable, generation {generation}, a-1 with {P0}, b-1 with {P1}, offset 5 of {P0}",
         described,
     )
@@ -235,6 +280,6 @@ def tools(solution: Solution) -> None:
         group.tell(name, LeaveGroup(group.id(name), "g", name))
     group.advance(SLACK)
     states = [answer.state for answer in group.ask("tool", DescribeGroup(5, "g"), GroupDescribed)]
-    expect(states, ["Empty"], "DescribeGroup, when all members have left")
+    expect(states, ["Empty"], "DescribeGroup returned the wrong state after all members had left.")
     group = Coordinator(solution)
     _a_tool_sets_an_offset(group, "that has never had members")

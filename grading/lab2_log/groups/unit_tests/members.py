@@ -111,8 +111,8 @@ def ignores_stale_fetch(solution: Solution) -> None:
         offsets = group.handed_out()
         require(
             offsets == list(range(new, new + len(offsets))),
-            f"m1 fetched {P0} at offset {old}, lost the partition, and regained it at committed offset {new}. "
-            "Then the reply to the old fetch arrived, and m1 handed out the wrong records",
+            f"m1 fetched {P0} at offset {old}, lost the partition, and regained it at committed offset "
+            f"{new}. Then the reply to the old fetch arrived, and m1 delivered the wrong records.",
             f"consecutive offsets from {new}",
             offsets,
         )
@@ -132,7 +132,8 @@ def uses_configured_assignor(solution: Solution) -> None:
             shares = {each.member: tuple(sorted(each.partitions)) for each in sync.assignment}
             require(
                 all(shares.get(member, ()) == share for member, share in expected.items()),
-                f"m1 leads a group that uses assignor '{name}', but its SyncGroup has another assignment",
+                f"m1 leads a group that uses assignor '{name}', but its SyncGroup has a different "
+                "assignment than that assignor returns.",
                 assignors.shown(expected),
                 assignors.shown(shares),
             )
@@ -149,4 +150,4 @@ def lags(solution: Solution) -> None:
         (8, 9, 0),
     ):
         got: Any = lag(high, committed)
-        expect(got, expected, f"lag({high}, {committed})")
+        expect(got, expected, f"lag({high}, {committed}) returned the wrong value.")

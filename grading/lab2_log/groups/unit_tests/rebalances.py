@@ -27,7 +27,8 @@ def speaks_by_commits(solution: Solution) -> None:
         errors = [c.error for c in group.commit("a-1", generation, n)]
         require(
             errors == [""],
-            f"a-1 has committed every 40 ms, and is out after {40 * (n + 1)}",
+            f"a-1 committed every 40 ms, but its commit at {40 * (n + 1)} ms was not accepted. A commit "
+            "must renew the member's session.",
             "no error",
             errors,
         )
@@ -47,7 +48,8 @@ def each_its_own_time(solution: Solution) -> None:
         expect(
             group.beat("a-1", first.generation),
             REBALANCE_IN_PROGRESS,
-            f"a-1 has 600 ms to join again, heartbeats, and is out after {40 * (n + 1)}",
+            "a-1 has a rebalance timeout of 600 ms and kept sending heartbeats, but the coordinator was "
+            f"no longer waiting for it after {40 * (n + 1)} ms.",
         )
 
 
@@ -64,8 +66,9 @@ def each_its_own_silence(solution: Solution) -> None:
         error = group.beat("a-1", generation)
         require(
             not error,
-            f"b-1 may be silent for 600 ms, and is out after {40 * (n + 1)}",
-            "no error for a-1, which heartbeats",
+            "b-1 has a session timeout of 600 ms, but the coordinator started a rebalance or removed a "
+            f"member after only {40 * (n + 1)} ms.",
+            "no error for a-1's heartbeat",
             error,
         )
 
@@ -86,9 +89,9 @@ def echo_while_it_works(solution: Solution) -> None:
         error = group.beat("a-1", generation)
         require(
             error == REBALANCE_IN_PROGRESS,
-            f"a-1 has sent {said} and has not joined again, an echo of its last JoinGroup comes, and nobody "
-            "waits for it",
-            f"it is waited for, and told {REBALANCE_IN_PROGRESS}",
+            "The coordinator treated a duplicate of a-1's old JoinGroup as a rejoin, although a-1 had "
+            f"sent {said} since that JoinGroup was answered.",
+            f"{REBALANCE_IN_PROGRESS} until a-1 rejoins",
             error,
         )
 
@@ -105,7 +108,12 @@ def echo_of_a_farewell(solution: Solution) -> None:
     new = group.joined("a-1").generation
     group.tell("a-1", farewell)
     error = group.beat("a-1", new)
-    require(not error, "an echo of a-1's LeaveGroup throws it out again", "no error", error)
+    require(
+        not error,
+        "a-1 left the group and rejoined, but a duplicate of its old LeaveGroup removed it again.",
+        "no error",
+        error,
+    )
 
 
 def leaves_in_a_rebalance(solution: Solution) -> None:
@@ -118,7 +126,8 @@ def leaves_in_a_rebalance(solution: Solution) -> None:
     group.advance(SLACK)
     require(
         group.joined("b-1").generation > old,
-        "all have joined again but a-1, which leaves, and the others wait for it",
+        "a-1 left the group after all other members had rejoined, but the coordinator did not complete "
+        "the rebalance.",
         "a new generation",
         f"none after {SLACK // MS} ms",
     )
@@ -135,7 +144,13 @@ def leader_dies(solution: Solution) -> None:
     group.sync(other, answer.generation)
     group.goes_on_alone(other, answer.generation)
     got = [s for s in group.heard(other, Synced) if not s.error]
-    require(got, "the leader is gone, and nobody gets a share", "Synced", "nothing")
+    require(
+        got,
+        "The group leader crashed before its SyncGroup, and the remaining member never received an "
+        "assignment.",
+        "Synced",
+        "nothing",
+    )
 
 
 def dies_with_its_coordinator(solution: Solution) -> None:
@@ -156,8 +171,9 @@ def does_not_come(solution: Solution) -> None:
     while (waited := group.time - begun) < 400 * MS - SLACK:
         require(
             len(group.heard("b-1", Joined)) == before,
-            f"a-1 has a rebalance timeout of 400 ms, heartbeats, and is out after {waited // MS}",
-            "it is waited for",
+            "a-1 has a rebalance timeout of 400 ms and kept sending heartbeats, but the coordinator "
+            f"stopped waiting for it after {waited // MS} ms.",
+            "no new generation yet",
             "a new generation",
         )
         group.advance(40 * MS)
@@ -167,7 +183,7 @@ def does_not_come(solution: Solution) -> None:
         group.beat("a-1", old)
     require(
         group.joined("b-1").generation > old,
-        "a member does not join again, and everybody waits for it for ever",
+        "a-1 did not rejoin within its rebalance timeout, but the coordinator kept waiting for it.",
         "a new generation after 400 ms",
         "none after 540 ms",
     )
@@ -175,7 +191,8 @@ def does_not_come(solution: Solution) -> None:
     expect(
         (new.leader, [m.member for m in new.members]),
         ("b-1", ["b-1"]),
-        "a-1 has not joined again in time: who leads the new generation, and who is in it",
+        "a-1 did not rejoin in time, so b-1 must be the leader and only member of the new generation, "
+        "but Joined shows otherwise.",
     )
 
 
@@ -195,8 +212,9 @@ def waits_patiently(solution: Solution) -> None:
     names = {m.member for a in answers if a.generation > old for m in a.members}
     require(
         "a-1" in names,
-        "a-1 waited for the others to join for 280 ms, with a session timeout of 200, and is out",
-        "a member of the new generation",
+        "The coordinator removed a-1 while a-1 was waiting 280 ms for the reply to its JoinGroup. The "
+        "session timeout (200 ms) must not apply during that wait.",
+        "a new generation that includes a-1",
         sorted(names),
     )
 
@@ -214,10 +232,10 @@ def the_answer_is_lost(solution: Solution) -> None:
     group.advance(SOON)
     require(
         group.joined("c-1").generation > old if group.heard("c-1", Joined) else False,
-        "a-1 has not heard that its JoinGroup was answered, asks again in the next rebalance, and does not count "
-        "as having joined",
+        "The reply to a-1's JoinGroup was lost, and a-1 retried it during the next rebalance, but the "
+        "coordinator did not count the retry as a rejoin.",
         "a new generation, with a-1",
-        "the others wait for it",
+        "no new generation",
     )
 
 
@@ -232,7 +250,8 @@ def answers_again(solution: Solution) -> None:
         answers = group.ask(other, joins[other], Joined)
         require(
             [a for a in answers if (a.error, a.generation) == ("", first.generation)],
-            f"{other} has not heard that its JoinGroup was answered, and asks again {when} the leader's assignment",
+            f"The reply to {other}'s JoinGroup was lost, and {other} retried it {when} the leader's "
+            "SyncGroup, but the coordinator did not repeat its reply.",
             f"Joined, with generation {first.generation}",
             answers or "nothing",
         )
@@ -250,7 +269,10 @@ def echo_of_a_join(solution: Solution) -> None:
     group.join("b-1")
     group.advance(SOON)
     new = group.joined("a-1").generation
-    require(new > generation, "both have joined again, and nothing happens")
+    require(
+        new > generation,
+        "Both members rejoined, but the coordinator did not start a new generation.",
+    )
     for before in (30, 0):  # of the last one, and of the first
         group.ids["a-1"] = before
         group.join("a-1")
@@ -258,7 +280,7 @@ def echo_of_a_join(solution: Solution) -> None:
         require(
             group.joined("b-1").generation == new
             and group.beat("b-1", new) != REBALANCE_IN_PROGRESS,
-            "an echo of a JoinGroup makes the group rebalance",
+            "A duplicate of an already answered JoinGroup triggered a rebalance.",
             f"generation {new}, as before",
         )
 
@@ -275,9 +297,10 @@ def waits_for_others(solution: Solution) -> None:
     told = [[a.generation for a in group.heard(m, Joined) if not a.error] for m in ("b-1", "c-1")]
     require(
         all(told) and told[0][0] == told[1][0],
-        "all have left, b-1 comes and then c-1, and the first does not wait initial_delay for the second",
+        "b-1 and c-1 joined an empty group together but did not get the same generation. The coordinator "
+        "must wait initial_delay for further members.",
         "one generation with both",
-        f"b-1 is told of {told[0]}, c-1 of {told[1]}",
+        f"generations {told[0]} for b-1 and {told[1]} for c-1",
     )
 
 
@@ -293,7 +316,8 @@ def says_what_it_was_told(solution: Solution) -> None:
     expect(
         {m.member: (m.topics, m.owned, m.generation) for m in members},
         dict.fromkeys(("a-1", "b-1"), tuple(now.values())),
-        "both have joined again, and the leader is not told what they say of themselves now",
+        "Both members rejoined with new topics and owned partitions, but the leader's Joined does not "
+        "carry those subscriptions.",
     )
 
 
@@ -304,9 +328,9 @@ def rejects_another_assignor(solution: Solution) -> None:
         forming.join("a-1")
         stable.gather("a-1")
         for state, group in (
-            ("is forming", forming),
-            ("is stable", stable),
-            ("has a new coordinator", stable.restarted(solution)),
+            ("was forming", forming),
+            ("was stable", stable),
+            ("had a new coordinator", stable.restarted(solution)),
         ):
             group.advance(SOON)
             group.join("b-1", assignor=assignor)
@@ -314,7 +338,8 @@ def rejects_another_assignor(solution: Solution) -> None:
             errors = [answer.error for answer in group.heard("b-1", Joined)]
             require(
                 set(errors) == {INCONSISTENT_PROTOCOL},
-                f"A group that uses assignor 'range' {state}, and b-1 joins with '{assignor}'",
+                f"b-1 joined with assignor '{assignor}' while a group that uses 'range' {state}, but the "
+                "coordinator did not reject it.",
                 f"Joined with error {INCONSISTENT_PROTOCOL}",
                 ", ".join(error or "Joined without an error" for error in errors) or "no reply",
             )

@@ -95,7 +95,9 @@ class Coordinator(Bench):
 
     def joined(self, member: str) -> Joined:
         answers = self.heard(member, Joined)
-        require(answers, f"{member} joined, and is not answered", "Joined", "nothing")
+        require(
+            answers, f"The coordinator did not reply to {member}'s JoinGroup.", "Joined", "nothing"
+        )
         last: Joined = answers[-1]
         return last
 
@@ -108,7 +110,12 @@ class Coordinator(Bench):
     def beat(self, member: str, generation: int) -> str:
         beat = Heartbeat(self.id(member), "g", generation, member)
         answers = self.ask(member, beat, HeartbeatAnswer)
-        require(answers, f"a heartbeat of {member} is not answered", "an answer", "nothing")
+        require(
+            answers,
+            f"The coordinator did not reply to {member}'s Heartbeat.",
+            "a HeartbeatAnswer",
+            "nothing",
+        )
         error: str = answers[-1].error
         return error
 
@@ -121,8 +128,15 @@ class Coordinator(Bench):
 
     def committed(self, part: Any = P0, who: str = "tool") -> int | None:
         answers = self.ask(who, OffsetFetch(self.id(who), "g", (part,)), OffsetsFetched)
-        require(answers, "OffsetFetch is not answered", "OffsetsFetched", "nothing")
-        require(not answers[-1].error, "OffsetFetch is refused", "the offset", answers[-1].error)
+        require(
+            answers, "The coordinator did not reply to an OffsetFetch.", "OffsetsFetched", "nothing"
+        )
+        require(
+            not answers[-1].error,
+            "The coordinator replied to a valid OffsetFetch with an error.",
+            "the offset",
+            answers[-1].error,
+        )
         offset: int | None = answers[-1].positions[0].offset
         return offset
 
@@ -139,7 +153,12 @@ class Coordinator(Bench):
         self.advance(SOON)
         for member in members:
             got = [s for s in self.heard(member, Synced) if not s.error]
-            require(got, f"{member} does not get its share", "Synced", "nothing")
+            require(
+                got,
+                f"{member} did not receive its assignment after the leader's SyncGroup.",
+                "Synced",
+                "nothing",
+            )
         return answer.generation
 
     def goes_on_alone(self, name: str, old: int) -> int:
@@ -150,7 +169,8 @@ class Coordinator(Bench):
                 break
         else:
             raise Wrong(
-                "a member is silent, and the others are not told to join again",
+                "A member's session timed out, but the coordinator did not tell the remaining member to "
+                "rejoin.",
                 REBALANCE_IN_PROGRESS,
                 "no error",
             )
@@ -159,7 +179,7 @@ class Coordinator(Bench):
         answer = self.joined(name)
         require(
             answer.generation > old,
-            "a new generation begins",
+            "The only remaining member rejoined, but the coordinator did not start a new generation.",
             f"more than {old}",
             answer.generation,
         )

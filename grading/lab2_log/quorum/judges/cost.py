@@ -20,9 +20,10 @@ def reads_cost_nothing(run: Run) -> Verdict:
         for entry in event.what.entries:
             if entry.command is not None and isinstance(entry.command.operation, Get):
                 return broken(
-                    f"{event.node} put a read into its log",
+                    f"{event.node} appended a Get to its log, but reads must be served without a log "
+                    "entry.",
                     event.id,
-                    expected="a round of heartbeats",
+                    expected="a round of heartbeats (ReadIndex)",
                     got=entry,
                 )
     return kept()
@@ -41,10 +42,10 @@ def quiet_when_idle(run: Run) -> Verdict:
             sent[link] = sent.get(link, 0) + 1
             if sent[link] > most:
                 return broken(
-                    f"{event.node} sent {event.peer} more than {most} messages in {(end - start) // MS} ms "
-                    "in which little was to be said",
+                    f"{event.node} sent {event.peer} more than {most} AppendEntries in "
+                    f"{(end - start) // MS} ms, although there was little to replicate.",
                     event.id,
-                    expected="heartbeats, and entries that are missing",
+                    expected="only heartbeats and missing entries",
                     got=event.what,
                 )
     return kept()
@@ -56,7 +57,8 @@ def batches_are_bounded(run: Run) -> Verdict:
     for event in run.trace.sent(AppendEntries):
         if len(event.what.entries) > most and event.node in run.cluster.with_role("server"):
             return broken(
-                f"{event.node} sent {event.peer} more entries in one message than config.batch allows",
+                f"{event.node} sent {event.peer} more entries in one AppendEntries than config.batch "
+                "allows.",
                 event.id,
                 expected=f"at most {most}",
                 got=len(event.what.entries),
@@ -74,9 +76,10 @@ def log_is_short(run: Run) -> Verdict:
             needed = status.last_index - status.applied
             if status.kept > 2 * limit + needed + 2:
                 return broken(
-                    f"the log of {address} holds {status.kept} entries, {needed} of which are not executed yet",
+                    f"{address} did not compact its log: it holds {status.kept} entries, and only "
+                    f"{needed} of them are still unapplied.",
                     *last_event(run, address),
-                    expected=f"a snapshot after {limit}",
+                    expected=f"a snapshot after every {limit} applied entries",
                     got=f"{status.kept} entries",
                 )
     return kept()

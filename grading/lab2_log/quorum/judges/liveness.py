@@ -46,11 +46,12 @@ def answered_in_time(run: Run) -> Verdict:
             continue
         if call.began >= well and run.time >= deadline:
             return broken(
-                f"{call.operation!r} was not answered within ten election time-outs",
+                f"{call.operation!r} did not complete within ten election timeouts, although a majority "
+                "was up and connected.",
                 call.call,
                 call.ret,
-                expected=f"an answer by {deadline / 1000:.0f} ms",
-                got="none"
+                expected=f"a reply by {deadline / 1000:.0f} ms",
+                got="no reply"
                 if call.ended is None
                 else f"{call.outcome!r} at {call.ended / 1000:.0f} ms",
             )
@@ -69,11 +70,11 @@ def leader_stays(run: Run) -> Verdict:
     for event in run.trace.sent(RequestVote):
         if event.time >= since:
             return broken(
-                f"{event.node} stands in term {event.what.term}, and a majority heard the leader of term {before} "
-                "all the while",
+                f"{event.node} started an election for term {event.what.term}, although the leader of "
+                f"term {before} could still reach a majority.",
                 found.leaders[before][2],
                 event.id,
-                expected="the leader stays",
+                expected="no new election",
                 got=event.what,
             )
     return kept()
@@ -89,13 +90,13 @@ def has_caught_up(run: Run) -> Verdict:
     members = members_in_the_end(run)
     states = {a: s for a, s in run.probes.items() if isinstance(s, Status) and a in members}
     if not states:
-        return unknown("nobody is up")
+        return unknown("no server is running")
     first = max(states.values(), key=lambda s: s.applied)
     for address, status in states.items():
         if status.applied < first.applied:
             return broken(
-                f"{address} has executed {status.applied} of {first.applied} entries, {CAUGHT_UP // MS} ms after "
-                "all was well",
+                f"{address} had applied only {status.applied} of {first.applied} entries "
+                f"{CAUGHT_UP // MS} ms after the system became stable.",
                 *last_event(run, address),
                 expected=first.applied,
                 got=status.applied,
@@ -135,7 +136,8 @@ def in_force(run: Run) -> Verdict:
         may_be_alone = first <= gone | {server}  # for a while; and then it stays
         if call.is_ok and is_last and not may_be_alone and is_added != (server in members):
             return broken(
-                f"{call.operation!r} was answered, and {server} is {'no' if is_added else 'still a'} member in the end",
+                f"{call.operation!r} succeeded, but {server} is {'not' if is_added else 'still'} a member "
+                "at the end of the run.",
                 call.call,
                 call.ret,
                 expected=f"{server} {'among' if is_added else 'not among'} the members",
@@ -145,7 +147,7 @@ def in_force(run: Run) -> Verdict:
         is_leader = isinstance(status, Status) and status.role == "leader"
         if is_leader and address not in members:
             return broken(
-                f"{address} was removed, and leads",
+                f"{address} was removed from the cluster but is still acting as leader.",
                 *last_event(run, address),
                 expected="a follower",
                 got="a leader",
@@ -165,11 +167,12 @@ def throughput(run: Run) -> Verdict:
         for call in run.history.entries[1:]:  # the first one finds the leader
             if call.began >= SETTLED and (call.ended is None or call.ended > call.began + most):
                 return broken(
-                    f"{call.operation!r} took longer than {most // MS} ms, with nobody in its way",
+                    f"{call.operation!r} took longer than {most // MS} ms, although the cluster was idle "
+                    "and no messages were lost.",
                     call.call,
                     call.ret,
                     expected="a round trip to the leader, and one to a follower",
-                    got="no answer"
+                    got="no reply"
                     if call.ended is None
                     else f"{(call.ended - call.began) / 1000:.0f} ms",
                 )
@@ -183,7 +186,8 @@ def throughput(run: Run) -> Verdict:
     )
     if in_time < (most := len(calls) * 9 // 10):  # the last ones may be unlucky
         return broken(
-            f"{in_time} of {len(calls)} commands were answered within {len(calls)} round trips",
+            f"Throughput is too low: only {in_time} of {len(calls)} commands completed within "
+            f"{len(calls)} round trips.",
             expected=f"{most} of them by {deadline / 1000:.0f} ms",
             got=in_time,
         )

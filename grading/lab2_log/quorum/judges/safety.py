@@ -68,13 +68,14 @@ def same_state(run: Run) -> Verdict:
             continue
         if not isinstance(status, Status):
             return broken(
-                f"{address} does not say what it has executed: its probe is no Status",
+                f"{address}'s probe() did not return a Status, so the grader cannot check its state.",
                 expected="a Status",
                 got=status,
             )
         if status.applied > status.commit or status.applied > status.last_index:
             return broken(
-                f"{address} has executed entry {status.applied}, which is not committed",
+                f"{address} applied entry {status.applied}, which is beyond its commit index or the end "
+                "of its log.",
                 *last_event(run, address),
                 expected=f"at most {min(status.commit, status.last_index)}",
                 got=status.applied,
@@ -91,7 +92,8 @@ def same_state(run: Run) -> Verdict:
                 if items.get(k) != status.state.items.get(k)
             )
             return broken(
-                f"{address} has executed {status.applied} entries, and {key!r} is not what they make of it",
+                f"{address} has the wrong value for key {key!r}: applying the first {status.applied} "
+                "committed entries, each command once, gives a different one.",
                 *last_event(run, address),
                 expected=items.get(key),
                 got=status.state.items.get(key),

@@ -42,7 +42,7 @@ def _still_agrees(script: Script, upto: int, text: str) -> Steps:
             if not reply.success or reply.match != upto:
                 script.complain("RF-S3", text, expected=f"success=True, match={upto}", got=reply)
             return
-    script.complain("RF-S3", text, expected=f"success=True, match={upto}", got="no answer")
+    script.complain("RF-S3", text, expected=f"success=True, match={upto}", got="no reply")
 
 
 def taken_and_saved(script: Script) -> Steps:
@@ -56,7 +56,10 @@ def taken_and_saved(script: Script) -> Steps:
         reply = yield Hear("s2", AppendReply, within=100 * MS)
         if reply is not None:
             if not reply.success:
-                text = "entries that a server had acknowledged are gone after a crash: were they saved?"
+                text = (
+                    "s1 acknowledged three entries but lost them in a crash. A follower must persist entries "
+                    "before it acknowledges them."
+                )
                 script.complain("RF-S3", text, expected="success=True", got=reply)
             return
 
@@ -67,11 +70,14 @@ def older_than_the_snapshot(script: Script) -> Steps:
     for upto in range(1, 7):
         script.say("s2", append(1, log, upto - 1, upto, commit=upto))
         yield Hear("s2", AppendReply, within=60 * MS)
-    text = "a message begins before the server's snapshot, and it does not agree to what it has executed"
+    text = (
+        "s1 did not acknowledge an AppendEntries that starts before its snapshot, although it has already "
+        "applied all of those entries."
+    )
     yield from _still_agrees(script, 6, text)
     status = script.look()
     if status is not None and status.last_index != 6:
-        text = "a message showed a server what it had executed long ago, and its log is another one now"
+        text = "A delayed AppendEntries with entries that s1 had already applied changed the length of its log."
         script.complain("RF-S3", text, expected="six entries", got=f"{status.last_index} entries")
 
 
@@ -88,7 +94,10 @@ def after_a_crowd(script: Script) -> Steps:
     yield Rest(30 * MS)
     status = script.look()
     if status is not None and (text := status.state.items.get("l9", "once ")) != "once ":
-        reason = "a command is executed again, after the commands of 1,100 other sessions"
+        reason = (
+            "s1 applied a duplicate command again after commands from 1,100 other sessions. It must remember "
+            "every session."
+        )
         script.complain("RF-S5", reason, expected="once", got=text)
 
 
@@ -108,7 +117,7 @@ def two_votes_of_four(script: Script) -> Steps:
     script.say("s2", VoteReply(request.term, granted=True))
     leads = yield Hear("", AppendEntries, within=100 * MS)
     if leads is not None:
-        text = "a server leads with two votes of four: the other two can elect another one"
+        text = "s1 became leader with two of four votes, which is not a majority."
         script.complain("RF-S1", text, expected="three votes", got=leads)
 
 
@@ -121,40 +130,46 @@ def two_logs_of_four(script: Script) -> Steps:
     yield Rest(200 * MS)
     status = script.look()
     if status is not None and status.commit:
-        text = "a leader committed what two of four servers have: the other two can elect one without it"
+        text = "The leader committed an entry that only two of four servers have, which is not a majority."
         script.complain("RF-S4", text, expected="commit 0", got=f"commit {status.commit}")
 
 
 SCRIPTS = (
     Scripted(
-        "two votes of four",
+        "a candidate gets two of four votes",
         "D1",
-        "half is no majority",
+        "half of the votes is not a majority",
         two_votes_of_four,
         2_500 * MS,
         shape={"servers": 4},
     ),
     Scripted(
-        "two logs of four",
+        "an entry reaches two of four servers",
         "D2",
-        "half is no majority",
+        "half of the servers is not a majority",
         two_logs_of_four,
         2_500 * MS,
         shape={"servers": 4},
     ),
-    Scripted("again, after a crowd", "D2", "no session is forgotten", after_a_crowd, 700 * MS),
     Scripted(
-        "taken, and the power fails",
+        "a duplicate command follows 1,100 other sessions",
         "D2",
-        "what was acknowledged had been saved",
+        "the state machine must remember every session",
+        after_a_crowd,
+        700 * MS,
+    ),
+    Scripted(
+        "a follower loses power after it acknowledges entries",
+        "D2",
+        "entries must be persisted before they are acknowledged",
         taken_and_saved,
         500 * MS,
         plan=power_fails(),
     ),
     Scripted(
-        "a message is older than the snapshot",
+        "a delayed AppendEntries starts before the snapshot",
         "D2",
-        "what a snapshot has is not missing",
+        "entries in the snapshot count as matching",
         older_than_the_snapshot,
         900 * MS,
         shape={"snapshot_after": 2},

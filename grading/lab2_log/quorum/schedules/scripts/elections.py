@@ -69,14 +69,23 @@ def voter(log: tuple[int, ...], claim: tuple[int, int], grants: bool, script: Sc
         script.say("s3", PreVote(standing, claim[1], claim[0]))
         reply = yield Hear("s3", PreVoteReply, within=100 * MS)
         if reply is not None and not reply.granted:
-            text = f"a server whose log ends at (term, index) {_end(log)} would not vote for one that ends at {claim}"
+            text = (
+                "s1 denied a pre-vote to a candidate whose log is at least as up to date. As (term, index), "
+                f"s1's log ends at {_end(log)} and the candidate's at {claim}."
+            )
             script.complain("RF-L1", text, expected="granted=True", got=reply)
     reply = yield from ask_vote(script, "s3", standing, *claim)
     if grants and (reply is None or not reply.granted):
-        text = f"a server whose log ends with (term, index) {_end(log)} does not vote for one that ends with {claim}"
+        text = (
+            "s1 did not vote for a candidate whose log is at least as up to date. As (term, index), s1's log "
+            f"ends at {_end(log)} and the candidate's at {claim}."
+        )
         script.complain("RF-L1", text, expected="a vote", got=reply)
     if not grants and reply is not None and reply.granted:
-        text = f"a server whose log ends with (term, index) {_end(log)} votes for one that ends with {claim}"
+        text = (
+            "s1 voted for a candidate whose log is less up to date. As (term, index), s1's log ends at "
+            f"{_end(log)} and the candidate's at {claim}."
+        )
         script.complain("RF-S4", text, expected="no vote", got=reply)
 
 
@@ -91,11 +100,20 @@ def one_vote(script: Script) -> Steps:
     second = yield from ask_vote(script, "s3", 1, 0, 0)
     again = yield from ask_vote(script, "s2", 1, 0, 0)
     if first is not None and not first.granted:
-        script.complain("RF-L1", "a server that has not voted does not vote", got=first)
+        script.complain(
+            "RF-L1",
+            "s1 denied its vote to an up-to-date candidate, although it had not yet voted in that term.",
+            got=first,
+        )
     if second is not None and second.granted:
-        script.complain("RF-S6", "two candidates get a server's vote in one term", got=second)
+        script.complain(
+            "RF-S6", "s1 granted its vote to a second candidate, s3, in term 1.", got=second
+        )
     if again is None or not again.granted:
-        text = "a candidate that asks again does not hear again that it has the vote: the first answer may be lost"
+        text = (
+            "s1 did not grant s2's repeated RequestVote. It must grant the same candidate's request again, "
+            "because the first reply may have been lost."
+        )
         script.complain("RF-L1", text, expected="granted=True", got=again)
     yield Rest(FORGOTTEN)
     yield from ask_vote(script, "s3", 1, 0, 0)
@@ -217,7 +235,7 @@ def old_pre_votes(script: Script) -> Steps:
         script.say("s2", PreVoteReply(0, asked.term, granted=True))
         request = yield Hear("s2", RequestVote, within=100 * MS)
         if request is not None:
-            text = "a server stands, and nobody said that he would vote for it in that term"
+            text = "s1 started an election because of a delayed pre-vote that was granted for an earlier term."
             script.complain("RF-L4", text, expected="no RequestVote", got=request)
 
 
@@ -230,10 +248,13 @@ def hears_a_leader(script: Script) -> Steps:
         script.say("s3", PreVote(4, 9, 3))
         reply = yield Hear("s3", PreVoteReply, within=20 * MS)
         if reply is not None and reply.granted:
-            text = "a server that hears its leader would vote for another one"
+            text = (
+                "s1 granted a pre-vote, although it had heard from its leader within the minimum election "
+                "timeout."
+            )
             script.complain("RF-L4", text, expected="granted=False", got=reply)
         if reply is not None and reply.term != 3:
-            text = "a pre-vote changes the term of whoever is asked"
+            text = "s1 replied to a PreVote with the wrong term. A PreVote must not change the receiver's term."
             script.complain("RF-L4", text, expected="term 3", got=reply)
 
 
@@ -243,7 +264,10 @@ def changes_nothing(script: Script) -> Steps:
     yield Hear("s3", PreVoteReply, within=50 * MS)
     reply = yield from ask_vote(script, "s2", 1, 0, 0)
     if reply is None or reply.term != 1 or not reply.granted:
-        text = "after a pre-vote for term 9 a server does not vote in term 1: the question changed something"
+        text = (
+            "After a PreVote for term 9, s1 did not grant a vote in term 1. A PreVote must not change the "
+            "receiver's term or vote."
+        )
         script.complain("RF-L4", text, expected="a vote in term 1", got=reply)
 
 
@@ -255,13 +279,18 @@ def higher_term(script: Script) -> Steps:
     script.say("s2", VoteReply(request.term, granted=True))
     first = yield Hear("s2", AppendEntries, within=300 * MS)
     if first is None:
-        script.complain("RF-L1", "a candidate with the votes of a majority does not lead")
+        script.complain(
+            "RF-L1", "s1 received votes from a majority but did not send AppendEntries as leader."
+        )
         return
     script.say("s3", AppendReply(first.term + 3, False, 0))
     yield Rest(60 * MS)
     later = yield Hear("s2", AppendEntries, within=120 * MS)
     if later is not None:
-        text = f"a leader of term {first.term} heard of term {first.term + 3}, and goes on"
+        text = (
+            f"The leader of term {first.term} received a reply with term {first.term + 3} but did not step "
+            "down."
+        )
         script.complain("RF-S6", text, expected="a follower", got=later)
 
 
@@ -277,7 +306,7 @@ def leads_and_is_asked(script: Script) -> Steps:
     script.say("s3", PreVote(first.term + 1, 9, first.term))
     reply = yield Hear("s3", PreVoteReply, within=50 * MS)
     if reply is not None and reply.granted:
-        text = "a server that leads would vote for another one"
+        text = "s1 granted a pre-vote to another server while it was the leader itself."
         script.complain("RF-L4", text, expected="granted=False", got=reply)
 
 
@@ -289,7 +318,8 @@ def asked_all_the_time(script: Script) -> Steps:
         if asked is not None:
             return
     text = (
-        "for 600 ms a server without a leader asked for no votes: it was asked itself, and waits on"
+        "s1 had no leader for 600 ms but never requested votes. Receiving a PreVote must not reset the "
+        "election timer."
     )
     script.complain("RF-L1", text, expected="a PreVote")
 
@@ -303,7 +333,10 @@ def longest_log_in_an_old_term(script: Script) -> Steps:
     script.behaviours["s3"] = Follower(3)
     asked = yield Hear("s3", RequestVote, within=1_200 * MS)
     if asked is None:
-        text = "s3 says that it is in term 3, and the server asks for votes in earlier ones: nobody will lead"
+        text = (
+            "s3 rejected s1's pre-votes with term 3, but s1 never started an election in a later term, so no "
+            "leader can be elected."
+        )
         script.complain("RF-L1", text, expected="a RequestVote of term 4")
 
 
@@ -311,12 +344,16 @@ def asks_too_early(script: Script) -> Steps:
     """A new server waits for a leader for as long as the shortest time-out, and for no longer than the longest."""
     early = yield Hear("", (PreVote, RequestVote), within=140 * MS)
     if early is not None:
-        text = "a server asked for votes before any election time-out was over"
-        script.complain("RF-L4", text, expected="at least 150 ms of patience", got=early)
+        text = "s1 requested votes before the minimum election timeout had elapsed."
+        script.complain("RF-L4", text, expected="a wait of at least 150 ms", got=early)
         return
     late = yield Hear("", (PreVote, RequestVote), within=200 * MS)
     if late is None:
-        script.complain("RF-L1", "a server without a leader asked for no votes within 340 ms")
+        script.complain(
+            "RF-L1",
+            "s1 had no leader but did not request votes within 340 ms, which is longer than the maximum "
+            "election timeout.",
+        )
 
 
 def asks_again(script: Script) -> Steps:
@@ -327,7 +364,9 @@ def asks_again(script: Script) -> Steps:
         times += asked is not None
     if times < 5:
         script.complain(
-            "RF-L1", f"a server without a leader asked {times} times for votes in two seconds"
+            "RF-L1",
+            f"s1 had no leader but requested votes only {times} times in five election timeouts. It must "
+            "retry after every timeout.",
         )
 
 
@@ -359,12 +398,16 @@ SCRIPTS = (
         for name in "abcdef"
     ),
     Scripted(
-        "two candidates in one term", "D1", "the first one asked, or none", one_vote, 700 * MS
+        "two candidates in one term",
+        "D1",
+        "only the first candidate may get the vote",
+        one_vote,
+        700 * MS,
     ),
     Scripted(
-        "a vote and a crash",
+        "a server votes and then crashes",
         "D1",
-        "a vote that was given is given, whatever happens",
+        "the vote must survive the crash",
         vote_after_crash,
         600 * MS,
         plan=lose_power(),
@@ -372,56 +415,113 @@ SCRIPTS = (
     Scripted(
         "a candidate crashes",
         "D1",
-        "standing is voting for oneself, and not to be forgotten either",
+        "a candidate's vote for itself must survive the crash",
         own_vote_after_crash,
         plan=lose_power(),
     ),
-    Scripted("a candidate is asked", "D1", "standing is voting for oneself", own_vote),
     Scripted(
-        "a candidate that lost is asked",
+        "a candidate receives a RequestVote",
         "D1",
-        "it follows the leader of its term, and has voted all the same",
+        "a candidate has already voted for itself",
+        own_vote,
+    ),
+    Scripted(
+        "a defeated candidate receives a RequestVote",
+        "D1",
+        "stepping down within a term must not clear the vote",
         steps_down_and_is_asked,
         shape={"servers": 5},
     ),
-    Scripted("a vote comes a term late", "D1", "a vote is for one term", late_vote, 2_500 * MS),
     Scripted(
-        "a vote comes three times", "D1", "one voter is one vote", echoed_vote, shape={"servers": 5}
+        "a vote arrives one term late",
+        "D1",
+        "a vote counts only in its own term",
+        late_vote,
+        2_500 * MS,
     ),
     Scripted(
-        "votes of before",
+        "a vote arrives three times",
         "D1",
-        "a candidacy begins with one vote",
+        "each voter must be counted once",
+        echoed_vote,
+        shape={"servers": 5},
+    ),
+    Scripted(
+        "a candidate gets one vote in each of two terms",
+        "D1",
+        "each election must start with a fresh vote count",
         votes_of_before,
         2_500 * MS,
         shape={"servers": 5},
     ),
-    Scripted("all refuse", "D1", "a refusal is no vote", refusals, shape={"servers": 5}),
     Scripted(
-        "pre-votes come late",
+        "all peers deny their votes",
         "D1",
-        "a pre-vote is no vote",
+        "a denied vote must not be counted",
+        refusals,
+        shape={"servers": 5},
+    ),
+    Scripted(
+        "pre-votes arrive during the election",
+        "D1",
+        "a pre-vote must not be counted as a vote",
         pre_votes_are_no_votes,
         shape={"servers": 5},
     ),
     Scripted(
-        "pre-votes of long ago", "D1", "an answer names its question", old_pre_votes, 1_900 * MS
-    ),
-    Scripted(
-        "a leader is heard", "D1", "who hears a leader does not help others up", hears_a_leader
-    ),
-    Scripted("a pre-vote is a question", "D1", "and changes nothing", changes_nothing, 500 * MS),
-    Scripted("a leader is asked", "D1", "and does not help others up", leads_and_is_asked),
-    Scripted(
-        "asked all the time", "D1", "patience ends all the same", asked_all_the_time, 700 * MS
-    ),
-    Scripted(
-        "the longest log is in an old term",
+        "pre-votes arrive from an earlier term",
         "D1",
-        "who refuses a vote says in which term he is",
+        "a pre-vote counts only for the term that was requested",
+        old_pre_votes,
+        1_900 * MS,
+    ),
+    Scripted(
+        "a follower with a live leader receives a PreVote",
+        "D1",
+        "the follower must deny the pre-vote",
+        hears_a_leader,
+    ),
+    Scripted(
+        "a PreVote carries a much higher term",
+        "D1",
+        "a PreVote must not change the receiver's state",
+        changes_nothing,
+        500 * MS,
+    ),
+    Scripted(
+        "a leader receives a PreVote", "D1", "the leader must deny the pre-vote", leads_and_is_asked
+    ),
+    Scripted(
+        "a server keeps receiving PreVotes",
+        "D1",
+        "its own election timer must still fire",
+        asked_all_the_time,
+        700 * MS,
+    ),
+    Scripted(
+        "the server with the longest log is in an old term",
+        "D1",
+        "it must adopt the newer term from a denied pre-vote",
         longest_log_in_an_old_term,
     ),
-    Scripted("a leader of the past", "D1", "hears of a later term, and follows", higher_term),
-    Scripted("patience", "D1", "neither too little nor too much of it", asks_too_early, 500 * MS),
-    Scripted("nobody answers", "D1", "one asks again, for ever", asks_again, 2_200 * MS),
+    Scripted(
+        "a leader receives a reply with a newer term",
+        "D1",
+        "the leader must step down",
+        higher_term,
+    ),
+    Scripted(
+        "a new server waits for its election timeout",
+        "D1",
+        "it must request votes neither too early nor too late",
+        asks_too_early,
+        500 * MS,
+    ),
+    Scripted(
+        "no peer replies to a request for votes",
+        "D1",
+        "the server must retry after every election timeout",
+        asks_again,
+        2_200 * MS,
+    ),
 )

@@ -45,7 +45,10 @@ def refused_in_a_later_term(script: Script) -> Steps:
     script.say("s3", AppendEntries(later - 1, 0, 0, (), 0))
     reply = yield Hear("s3", AppendReply, within=100 * MS)
     if reply is not None and reply.success:
-        text = f"a candidate was refused in term {later}, and obeys a leader of term {later - 1}"
+        text = (
+            f"s1 received a VoteReply with term {later} but then accepted an AppendEntries from the older "
+            f"term {later - 1}."
+        )
         script.complain("RF-S6", text, expected=f"success=False, term={later}", got=reply)
 
 
@@ -84,7 +87,7 @@ def deposed_with_open_entries(script: Script) -> Steps:
     term = s2.term + 1
     log = (*s2.log, Entry(term))
     if (yield from teach(script, "s2", term, log, tries=10)):
-        text = "a server acknowledged entries that it had made as a leader, and they are gone after a crash"
+        text = "s1 created entries as leader, acknowledged them as a follower, and then lost them in a crash."
         yield from _outlasts_a_crash(script, term, log, "RF-S3", text)
 
 
@@ -102,7 +105,7 @@ def leads_after_a_snapshot(tail: int, script: Script) -> Steps:
     if told is None:
         return
     del script.behaviours["s2"]
-    text = "a server installed a snapshot and led; an entry that it committed is gone after a crash"
+    text = "s1 installed a snapshot, became leader and committed an entry, but lost that entry in a crash."
     yield from _outlasts_a_crash(script, s2.term + 1, tuple(s2.log[: told.commit]), "RF-S8", text)
 
 
@@ -131,16 +134,16 @@ def read_from_an_earlier_term(script: Script) -> Steps:
 
 SCRIPTS = (
     Scripted(
-        "a refusal of a later term",
+        "a vote is denied with a newer term",
         "D1",
-        "a later term counts, whatever message brings it",
+        "a server must adopt a newer term from any reply",
         refused_in_a_later_term,
         600 * MS,
     ),
     Scripted(
-        "deposed with open entries",
+        "a leader is deposed with unsynced entries",
         "D2",
-        "what a leader has not saved yet, it must not acknowledge as a follower",
+        "it must persist those entries before it acknowledges them as a follower",
         deposed_with_open_entries,
         1_200 * MS,
         shape={"clients": 1, "servers_of": {"c1": ["s1"]}},
@@ -149,9 +152,9 @@ SCRIPTS = (
     ),
     *(
         Scripted(
-            f"a snapshot comes, and it leads ({tail} entries before)",
+            f"a server installs a snapshot and becomes leader ({tail} entries before)",
             "D4",
-            "its own entries are saved behind the snapshot",
+            "the entries that it appends after the snapshot must be persisted",
             partial(leads_after_a_snapshot, tail),
             700 * MS,
             plan=power_fails(),
@@ -159,9 +162,9 @@ SCRIPTS = (
         for tail in (0, 6)
     ),
     Scripted(
-        "a read waits through a change of leaders",
+        "a read is pending across a leader change",
         "D4",
-        "its read index is of a term that is over",
+        "its read index from the earlier term is stale",
         read_from_an_earlier_term,
         1_400 * MS,
         shape=APART,

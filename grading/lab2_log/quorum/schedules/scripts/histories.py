@@ -31,24 +31,30 @@ def figure_7(name: str, script: Script) -> Steps:
     managed = yield from teach(script, "s2", 8, leader)
     if not managed:
         script.complain(
-            "RF-S3", f"the leader of figure 7 cannot make {name}'s log equal to its own"
+            "RF-S3",
+            f"s1 has log ({name}) of Figure 7 in the Raft paper, and the leader could not bring it up to "
+            "date with AppendEntries.",
         )
         return
     script.say("s2", append(8, leader, 11, commit=11))
     reply = yield Hear("s2", AppendReply, within=100 * MS)
     if reply is None or not reply.success or reply.match != 11:
-        text = f"{name} has the log of figure 7's leader, and does not say so"
+        text = (
+            f"s1, follower ({name}) of Figure 7 in the Raft paper, received the leader's whole log but did "
+            "not acknowledge the next heartbeat with match=11."
+        )
         script.complain("RF-S3", text, expected="success, match=11", got=reply)
     yield Rest(20 * MS)
     status = script.look()
     if status is not None and (status.last_index, status.last_term) != (11, 8):
-        text = f"{name}'s log is not equal to the leader's"
+        text = (
+            f"The log of s1, follower ({name}) of Figure 7 in the Raft paper, differs from the leader's after "
+            "replication."
+        )
         got = (status.last_index, status.last_term)
         script.complain("RF-S3", text, expected="11 entries, the last one of term 8", got=got)
     if status is not None and status.commit != 11:
-        text = (
-            "a follower that has all of the leader's log does not commit what the leader committed"
-        )
+        text = "s1 has the leader's whole log but did not advance its commit index to the leader's."
         script.complain("RF-L3", text, expected="commit 11", got=status.commit)
 
 
@@ -65,18 +71,21 @@ def commit_table(script: Script) -> Steps:
             yield Rest(25 * MS)
             if follower.last_commit or _commit(script):
                 text = (
-                    f"a leader of term 3 committed an entry of an earlier term, when {has or 'no'} entr"
-                    f"{'ies' if has == 2 else 'y'} of its log and none of its term stood in a majority of logs"
+                    "The leader of term 3 committed an entry from an earlier term before any entry of "
+                    f"its own term was on a majority (entries on a majority: at most {has}). See §5.4.2 "
+                    "of the Raft paper."
                 )
                 got = f"commit {_commit(script) or follower.last_commit}"
-                expected = "commit 0 until entry 3, which is of term 3, is in a majority of logs"
+                expected = "commit 0 until entry 3, of term 3, is on a majority"
                 script.complain("RF-S4", text, expected=expected, got=got)
                 return
     follower.hears_up_to = None
     yield Rest(400 * MS)
     status = script.look()
     if status is not None and status.commit != status.last_index:
-        text = "a majority has the leader's own entry, and it does not commit it"
+        text = (
+            "The leader did not commit an entry of its own term, although a majority has stored it."
+        )
         script.complain("RF-L3", text, expected=f"commit {status.last_index}", got=status.commit)
 
 
@@ -146,7 +155,10 @@ def _still_there(script: Script, term: int, log: tuple[Entry, ...], code: str = 
     script.say("s2", append(term, log, len(log)))
     reply = yield Hear("s2", AppendReply, within=80 * MS)
     if reply is not None and not reply.success:
-        text = f"a server acknowledged {len(log)} entries, and does not have them any more"
+        text = (
+            f"s1 acknowledged {len(log)} entries, but a stale AppendEntries then removed some of them from "
+            "its log."
+        )
         script.complain(code, text, expected="success", got=reply)
 
 
@@ -157,7 +169,10 @@ def matches_what_was_sent(script: Script) -> Steps:
     script.say("s2", append(3, leader, 2, 2))
     reply = yield Hear("s2", AppendReply, within=80 * MS)
     if reply is not None and reply.success and reply.match > 2:
-        text = "a follower agrees to entries that the leader never showed it"
+        text = (
+            "s1 reported a match index beyond the entries that the AppendEntries covered. Its later entries "
+            "may differ from the leader's."
+        )
         script.complain("RF-S3", text, expected="match=2", got=reply)
 
 
@@ -169,7 +184,7 @@ def commit_bound(script: Script) -> Steps:
     yield Rest(20 * MS)
     status = script.look()
     if status is not None and status.commit > 2:
-        text = "a follower commits entries of its own that the leader has not shown it"
+        text = "s1 advanced its commit index beyond the entries that are known to match the leader's log."
         script.complain("RF-S5", text, expected="commit 2", got=f"commit {status.commit}")
     yield from teach(script, "s2", 3, leader, commit=4)
     script.say("s2", append(3, leader, 4, commit=4))
@@ -186,7 +201,10 @@ def commit_does_not_go_back(script: Script) -> Steps:
     yield Rest(15 * MS)
     status = script.look()
     if status is not None and (status.commit < 3 or status.applied < 3):
-        text = "what is committed stays so: an old message took it back"
+        text = (
+            "After a delayed AppendEntries with an older commit index, s1's commit index or applied index "
+            "was below 3. Neither may ever decrease."
+        )
         script.complain("RF-S5", text, expected="commit 3", got=status.commit)
 
 
@@ -198,7 +216,8 @@ def same_index_other_term(script: Script) -> Steps:
     reply = yield Hear("s2", AppendReply, within=80 * MS)
     if reply is not None and reply.success:
         text = (
-            "a follower takes entries behind one that it does not have: only the index is the same"
+            "s1 accepted an AppendEntries, although its entry at prev_index has a different term than "
+            "prev_term."
         )
         script.complain("RF-S3", text, expected="success=False", got=reply)
     yield from teach(script, "s2", 2, leader)
@@ -210,7 +229,10 @@ def names_an_earlier_place(script: Script) -> Steps:
     script.say("s2", append(3, entries(1, 3, 3), 2))
     reply = yield Hear("s2", AppendReply, within=80 * MS)
     if reply is not None and not reply.success and reply.match >= 2:
-        text = "a follower refuses what stands behind entry 2, and asks to try from entry 2 again"
+        text = (
+            "s1 rejected an AppendEntries with prev_index 2 but did not suggest a lower index, so the "
+            "leader's retry would fail again."
+        )
         script.complain("RF-L3", text, expected="match=1, or 0", got=reply)
 
 
@@ -220,9 +242,17 @@ def a_gap(script: Script) -> Steps:
     script.say("s2", append(1, log, 2))
     reply = yield Hear("s2", AppendReply, within=80 * MS)
     if reply is not None and reply.success:
-        script.complain("RF-S3", "a follower takes entries that leave a gap", got=reply)
+        script.complain(
+            "RF-S3",
+            "s1 accepted an AppendEntries, although it has no entry at prev_index. That leaves a gap in its "
+            "log.",
+            got=reply,
+        )
     if reply is not None and not reply.success and reply.match >= 2:
-        text = "a follower without entries asks to try from an entry that it does not have"
+        text = (
+            "s1 has an empty log, but its rejection told the leader to retry from an entry that s1 does not "
+            "have."
+        )
         script.complain("RF-L3", text, expected="match=0", got=reply)
     yield from teach(script, "s2", 1, log)
 
@@ -234,9 +264,13 @@ def a_leader_of_the_past(script: Script) -> Steps:
     script.say("s3", append(1, entries(1, 1, 1), 0))
     reply = yield Hear("s3", AppendReply, within=80 * MS)
     if reply is not None and reply.success:
-        script.complain("RF-S3", "a follower obeys a leader of the past", got=reply)
+        script.complain(
+            "RF-S3",
+            "s1 is in term 2 but accepted an AppendEntries from the stale leader of term 1.",
+            got=reply,
+        )
     if reply is None or reply.term != 2:
-        text = "a leader of the past is not told that there is a later term"
+        text = "s1 did not reply to a stale leader with its own newer term, so that leader cannot step down."
         script.complain("RF-L1", text, expected="an AppendReply of term 2", got=reply)
     yield from _still_there(script, 2, log)
 
@@ -270,8 +304,11 @@ def overwritten_and_asked_again(script: Script) -> Steps:
         return
     status = script.look()
     if status is not None and status.role == "leader" and status.state.items.get("k1") != "v1":
-        text = "a leader is asked again for a command that was overwritten, and does nothing"
-        script.complain("RF-L1", text, expected="k1 is v1", got=status.state.items)
+        text = (
+            "A client retried a command whose log entry had been overwritten, but the leader never applied "
+            "it."
+        )
+        script.complain("RF-L1", text, expected="key 'k1' with value 'v1'", got=status.state.items)
 
 
 def answer_of_old(script: Script) -> Steps:
@@ -297,7 +334,7 @@ def answer_of_old(script: Script) -> Steps:
     script.say("s2", late)
     yield Rest(60 * MS)
     if _commit(script) > 1:
-        text = "a leader counts an answer that was given in an earlier term"
+        text = "The leader counted an AppendReply from an earlier term toward a majority."
         script.complain("RF-S4", text, expected="commit 1 at most", got=f"commit {_commit(script)}")
 
 
@@ -310,10 +347,11 @@ def refusals(script: Script) -> Steps:
         return
     yield Rest(250 * MS)
     if _commit(script):
-        text = "a leader takes a refusal for agreement up to the place that it names"
-        script.complain(
-            "RF-S4", text, expected="nothing is committed", got=f"commit {_commit(script)}"
+        text = (
+            "The leader counted the retry index in a rejected AppendEntries as replicated, and committed "
+            "entries that no majority has."
         )
+        script.complain("RF-S4", text, expected="commit 0", got=f"commit {_commit(script)}")
 
 
 def one_refusal(script: Script) -> Steps:
@@ -331,7 +369,10 @@ def one_refusal(script: Script) -> Steps:
     s3.hears_up_to = 2
     yield Rest(250 * MS)
     if _commit(script) > 2:
-        text = "a leader takes the place that a refusal names for agreement, when it commits the next time"
+        text = (
+            "The leader stored the retry index of a rejection as that follower's match index, and later "
+            "committed entries that no majority has."
+        )
         script.complain("RF-S4", text, expected="commit 2 at most", got=f"commit {_commit(script)}")
 
 
@@ -390,7 +431,10 @@ def counts_itself_once(script: Script) -> Steps:
         script.say("s2", AppendReply(first.term, True, tip, first.round))
         yield Rest(15 * MS)
     if _commit(script):
-        text = "two of five servers have an entry, and it is committed"
+        text = (
+            "The leader committed an entry that only two of five servers have, after one follower "
+            "acknowledged it several times."
+        )
         script.complain("RF-S4", text, expected="three of five", got=f"commit {_commit(script)}")
 
 
@@ -399,7 +443,7 @@ SCRIPTS = (
         Scripted(
             f"figure 7, follower {name}",
             "D2",
-            f"the log of {name} becomes the leader's, and not an entry is cut for nothing",
+            f"the log of follower {name} must become equal to the leader's, without needless truncation",
             partial(figure_7, name),
             700 * MS,
         )
@@ -408,86 +452,130 @@ SCRIPTS = (
     Scripted(
         "figure 8",
         "D2",
-        "an entry of an old term stands in a majority of logs, and is overwritten all the same",
+        "an entry from an old term is on a majority but is still overwritten",
         figure_8,
         4_500 * MS,
         shape={"batch": 1, "clients": 1},
         calls=(put(340 * MS, "k1", "by S1"), get(2_600 * MS, "k1")),
     ),
     Scripted(
-        "commit table",
+        "entries of three terms reach a majority one by one",
         "D2",
-        "a leader of term 3 commits entries of terms 1 and 2 with its own, and not before",
+        "the leader of term 3 may commit entries of terms 1 and 2 only together with its own",
         commit_table,
         3_000 * MS,
         shape={"batch": 1},
     ),
-    Scripted("overtaken", "D2", "a shorter message comes after a longer one", overtaken, 300 * MS),
-    Scripted("agrees to what it saw", "D2", "and to no more", matches_what_was_sent, 300 * MS),
-    Scripted("commit bound", "D2", "a follower commits what it was shown", commit_bound, 300 * MS),
-    Scripted("an old commit index", "D2", "takes nothing back", commit_does_not_go_back, 300 * MS),
-    Scripted("same index, other term", "D2", "is another entry", same_index_other_term, 300 * MS),
-    Scripted("where to try next", "D2", "further back", names_an_earlier_place, 300 * MS),
-    Scripted("a gap", "D2", "is refused", a_gap, 300 * MS),
-    Scripted("a leader of the past speaks", "D2", "and is told", a_leader_of_the_past, 300 * MS),
     Scripted(
-        "nobody hears the leader",
+        "two AppendEntries arrive out of order",
         "D2",
-        "what only one server has is not answered",
+        "the shorter message must not truncate the log",
+        overtaken,
+        300 * MS,
+    ),
+    Scripted(
+        "a follower has more entries than the leader sent",
+        "D2",
+        "the match index must cover only the entries that were sent",
+        matches_what_was_sent,
+        300 * MS,
+    ),
+    Scripted(
+        "the leader's commit index is beyond the matching entries",
+        "D2",
+        "a follower may commit only entries that are known to match",
+        commit_bound,
+        300 * MS,
+    ),
+    Scripted(
+        "a stale commit index arrives",
+        "D2",
+        "the commit index must not decrease",
+        commit_does_not_go_back,
+        300 * MS,
+    ),
+    Scripted(
+        "the entry at prev_index has another term",
+        "D2",
+        "the follower must reject the AppendEntries",
+        same_index_other_term,
+        300 * MS,
+    ),
+    Scripted(
+        "a follower rejects a conflicting AppendEntries",
+        "D2",
+        "the rejection must suggest a lower index",
+        names_an_earlier_place,
+        300 * MS,
+    ),
+    Scripted(
+        "an AppendEntries would leave a gap", "D2", "the follower must reject it", a_gap, 300 * MS
+    ),
+    Scripted(
+        "a stale leader sends AppendEntries",
+        "D2",
+        "the follower must reject it and reply with the newer term",
+        a_leader_of_the_past,
+        300 * MS,
+    ),
+    Scripted(
+        "a leader's entries reach no follower",
+        "D2",
+        "the leader must not acknowledge an uncommitted write",
         early_reply,
         3_500 * MS,
         shape={"clients": 1},
         calls=(put(340 * MS, "k1", "v1"), get(1_800 * MS, "k1")),
     ),
     Scripted(
-        "an overwritten command is asked for again",
+        "a client retries an overwritten command",
         "D2",
-        "that it was in the log once does not count",
+        "the leader must append the command again",
         overwritten_and_asked_again,
         3_500 * MS,
         shape={"clients": 1, "servers_of": {"c1": ["s1"]}},
         calls=(put(340 * MS, "k1", "v1"),),
     ),
     Scripted(
-        "an answer comes terms late",
+        "an acknowledgement arrives two terms late",
         "D2",
-        "a log that was acknowledged may have been cut since",
+        "the acknowledged entries may have been truncated since",
         answer_of_old,
         2_500 * MS,
         shape={"servers": 5, "clients": 1},
         calls=tuple(put((330 + n) * MS, f"k{n}", f"v{n}") for n in range(4)),
     ),
     Scripted(
-        "a refusal names a place",
+        "a follower rejects every AppendEntries",
         "D2",
-        "from which the leader may try: the logs need not agree there",
+        "the retry index in a rejection is not a match index",
         refusals,
         2_500 * MS,
         shape={"clients": 1},
         calls=tuple(put((350 + n) * MS, f"k{n}", f"v{n}") for n in range(4)),
     ),
     Scripted(
-        "one refusal, and a commit",
+        "one follower rejects and another acknowledges",
         "D2",
-        "who has refused has not agreed, neither then nor later",
+        "the rejection must not count toward a later commit",
         one_refusal,
         2_500 * MS,
         shape={"clients": 1, "batch": 1},
         calls=tuple(put((350 + n) * MS, f"k{n}", f"v{n}") for n in range(4)),
     ),
     Scripted(
-        "asked twice",
+        "a client retries a command at a new leader",
         "D2",
-        "a command that stands in the log twice is executed once",
+        "a command that is in the log twice must be applied once",
         asked_twice,
         3_500 * MS,
         shape={"clients": 1},
         calls=(append_to(10 * MS, "l1", "a0"), get(2_900 * MS, "l1")),
     ),
     Scripted(
-        "an old copy comes",
+        "a duplicate of an old request arrives",
         "D2",
-        "a command is known though a later one of its session was executed since",
+        "it must be detected even after a later command of its session",
         old_copy,
         3_500 * MS,
         shape={"clients": 1},
@@ -504,9 +592,9 @@ SCRIPTS = (
         ),
     ),
     Scripted(
-        "one of five says it four times",
+        "one of five servers acknowledges four times",
         "D2",
-        "and is one of five",
+        "each follower must be counted once",
         counts_itself_once,
         1_200 * MS,
         shape={"servers": 5},

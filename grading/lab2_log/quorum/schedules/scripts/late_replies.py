@@ -24,8 +24,8 @@ def pre_vote_arrives_after_winning(script: Script) -> Steps:
     script.say("s3", PreVoteReply(request.term - 1, pre_vote.term, granted=True))
     election = yield Hear("s3", RequestVote, within=100 * MS)
     if election is not None:
-        text = f"s1 is the leader of term {request.term}, but a late pre-vote made it start a new election"
-        script.complain("RF-L4", text, expected="the pre-vote is ignored", got=election)
+        text = f"s1 is the leader of term {request.term}, but a late pre-vote made it start a new election."
+        script.complain("RF-L4", text, expected="no new election", got=election)
 
 
 SCRIPTS = (

@@ -45,7 +45,7 @@ def entries_survive(script: Script) -> Steps:
     log = entries(1, 1, 1)
     yield from teach(script, "s2", 1, log)
     yield from _signal(script)
-    yield from _has(script, 1, log, "RF-S8", "acknowledged entries are gone after a crash")
+    yield from _has(script, 1, log, "RF-S8", "s1 acknowledged entries but lost them in a crash.")
 
 
 def entries_survive_twice(script: Script) -> Steps:
@@ -56,7 +56,13 @@ def entries_survive_twice(script: Script) -> Steps:
     yield from teach(script, "s2", 1, log)
     script.say("s3", RequestVote(0, 0, 0), to="s2")
     yield Rest(12 * MS)
-    yield from _has(script, 1, log, "RF-S8", "entries acknowledged in its second life are gone")
+    yield from _has(
+        script,
+        1,
+        log,
+        "RF-S8",
+        "s1 restarted, acknowledged more entries, and lost entries in a second crash.",
+    )
 
 
 def sync_fails(script: Script) -> Steps:
@@ -69,7 +75,7 @@ def sync_fails(script: Script) -> Steps:
     managed = (yield from teach(script, "s2", 1, log, tries=3)) or managed
     yield from _signal(script)
     if managed:
-        text = "a sync failed, and what was acknowledged afterwards is gone after a crash"
+        text = "s1 kept acknowledging entries after a disk sync had failed, and then lost entries in a crash."
         yield from _has(script, 1, log, "RF-S8", text)
 
 
@@ -79,7 +85,10 @@ def never_told(script: Script) -> Steps:
     yield from _signal(script)
     status = script.look()
     if status is not None and (status.commit or status.applied):
-        text = "after a crash a server executes entries that nobody said are committed"
+        text = (
+            "After a restart, s1 treated entries on its disk as committed, although no leader had committed "
+            "them."
+        )
         script.complain("RF-S5", text, expected="commit 0", got=f"commit {status.commit}")
 
 
@@ -92,8 +101,8 @@ def in_the_midst(script: Script) -> Steps:
     yield from _signal(script)
     managed = yield from teach(script, "s2", 1, log, tries=6)
     if not managed:
-        text = "the power failed while a server wrote, and it does not come back"
-        script.complain("RF-L1", text, expected="an answer", got="none")
+        text = "s1 lost power during a disk write and did not accept the leader's entries after it restarted."
+        script.complain("RF-L1", text, expected="a successful AppendReply", got="none")
 
 
 def cut_survives(script: Script) -> Steps:
@@ -102,10 +111,19 @@ def cut_survives(script: Script) -> Steps:
     log = entries(1, 2)
     yield from teach(script, "s2", 2, log)
     yield from _signal(script)
-    yield from _has(script, 2, log, "RF-S8", "acknowledged entries are gone after a crash")
+    yield from _has(
+        script,
+        2,
+        log,
+        "RF-S8",
+        "s1 replaced conflicting entries and acknowledged the new ones, but lost them in a crash.",
+    )
     claim = yield Hear("", PreVote, within=800 * MS)
     if claim is not None and (claim.last_term, claim.last_index) != (2, 2):
-        text = "entries that were cut are back after a crash"
+        text = (
+            "After a restart, s1's log ended at the wrong entry. Entries that were truncated must not be "
+            "recovered from disk."
+        )
         got = f"a log that ends with entry {claim.last_index} of term {claim.last_term}"
         script.complain("RF-S8", text, expected="two entries, the last one of term 2", got=got)
 
@@ -123,7 +141,7 @@ def longer_again(script: Script) -> Steps:
     status = script.look()
     want = {f"k{n}": f"{term}.{n}" for n, term in enumerate((1, 1, 2, 2, 2, 3), 1)}
     if status is not None and status.applied == 6 and status.state.items != want:
-        text = "after a crash the log holds other entries than were acknowledged"
+        text = "After a restart, s1's log held different entries than the ones that it had acknowledged."
         script.complain("RF-S8", text, expected=want, got=status.state.items)
 
 
@@ -135,7 +153,10 @@ def term_survives(script: Script) -> Steps:
     script.say("s3", AppendEntries(3, 0, 0, (), 0))
     reply = yield Hear("s3", AppendReply, within=150 * MS)
     if reply is not None and (reply.success or reply.term < 5):
-        text = "a server was in term 5, crashed, and obeys a leader of term 3"
+        text = (
+            "s1 was in term 5, but after a restart it did not reject a leader of term 3 with term 5. The "
+            "current term must be persisted."
+        )
         script.complain("RF-S6", text, expected="success=False, term=5", got=reply)
 
 
@@ -152,10 +173,14 @@ def another_attempt(after: int, script: Script) -> Steps:
     managed = yield from teach(script, "s2", 1, log, tries=3)
     if not managed:
         text = (
-            "a snapshot was half written once, and the next one was whole; a server cannot read it"
+            "s1 crashed while writing one snapshot and later wrote another. After the next restart, it "
+            "did not accept the leader's entries."
         )
-        script.complain("RF-S8", text, expected="an answer, after a crash", got="none")
-    text = "a snapshot was half written once, the next one was whole, and acknowledged entries are gone"
+        script.complain("RF-S8", text, expected="a successful AppendReply", got="none")
+    text = (
+        "s1 crashed while writing one snapshot and later wrote another. After the next restart, acknowledged "
+        "entries were missing."
+    )
     yield from _has(script, 1, log, "RF-S8", text)
 
 
@@ -163,15 +188,19 @@ def stays_quiet_at_start(script: Script) -> Steps:
     """A server without a past knows nothing: no state, nothing committed."""
     status = script.look()
     if status is not None and (status.commit or status.applied or status.last_index):
-        script.complain("RF-S8", "a new server claims to have a log", got=status)
+        script.complain(
+            "RF-S8",
+            "s1 started with an empty disk but reported a nonzero last index, commit index or applied index.",
+            got=status,
+        )
     yield Rest(MS)
 
 
 SCRIPTS = (
     Scripted(
-        "a vote, and the power fails",
+        "a server loses power after it votes",
         "D3",
-        "it is on disk before it is given",
+        "the vote must be synced before the reply is sent",
         vote_after_crash,
         700 * MS,
         plan=lose_power(),
@@ -180,16 +209,16 @@ SCRIPTS = (
     Scripted(
         "a candidate loses power",
         "D3",
-        "its vote for itself is on disk before it asks anybody",
+        "its vote for itself must be synced before it sends RequestVote",
         own_vote_after_crash,
         plan=lose_power(),
         noise=SLOW_SYNC,
     ),
     *(
         Scripted(
-            f"acknowledged, and the power fails ({kept.value} kept)",
+            f"a follower loses power after it acknowledges ({kept.value} kept)",
             "D3",
-            "what was acknowledged is on disk",
+            "acknowledged entries must be on disk",
             entries_survive,
             500 * MS,
             plan=power_fails(kept),
@@ -198,9 +227,9 @@ SCRIPTS = (
         for kept in (Survival.NOTHING, Survival.TORN, Survival.ALL)
     ),
     Scripted(
-        "two lives",
+        "a follower loses power twice",
         "D3",
-        "what was acknowledged in the second one is there in the third",
+        "entries acknowledged between the two crashes must survive",
         entries_survive_twice,
         700 * MS,
         plan=Plan(
@@ -211,17 +240,17 @@ SCRIPTS = (
         ),
     ),
     Scripted(
-        "never told, and the power fails",
+        "a follower loses power with uncommitted entries",
         "D3",
-        "what is on disk need not be committed",
+        "an entry on disk is not necessarily committed",
         never_told,
         300 * MS,
         plan=power_fails(),
     ),
     Scripted(
-        "the power fails while it writes",
+        "a follower loses power during a write",
         "D3",
-        "a torn write is no damage",
+        "recovery must tolerate a torn write",
         in_the_midst,
         1_600 * MS,
         plan=power_fails(Survival.TORN),
@@ -230,7 +259,7 @@ SCRIPTS = (
     Scripted(
         "a sync fails",
         "D3",
-        "and no later one saves what it covered",
+        "a later successful sync does not make the earlier data durable",
         sync_fails,
         3_000 * MS,
         plan=Plan(
@@ -241,34 +270,34 @@ SCRIPTS = (
         ),
     ),
     Scripted(
-        "cut, and the power fails",
+        "a follower loses power after it truncates its log",
         "D3",
-        "what was cut stays so",
+        "truncated entries must not be recovered",
         cut_survives,
         1_200 * MS,
         plan=power_fails(),
         noise=SLOW_SYNC,
     ),
     Scripted(
-        "cut, grown, and the power fails",
+        "a follower loses power after it truncates and appends",
         "D3",
-        "each index holds what was put there last",
+        "each index must hold the entry that was written last",
         longer_again,
         700 * MS,
         plan=power_fails(),
     ),
     Scripted(
-        "a term and a crash",
+        "a server adopts a newer term and crashes",
         "D1",
-        "terms do not go back, whoever it was that named them",
+        "a term learned from a leader must be persisted",
         term_survives,
         500 * MS,
         plan=power_fails(),
     ),
     Scripted(
-        "a term, and the power fails",
+        "a server adopts a newer term and loses power",
         "D3",
-        "terms do not go back",
+        "the term must be synced before the reply is sent",
         term_survives,
         500 * MS,
         plan=power_fails(),
@@ -276,9 +305,9 @@ SCRIPTS = (
     ),
     *(
         Scripted(
-            f"half a snapshot, and another one ({kept.value} kept, {after} ms, seed {seed})",
+            f"a second snapshot follows an interrupted one ({kept.value} kept, {after} ms, seed {seed})",
             "D3",
-            "what is left of the first attempt is no part of the second one",
+            "leftovers of the first snapshot must not corrupt the second",
             partial(another_attempt, after * MS),
             2_500 * MS,
             shape={"snapshot_after": 2},
@@ -295,6 +324,10 @@ SCRIPTS = (
         for kept, after, seed in ((Survival.TORN, 30, 0), (Survival.SOME, 30, 0))
     ),
     Scripted(
-        "the first start", "D3", "there is nothing on the disk", stays_quiet_at_start, 100 * MS
+        "a server starts for the first time",
+        "D3",
+        "its disk is empty",
+        stays_quiet_at_start,
+        100 * MS,
     ),
 )
