@@ -76,18 +76,19 @@ def stage(solution: Solution, folder: Path | None, workspace: Path) -> LiveStage
     parts = ", ".join(part.code for part in missing)
     return LiveStage(
         about=[
-            f"two jobs of lab 1, on {len(NODES)} machines with room for three containers each, "
-            f"read {folder or 'the Python library'} ({total / 1e6:.1f} MB)",
+            f"two jobs from lab 1 read {folder or 'the Python library'} ({total / 1e6:.1f} MB) on "
+            f"{len(NODES)} machines with room for three containers each",
             *(
-                [f"not written yet, and played by the reference: {parts} of lab 1"]
+                [f"the reference solution replaces these unwritten parts of lab 1: {parts}"]
                 if missing
                 else []
             ),
         ],
         dangers=[
-            "killed (-9), and started again: node-1 with all that runs on it, the RM that leads, the AM of one job",
-            "node-2 will be stopped (SIGSTOP) for longer than its lease",
-            "a container on node-3 will be killed by itself",
+            "node-1 and its containers, the active RM, and one job's AM will be killed (SIGKILL) and "
+            "restarted",
+            "node-2 will be paused (SIGSTOP) for longer than its lease",
+            "a single container on node-3 will be killed",
         ],
         cluster=Cluster(_cast(solution, masters)),
         faults=FAULTS,
@@ -138,7 +139,7 @@ def leader(probes: Mapping[Address, Any]) -> list[str]:
     """Which RM leads."""
     led = {probe.epoch: rm for rm, probe in probes.items() if isinstance(probe, Books)}
     epoch = max(led, default=0)
-    return [f"{led[epoch]} leads, in epoch {epoch}" if epoch else "no RM leads"]
+    return [f"{led[epoch]} is the active RM, in epoch {epoch}" if epoch else "no RM is active"]
 
 
 class Containers:
@@ -239,8 +240,12 @@ def every_job_ended(run: Run, specs: Sequence[Any]) -> Verdict:
     done = {entry.operation.spec.name for entry in run.history.of_type(RunJob) if entry.is_ok}
     for spec in specs:
         if spec.name not in done:
-            return broken(f"job {spec.name} did not end well")
+            return broken(f"Job {spec.name!r} did not complete successfully.")
     for entry, app in facts(run).entries:
         if not entry.is_ok:
-            return broken(f"{app.name} did not end well", entry.call, got=repr(entry.outcome))
+            return broken(
+                f"Application {app.name!r} did not complete successfully.",
+                entry.call,
+                got=repr(entry.outcome),
+            )
     return kept()

@@ -22,16 +22,18 @@ from grading.lab3_scheduler.containers.unit_tests import (
 
 PAGE = "labs/lab3.md"
 
-DIED = Situation("a node died", struck("crash"))
-PAUSED = Situation("somebody stood still", struck("pause"))
+DIED = Situation("a node crashed", struck("crash"))
+PAUSED = Situation("a process was paused", struck("pause"))
 FULL = Situation("a node was full", safety.node_was_full)
-LOST = Situation("a node was taken for dead while something ran on it", safety.node_was_lost)
-ZOMBIE = Situation("something still ran that counted as lost", safety.lost_container_ran)
-UNUSED = Situation("a lease was not used in time", safety.lease_unused)
-AGAIN = Situation("a start was asked for again", safety.start_repeated)
-LABELS = Situation("tasks ran on nodes of two labels", safety.two_labels)
+LOST = Situation("a node with running containers was declared dead", safety.node_was_lost)
+ZOMBIE = Situation("a container kept running after it was reported lost", safety.lost_container_ran)
+UNUSED = Situation("a lease expired unused", safety.lease_unused)
+AGAIN = Situation("a StartContainer was repeated", safety.start_repeated)
+LABELS = Situation("tasks ran on nodes with two different labels", safety.two_labels)
 WAITED = Situation("an application had to wait", liveness.waited)
-ELSEWHERE = Situation("tasks had nodes that they prefer", liveness.ran_on_several_nodes)
+ELSEWHERE = Situation(
+    "tasks with preferred nodes ran on several nodes", liveness.ran_on_several_nodes
+)
 
 TICKS = {"timers": 10}
 """Timers that are free for each task under load, which takes 4 ms: ticks of less than 2 ms on four nodes."""
@@ -57,10 +59,18 @@ PART_A = Part(
             judge=safety.fits_the_node,
             needs=(FULL, DIED, LOST, ZOMBIE, UNUSED),
             unit_tests=(
-                unit_test("places", manager.nothing_is_free_before_its_node_says_so, "manager"),
-                unit_test("one's own", manager.only_ones_own_containers, "manager"),
-                unit_test("old registrations", manager.the_dead_stay_dead, "manager"),
-                unit_test("old heartbeats", manager.old_lives_say_nothing, "manager"),
+                unit_test(
+                    "resources are freed only when the node reports the exit",
+                    manager.nothing_is_free_before_its_node_says_so,
+                    "manager",
+                ),
+                unit_test(
+                    "an AM cannot release another application's containers",
+                    manager.only_ones_own_containers,
+                    "manager",
+                ),
+                unit_test("a stale node registration", manager.the_dead_stay_dead, "manager"),
+                unit_test("a stale node heartbeat", manager.old_lives_say_nothing, "manager"),
             ),
         ),
         Promise(
@@ -71,12 +81,24 @@ PART_A = Part(
             judge=safety.once_with_a_live_lease,
             needs=(MESSAGE_REPEATED, AGAIN, DIED, UNUSED, PAUSED),
             unit_tests=(
-                unit_test("signature", leases.signature, "leases"),
-                unit_test("faults", leases.faults, "leases"),
-                unit_test("a node by itself", node_manager.one_container, "node_manager"),
-                unit_test("long over", node_manager.long_over, "node_manager"),
-                unit_test("clocks", node_manager.expired_on_the_rms_clock, "node_manager"),
-                unit_test("lives", node_manager.lives_rise, "node_manager"),
+                unit_test("signing a lease", leases.signature, "leases"),
+                unit_test("validating a lease", leases.faults, "leases"),
+                unit_test(
+                    "a container's lifecycle on one NodeManager",
+                    node_manager.one_container,
+                    "node_manager",
+                ),
+                unit_test(
+                    "a start is repeated long after the container ended",
+                    node_manager.long_over,
+                    "node_manager",
+                ),
+                unit_test(
+                    "leases expire by the RM's clock",
+                    node_manager.expired_on_the_rms_clock,
+                    "node_manager",
+                ),
+                unit_test("incarnation numbers increase", node_manager.lives_rise, "node_manager"),
             ),
         ),
         Promise(
@@ -86,7 +108,13 @@ PART_A = Part(
             "labels-and-sizes",
             judge=safety.where_it_may,
             needs=(LABELS,),
-            unit_tests=(unit_test("sizes and labels", leases.sizes_and_labels, "binding"),),
+            unit_tests=(
+                unit_test(
+                    "a task must match the lease's size and label",
+                    leases.sizes_and_labels,
+                    "binding",
+                ),
+            ),
         ),
         Promise(
             "SC-L1",
@@ -96,7 +124,13 @@ PART_A = Part(
             "every-application-ends",
             judge=liveness.ends_in_time,
             needs=(MESSAGE_LOST, LOST, UNUSED),
-            unit_tests=(unit_test("a name that is used up", manager.a_name_is_used_up, "manager"),),
+            unit_tests=(
+                unit_test(
+                    "a finished application's name cannot be reused",
+                    manager.a_name_is_used_up,
+                    "manager",
+                ),
+            ),
         ),
         Promise(
             "SC-L2",
@@ -106,10 +140,20 @@ PART_A = Part(
             judge=liveness.given_back,
             needs=(MESSAGE_LOST, LOST, UNUSED),
             unit_tests=(
-                unit_test("over before it began", manager.over_before_it_began, "manager"),
-                unit_test("started a moment ago", manager.started_a_moment_ago, "manager"),
                 unit_test(
-                    "over while something runs", manager.over_while_something_runs, "manager"
+                    "FinishMaster arrives before RegisterMaster",
+                    manager.over_before_it_began,
+                    "manager",
+                ),
+                unit_test(
+                    "a container is first reported after its application finished",
+                    manager.started_a_moment_ago,
+                    "manager",
+                ),
+                unit_test(
+                    "an application finishes with a running container",
+                    manager.over_while_something_runs,
+                    "manager",
                 ),
             ),
         ),
@@ -121,10 +165,18 @@ PART_A = Part(
             judge=liveness.no_surplus,
             needs=(WAITED, MESSAGE_REPEATED),
             unit_tests=(
-                unit_test("asks", leases.alike_ones_are_counted, "binding"),
-                unit_test("counts in flight", manager.counts_in_flight, "manager"),
-                unit_test("told once", manager.answers_are_told_once, "manager"),
-                unit_test("repeated unchanged", master.repeats_unchanged, "master"),
+                unit_test(
+                    "identical tasks share one ask", leases.alike_ones_are_counted, "binding"
+                ),
+                unit_test(
+                    "undelivered grants count toward the request",
+                    manager.counts_in_flight,
+                    "manager",
+                ),
+                unit_test(
+                    "each lease is sent in one reply", manager.answers_are_told_once, "manager"
+                ),
+                unit_test("an Allocate is retried unchanged", master.repeats_unchanged, "master"),
             ),
         ),
         Promise(
@@ -135,7 +187,13 @@ PART_A = Part(
             "late-binding",
             judge=liveness.late_binding,
             needs=(ELSEWHERE,),
-            unit_tests=(unit_test("preferences", leases.whose_data_is_there, "binding"),),
+            unit_tests=(
+                unit_test(
+                    "choosing a task by priority and locality",
+                    leases.whose_data_is_there,
+                    "binding",
+                ),
+            ),
         ),
         Promise(
             "SC-C3",
@@ -150,9 +208,9 @@ PART_A = Part(
     record=RECORD_MESSAGES,
 )
 
-REPLACED = Situation("an RM was replaced", failover.was_replaced)
-INHERITED = Situation("something ran, and was held, when a new RM came", failover.was_inherited)
-TOO_LATE = Situation("an RM was asked that had been replaced", failover.was_asked_too_late)
+REPLACED = Situation("an RM failed over", failover.was_replaced)
+INHERITED = Situation("a new RM took over a running container", failover.was_inherited)
+TOO_LATE = Situation("a replaced RM received a request", failover.was_asked_too_late)
 
 PART_E1 = Part(
     code="E1",
@@ -176,15 +234,35 @@ PART_E1 = Part(
             needs=(REPLACED, INHERITED),
             unit_tests=(
                 unit_test(
-                    "ended under the RM before",
+                    "a container exits just before a failover",
                     node_manager.ended_under_the_rm_before,
                     "node_manager",
                 ),
-                unit_test("a life goes on", node_manager.outlives_its_rms, "node_manager"),
-                unit_test("what a master holds", master.holds_what_it_has_bound, "master"),
-                unit_test("held, and over", succession.tells_what_has_ended, "manager"),
-                unit_test("meant for the RM before", succession.old_words_are_not_taken, "manager"),
-                unit_test("a second recovery", succession.recovers_each_time, "manager"),
+                unit_test(
+                    "a node keeps its containers across failovers",
+                    node_manager.outlives_its_rms,
+                    "node_manager",
+                ),
+                unit_test(
+                    "an AM reports its containers to a new RM",
+                    master.holds_what_it_has_bound,
+                    "master",
+                ),
+                unit_test(
+                    "a container exits while no RM is active",
+                    succession.tells_what_has_ended,
+                    "manager",
+                ),
+                unit_test(
+                    "registrations for the previous epoch",
+                    succession.old_words_are_not_taken,
+                    "manager",
+                ),
+                unit_test(
+                    "each failover has a full recovery period",
+                    succession.recovers_each_time,
+                    "manager",
+                ),
             ),
         ),
         Promise(
@@ -196,10 +274,16 @@ PART_E1 = Part(
             judge=safety.once_with_a_live_lease,
             needs=(REPLACED, TOO_LATE),
             unit_tests=(
-                unit_test("another RM", node_manager.another_rm, "node_manager"),
-                unit_test("two claims", succession.one_of_two_claims_succeeds, "manager"),
-                unit_test("twelve epochs", succession.epochs_rise, "manager"),
-                unit_test("who does not lead", succession.silent_unless_it_leads, "manager"),
+                unit_test("a node switches to a new RM", node_manager.another_rm, "node_manager"),
+                unit_test(
+                    "two RMs claim the same epoch", succession.one_of_two_claims_succeeds, "manager"
+                ),
+                unit_test(
+                    "epochs increase over twelve restarts", succession.epochs_rise, "manager"
+                ),
+                unit_test(
+                    "a standby RM does not reply", succession.silent_unless_it_leads, "manager"
+                ),
             ),
         ),
         Promise(
@@ -210,7 +294,13 @@ PART_E1 = Part(
             "capacity",
             judge=safety.fits_the_node,
             needs=(INHERITED, FULL),
-            unit_tests=(unit_test("nobody's containers", succession.what_runs_counts, "manager"),),
+            unit_tests=(
+                unit_test(
+                    "recovered containers count against capacity",
+                    succession.what_runs_counts,
+                    "manager",
+                ),
+            ),
         ),
         Promise(
             "SC-L1",
@@ -222,9 +312,11 @@ PART_E1 = Part(
             needs=(REPLACED, MESSAGE_LOST),
             unit_tests=(
                 unit_test(
-                    "registered, and dead", succession.misses_a_node_without_heartbeats, "manager"
+                    "a node registers and then crashes",
+                    succession.misses_a_node_without_heartbeats,
+                    "manager",
                 ),
-                unit_test("a long reign", master.turns_to_the_next, "master"),
+                unit_test("an AM switches to the standby RM", master.turns_to_the_next, "master"),
             ),
         ),
         Promise(
@@ -235,8 +327,16 @@ PART_E1 = Part(
             judge=liveness.given_back,
             needs=(REPLACED,),
             unit_tests=(
-                unit_test("first write, then look", manager.writes_then_looks, "manager"),
-                unit_test("first claim, then read", succession.claims_then_reads, "manager"),
+                unit_test(
+                    "the RM checks its epoch after writing to the store",
+                    manager.writes_then_looks,
+                    "manager",
+                ),
+                unit_test(
+                    "a new RM claims its epoch before reading the store",
+                    succession.claims_then_reads,
+                    "manager",
+                ),
             ),
         ),
     ),

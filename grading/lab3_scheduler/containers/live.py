@@ -73,13 +73,14 @@ def stage(solution: Solution) -> LiveStage:
         cast[am] = Member(master, p.MasterConfig("rm", BEAT), "master")
     return LiveStage(
         about=[
-            f"two applications, {sum(len(s.tasks) for _, s in applications())} tasks, on three machines "
-            "with room for four each"
+            f"two applications run {sum(len(s.tasks) for _, s in applications())} tasks on three machines "
+            "with room for four containers each"
         ],
         dangers=[
-            f"{KILLED} will be killed (-9) with all that runs on it, and come back",
-            f"{STOPPED} will be stopped (SIGSTOP) for longer than its lease, and wake up as a zombie",
-            f"two containers on {ROBBED} will be killed, each a process of its own",
+            f"{KILLED} and its containers will be killed (SIGKILL), and the node will restart",
+            f"{STOPPED} will be paused (SIGSTOP) for longer than its lease, and will resume with stale "
+            "state",
+            f"the processes of two containers on {ROBBED} will be killed",
         ],
         cluster=Cluster(cast),
         faults=FAULTS,
@@ -138,7 +139,11 @@ def every_application_ended(run: Run) -> Verdict:
     """SC-L1 without times: both have ended, well, and each of their tasks has run to its end."""
     for entry, spec in facts(run).entries:
         if not entry.is_ok:
-            return broken(f"{spec.name} did not end well", entry.call, got=repr(entry.outcome))
+            return broken(
+                f"Application {spec.name!r} did not complete successfully.",
+                entry.call,
+                got=repr(entry.outcome),
+            )
         verdict = all_ran(run, spec, entry.ret)
         if verdict.is_broken:
             return verdict

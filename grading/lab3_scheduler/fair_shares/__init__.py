@@ -13,14 +13,16 @@ from grading.lab3_scheduler.fair_shares.schedules import SCHEDULES, load
 
 JUDGES = OracleJudges(FairnessOracle)
 
-CONTENDED = Situation(
-    "two applications had something that fitted one node", JUDGES.saw("contended")
+CONTENDED = Situation("two applications competed for one node", JUDGES.saw("contended"))
+OWED = Situation("a queue below its min competed with one that was not", JUDGES.saw("owed"))
+CHANGED = Situation(
+    "a node joined or left while containers were running", JUDGES.saw("totals changed")
 )
-OWED = Situation("one of them was below its min, the other was not", JUDGES.saw("owed"))
-CHANGED = Situation("a node came or went while containers ran", JUDGES.saw("totals changed"))
-GIVEN_BACK = Situation("a container was given back", JUDGES.saw("given back"))
-RECOVERED = Situation("a node reported a container that ran already", JUDGES.saw("recovered"))
-REFUSED = Situation("something was refused", JUDGES.saw("refused"))
+GIVEN_BACK = Situation("a container was released", JUDGES.saw("given back"))
+RECOVERED = Situation(
+    "a node reported a container that was already running", JUDGES.saw("recovered")
+)
+REFUSED = Situation("a call was rejected", JUDGES.saw("refused"))
 
 TIDIED_LATER = {"entries in memory": 30}
 """What is out of date may stay for a while: 900 elements in all, however many there were."""
@@ -53,7 +55,9 @@ PART_B = Part(
             "once",
             judge=JUDGES.judge("SC-S2"),
             needs=(GIVEN_BACK,),
-            unit_tests=(unit_test("numbers after a restart", unit_tests.numbers_after_a_restart),),
+            unit_tests=(
+                unit_test("container IDs after a restart", unit_tests.numbers_after_a_restart),
+            ),
         ),
         Promise(
             "SC-S3",
@@ -78,9 +82,13 @@ PART_B = Part(
             judge=JUDGES.judge("SC-S5"),
             needs=(CONTENDED, OWED, CHANGED),
             unit_tests=(
-                unit_test("vectors that tell DRF from other rules", unit_tests.dominant_shares),
+                unit_test(
+                    "examples that distinguish DRF from other policies", unit_tests.dominant_shares
+                ),
                 unit_test("any container sizes", unit_tests.dominant_shares_law),
-                unit_test("much ends between two heartbeats", unit_tests.much_between_two_beats),
+                unit_test(
+                    "many containers end between two heartbeats", unit_tests.much_between_two_beats
+                ),
             ),
         ),
         Promise(
@@ -114,7 +122,7 @@ PART_B = Part(
             "refused",
             judge=JUDGES.judge("SC-S10"),
             needs=(REFUSED,),
-            unit_tests=(unit_test("sizes that are no sizes", unit_tests.not_whole),),
+            unit_tests=(unit_test("invalid sizes and counts", unit_tests.not_whole),),
         ),
     ),
     record=RECORD_MESSAGES,

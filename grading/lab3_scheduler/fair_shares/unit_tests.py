@@ -40,7 +40,8 @@ def dominant_shares(solution: Solution) -> None:
         expect(
             _fill_node(solution, total, needs),
             expected,
-            f"of {Resources(*total)}, users whose containers need {needs} (memory, vcores) get",
+            f"The scheduler did not divide a node of {Resources(*total)} by dominant resource fairness "
+            f"among users whose containers need {needs} (memory, vcores).",
         )
 
 
@@ -76,7 +77,8 @@ def _fill_node(
             is_earlier = share(used[n], whole) < share(used[name], whole)
             require(
                 not (is_earlier and Resources(*needs[n]).fits(free)),
-                f"of {whole}, with {needs} and {got} so far, {name} gets the next one",
+                f"The scheduler granted the next container to {name}, but {n} has a lower dominant share. "
+                f"The node has {whole}, the container sizes are {needs}, and the grants so far are {got}.",
                 n,
                 name,
             )
@@ -108,7 +110,9 @@ def much_between_two_beats(solution: Solution) -> None:
                 least = min(has, key=has.__getitem__)
                 require(
                     has.get(grant.app) == has[least],
-                    f"{len(names)} applications want containers of one size, and {ending} have ended: who is next?",
+                    f"After {ending} containers were released, the scheduler did not serve the "
+                    f"application with the lowest share. All {len(names)} applications request the same "
+                    "size.",
                     f"{least}, which has {has[least]}",
                     f"{grant.app}, which has {has.get(grant.app)}",
                 )
@@ -123,9 +127,20 @@ def not_whole(solution: Solution) -> None:
     for bad in asks:
         scheduler = one_node(solution)
         code = refusal(scheduler.ask, "app", [Ask(Resources(2, 2)), bad])
-        expect(code, BAD_RESOURCES, f"an ask for {bad.count} of {bad.capability}")
+        expect(
+            code,
+            BAD_RESOURCES,
+            f"ask() did not reject a request for {bad.count} containers of {bad.capability} with "
+            "BAD_RESOURCES.",
+        )
         granted = scheduler.allocate("node", 0)
-        require(not granted, "one of two asks was refused", "no grant", granted)
+        require(
+            not granted,
+            "The scheduler granted a container from a rejected ask() call. If one ask in the list is "
+            "invalid, none may take effect.",
+            "no grant",
+            granted,
+        )
 
 
 def numbers_after_a_restart(solution: Solution) -> None:
@@ -136,8 +151,9 @@ def numbers_after_a_restart(solution: Solution) -> None:
     got = [grant.container for grant in scheduler.allocate("node", 0)]
     require(
         len(got) == 3 and got[0] >= first and got == sorted(set(got)),
-        f"FairScheduler(first={first}) grants three containers: their numbers",
-        f"{first} or more, and rising",
+        f"FairScheduler(first={first}) did not grant three containers with increasing IDs of at least "
+        f"{first}.",
+        f"three increasing IDs, {first} or higher",
         got,
     )
 
@@ -152,7 +168,8 @@ def a_large_node(solution: Solution) -> None:
     expect(
         len(scheduler.allocate("node", 0)),
         count,
-        f"{count} containers are wanted, and a node with room for all reports: the number of grants",
+        f"A single allocate() call did not grant exactly the {count} requested containers, although the "
+        "node has room for all of them.",
     )
 
 
@@ -178,7 +195,12 @@ def many(solution: Solution) -> None:
         scheduler.ask(f"app {n}", [Ask(Resources(1 + n % 3, 1 + n % 2), 100)])
     granted = sum(len(scheduler.allocate(f"node {n}", 0)) for n in range(NODES))
     least = 10 * NODES
-    require(granted >= least, f"{NODES} empty nodes", f"at least {least} grants", granted)
+    require(
+        granted >= least,
+        f"The scheduler granted too few containers on {NODES} empty nodes.",
+        f"at least {least} grants",
+        granted,
+    )
 
 
 def refusal(call: Callable[..., object], *arguments: object) -> str:

@@ -18,10 +18,10 @@ JUDGES = OracleJudges(GangOracle)
 GANG = Situation("a gang was placed", JUDGES.saw("gang"))
 RESERVED = Situation("a node was reserved", JUDGES.saw("reserved"))
 BACKFILLED = Situation(
-    "backfill went on a reserved node", JUDGES.saw("backfill on a reserved node")
+    "a backfill container was placed on a reserved node", JUDGES.saw("backfill on a reserved node")
 )
-ENDED = Situation("backfill ended for a job", JUDGES.saw("backfill ended"))
-AT_LAST = Situation("what had a node reserved was placed", JUDGES.saw("reserved, then placed"))
+ENDED = Situation("a backfill container was preempted for a job", JUDGES.saw("backfill ended"))
+AT_LAST = Situation("a job with a reservation was placed", JUDGES.saw("reserved, then placed"))
 
 CLUSTER = cluster_with("packing_manager", "PackingManager")
 
@@ -50,7 +50,7 @@ PART_D = Part(
             "gangs",
             judge=JUDGES.judge("SC-S6"),
             needs=(GANG,),
-            unit_tests=(unit_test("two gangs of a hundred", unit_tests.two_gangs),),
+            unit_tests=(unit_test("two gangs of 100 containers", unit_tests.two_gangs),),
         ),
         Promise(
             "SC-S8",
@@ -108,7 +108,7 @@ PART_D = Part(
             needs=(GANG,),
             unit_tests=(
                 unit_test("a gang that fits in one way only", unit_tests.one_way_only),
-                unit_test("two places among many nodes", unit_tests.far_apart),
+                unit_test("only two of 200 nodes are large enough", unit_tests.far_apart),
             ),
         ),
     ),

@@ -117,12 +117,17 @@ class GangOracle(FairnessOracle):
         members = tuple(grant.ask for grant in placement.grants)
         job = Job(app, ask.gang, members)
         what = (
-            f"{app} gets {len(members)} of gang {ask.gang}"
+            f"The scheduler placed {len(members)} containers of {app}'s gang {ask.gang!r}"
             if ask.gang
-            else f"{app} gets {ask.capability}"
+            else f"The scheduler placed a container of {ask.capability} for {app}"
         )
         if any((g.app, g.ask.gang) != (app, ask.gang) for g in placement.grants):
-            raise Wrong(f"{what}: a placement is of one job", "one job", placement.grants, "SC-S6")
+            raise Wrong(
+                f"{what}, but the same placement includes containers of another job.",
+                "one job",
+                placement.grants,
+                "SC-S6",
+            )
         self.check_wanted(what, job)
         self.check_kills(what, job, placement, before, after)
         for number in placement.kills:
@@ -131,12 +136,17 @@ class GangOracle(FairnessOracle):
         for grant in placement.grants:
             if grant.container in self.ever:
                 raise Wrong(
-                    f"container {grant.container} is given twice", "a new number", code="SC-S1"
+                    f"The scheduler used container ID {grant.container} twice.",
+                    "a new ID",
+                    code="SC-S1",
                 )
             if grant.node not in self.nodes or not grant.ask.capability.fits(self.free(grant.node)):
                 free = self.free(grant.node) if grant.node in self.nodes else "no such node"
                 raise Wrong(
-                    f"{what} on {grant.node}", f"at most {free}", grant.ask.capability, "SC-S1"
+                    f"{what}, but {grant.node} does not have enough free resources.",
+                    f"at most {free}",
+                    grant.ask.capability,
+                    "SC-S1",
                 )
             self.take(grant)
         self.wants = {key: count for key, count in self.wants.items() if count}
@@ -150,8 +160,8 @@ class GangOracle(FairnessOracle):
                     app, ask
                 ):
                     raise Wrong(
-                        f"{what} on {grant.node}, which is reserved",
-                        f"{reserved.app} there, or backfill",
+                        f"{what} and used {grant.node}, which is reserved for another job.",
+                        f"only {reserved.app}'s job or backfill on that node",
                         code="SC-S14",
                     )
 
@@ -160,13 +170,18 @@ class GangOracle(FairnessOracle):
         if not job.gang:
             if len(job.members) != 1 or all(j.members != job.members for j in waiting):
                 raise Wrong(
-                    f"{what}, and does not wait for it",
-                    "one container that it waits for",
+                    f"{what}, but the placement does not match a single pending request.",
+                    "one requested container",
                     code="SC-S6",
                 )
         elif not waiting or Counter(waiting[0].members) != Counter(job.members):
             whole = len(waiting[0].members) if waiting else 0
-            raise Wrong(what, f"all {whole} together, or none", len(job.members), "SC-S6")
+            raise Wrong(
+                f"{what}, but a placement must contain exactly the gang's requested containers.",
+                f"all {whole} together, or none",
+                len(job.members),
+                "SC-S6",
+            )
 
     def check_kills(
         self,
@@ -181,22 +196,26 @@ class GangOracle(FairnessOracle):
         for number in placement.kills:
             if number not in self.running or not self.is_backfill(number):
                 raise Wrong(
-                    f"{what}, and {number} ends for it",
-                    "backfill",
-                    "what lasts, or is not there",
+                    f"{what} and preempted container {number}, which is not a running backfill container.",
+                    "a backfill container",
+                    "a non-preemptible or unknown container",
                     "SC-S8",
                 )
         if job.is_backfill:
             raise Wrong(
-                f"{what}, which is backfill, and others end for it", "nobody ends", code="SC-S8"
+                f"{what} and preempted other containers for it, but a backfill job must not preempt "
+                "anything.",
+                "no preemptions",
+                code="SC-S8",
             )
         mine = name_of(job.app, job.members[0])
         closed = {r.node for r in (*before, *after) if name_of(r.app, r.ask) != mine}
         open_rooms = {node: self.free(node) for node in self.nodes if node not in closed}
         if fits(sizes(job), open_rooms):
             raise Wrong(
-                f"{what}, and {placement.kills} end for it",
-                "nobody ends: there is room",
+                f"{what} and preempted containers {placement.kills}, although the job fits into free "
+                "resources.",
+                "no preemptions",
                 open_rooms,
                 "SC-S8",
             )
@@ -209,8 +228,9 @@ class GangOracle(FairnessOracle):
             )
             if need.fits(room):
                 raise Wrong(
-                    f"{what}, and {number} on {node} ends for it",
-                    "without it there is room",
+                    f"{what} and preempted container {number} on {node}, although the job fits without "
+                    "preempting that container.",
+                    "only necessary preemptions",
                     placement.kills,
                     "SC-S8",
                 )
@@ -225,17 +245,18 @@ class GangOracle(FairnessOracle):
         nodes = [r.node for r in self.reserved]
         if len(names) > 1:
             raise Wrong(
-                "nodes are reserved for more than one job",
-                "for the oldest that waits",
+                "The scheduler reserved nodes for more than one job at a time.",
+                "reservations for the oldest waiting job only",
                 sorted(map(str, names)),
                 "SC-S14",
             )
         oldest = self.oldest()
         if oldest is None or name_of(oldest.app, oldest.members[0]) not in names:
-            shown = f"{oldest.app}'s {oldest.members[0]}" if oldest else "nobody's"
+            shown = f"{oldest.app}'s {oldest.members[0]}" if oldest else "none"
             raise Wrong(
-                f"nodes are reserved for {min(map(str, names))}",
-                f"the oldest that waits: {shown}",
+                f"The scheduler reserved nodes for {min(map(str, names))}, which is not the oldest "
+                "waiting job that can fit in the cluster.",
+                f"the oldest waiting job: {shown}",
                 self.reserved,
                 "SC-S14",
             )
@@ -246,8 +267,9 @@ class GangOracle(FairnessOracle):
             or not fits(sizes(oldest), rooms)
         ):
             raise Wrong(
-                f"for {len(oldest.members)} containers of {oldest.app}, {nodes} are reserved",
-                "nodes that hold them all when they are empty; at most one for each container",
+                f"The scheduler reserved {nodes} for {oldest.app}'s job of {len(oldest.members)} "
+                "containers, but those nodes are too many, repeated, or too small for the job.",
+                "at most one node per container, and enough to hold the job when empty",
                 code="SC-S14",
             )
         self.seen["reserved"] += 1
@@ -262,14 +284,14 @@ class GangOracle(FairnessOracle):
         names = {name_of(job.app, job.members[0]) for job in self.jobs()}
         old = [r for r in before if name_of(r.app, r.ask) in names]
         for job in self.jobs():
-            what = f"{job.app} waits for {' and '.join(map(str, sizes(job)))}"
+            what = f"{job.app}'s job of {' and '.join(map(str, sizes(job)))} is still waiting after the round"
             if job.is_backfill:
                 for node in self.nodes:
                     if job.members[0].capability.fits(self.free(node)):
                         raise Wrong(
-                            what,
-                            f"a place on {node}: backfill goes anywhere",
-                            f"{self.free(node)} is idle",
+                            f"{what}, although it is backfill and fits into the free resources of {node}.",
+                            f"a placement on {node}",
+                            f"{self.free(node)} left idle",
                             "SC-L5",
                         )
                 continue
@@ -278,8 +300,9 @@ class GangOracle(FairnessOracle):
             rooms = {node: self.could_hold(node) for node in self.nodes if node not in closed}
             if fits(sizes(job), rooms):
                 raise Wrong(
-                    f"{what}, and waits on",
-                    "a placement: it fits, if backfill ends",
+                    f"{what}, although it fits on the available nodes once any backfill there is "
+                    "preempted.",
+                    "a placement",
                     {n: str(r) for n, r in rooms.items()},
                     "SC-L5",
                 )
@@ -291,9 +314,11 @@ class GangOracle(FairnessOracle):
         if key is not None and key == self.head:
             if not self.before_it & self.running.keys():
                 raise Wrong(
-                    f"{key[0]} waits for {' and '.join(str(m.capability) for m in key[2])}",
-                    "a placement: all that ran when it became the oldest has ended",
-                    "others run there",
+                    f"Starvation: {key[0]}'s job of {' and '.join(str(m.capability) for m in key[2])} is "
+                    "still waiting, although every non-preemptible container that was running when it "
+                    "became the oldest job has ended.",
+                    "a placement",
+                    "no placement",
                     "SC-L1",
                 )
             return

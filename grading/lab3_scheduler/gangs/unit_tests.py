@@ -36,8 +36,11 @@ def one_way_only(solution: Solution) -> None:
             packing = floor(solution, *nodes)
             packing.ask("app", asks)
             got = placed(packing)
-            gang = f"a gang of {x.capability} and {y.capability} on {nodes[0]} and {nodes[1]}"
-            require(len(got) == 2, gang, "both, at once", got)
+            gang = (
+                f"The scheduler did not place a gang of {x.capability} and {y.capability}, although it fits "
+                f"on nodes of {nodes[0]} and {nodes[1]}."
+            )
+            require(len(got) == 2, gang, "both containers in one round", got)
 
 
 def far_apart(solution: Solution) -> None:
@@ -50,7 +53,13 @@ def far_apart(solution: Solution) -> None:
         packing.ask("app", [Ask(large, 2, gang=gang)])
         got = placed(packing) + placed(packing)
         what = "a gang of two containers" if gang else "two containers"
-        require(len(got) == 2, f"{what} of {large}, and 2 of 200 nodes hold one", "both", got)
+        require(
+            len(got) == 2,
+            f"The scheduler did not place {what} of {large}, although 2 of the 200 nodes have room for one "
+            "each.",
+            "two grants",
+            got,
+        )
 
 
 def two_gangs(solution: Solution) -> None:
@@ -63,9 +72,10 @@ def two_gangs(solution: Solution) -> None:
         gangs = {gang for *_, gang in got}
         require(
             len(got) == 100 and len(gangs) == 1 and gangs <= left,
-            "two gangs of 100 on 100 nodes",
+            "Gangs of 100 containers were waiting for 100 empty nodes with room for one container each, "
+            "but the round did not place exactly one whole gang.",
             f"all of gang {' or '.join(sorted(left))}",
-            f"{len(got)} grants, for {' and '.join(sorted(gangs)) or 'nobody'}",
+            f"{len(got)} grants, for {' and '.join(sorted(gangs)) or 'no gang'}",
         )
         left -= gangs
         for container, *_ in got:
@@ -81,8 +91,9 @@ def no_way_at_all(solution: Solution) -> None:
     got = placed(packing)
     require(
         len(got) == 1 and not got[0][2],
-        "a gang that fits nowhere, and behind it one small container",
-        "the small one, and soon",
+        "A small container was waiting behind a gang that can never fit. The round must place only the "
+        "small container, but it did not.",
+        "one grant, for the small container",
         got,
     )
 
@@ -98,7 +109,10 @@ def many(solution: Solution) -> None:
         "app",
         [Ask(shape, CONTAINERS // 4, preemptible=n % 2 == 1) for n, shape in enumerate(shapes)],
     )
-    room = f"{CONTAINERS} containers on {NODES} nodes with room for all"
+    room = (
+        f"One round did not place exactly the {CONTAINERS} requested containers, although the {NODES} nodes "
+        "have room for all of them."
+    )
     expect(len(placed(packing)), CONTAINERS, room)
 
 
@@ -171,7 +185,13 @@ def packs(solution: Solution) -> None:
                 continue
             packing.ask("app", [Ask(size, 1, preemptible=is_backfill)])
             got = placed(packing)
-            require(len(got) == 1, "a container comes, and most nodes are empty", "one grant", got)
+            require(
+                len(got) == 1,
+                "The scheduler did not place exactly one requested container, although the cluster has "
+                "plenty of room.",
+                "one grant",
+                got,
+            )
             container, node, _ = got[0]
             numbers.append(container)
             nodes[container] = node
@@ -182,7 +202,8 @@ def packs(solution: Solution) -> None:
         least = (best + worst) / 2
         require(
             whole >= least,
-            f"trace {seed}: of {WIDE} nodes, without backfill, are empty",
+            f"The cluster is too fragmented: after workload {seed}, only {whole} of {WIDE} nodes are "
+            "empty or run only backfill.",
             f"at least {least:g}: packing leaves {best}, spreading {worst}",
             whole,
         )

@@ -10,11 +10,13 @@ from grading.lab3_scheduler.master_restart.cluster import cluster
 from grading.lab3_scheduler.master_restart.judges import attempts, safety
 from grading.lab3_scheduler.master_restart.schedules import SCHEDULES
 
-REPLACED = Situation("a master was replaced while something ran", safety.was_replaced)
-WOKE_UP = Situation("a master spoke that had been replaced", safety.spoke_when_replaced)
-CARRIED_OUT = Situation("one master decided, another one wrote", safety.was_finished_by_another)
-PREEMPTED = Situation("a master was preempted", attempts.was_preempted)
-GIVEN_UP = Situation("too many masters died", attempts.was_given_up)
+REPLACED = Situation("an AM was replaced while tasks were running", safety.was_replaced)
+WOKE_UP = Situation("a replaced AM sent a heartbeat", safety.spoke_when_replaced)
+CARRIED_OUT = Situation(
+    "one AM wrote the commit decision and another wrote the results", safety.was_finished_by_another
+)
+PREEMPTED = Situation("an AM was preempted", attempts.was_preempted)
+GIVEN_UP = Situation("an application reached the limit of failed attempts", attempts.was_given_up)
 
 PART_E2 = Part(
     code="E2",
@@ -38,7 +40,10 @@ PART_E2 = Part(
             needs=(REPLACED, WOKE_UP, CARRIED_OUT),
             unit_tests=(
                 unit_test(
-                    "two decisions", unit_tests.another_decision_comes_first, "app_attempt", "SC-S9"
+                    "two attempts race to write the commit decision",
+                    unit_tests.another_decision_comes_first,
+                    "app_attempt",
+                    "SC-S9",
                 ),
             ),
         ),
@@ -50,7 +55,9 @@ PART_E2 = Part(
             judge=safety.nothing_twice,
             unit_tests=(
                 unit_test(
-                    "tasks of the first master", unit_tests.finds_tasks_of_the_first, "app_attempt"
+                    "a new attempt finds the previous attempt's tasks",
+                    unit_tests.finds_tasks_of_the_first,
+                    "app_attempt",
                 ),
             ),
             needs=(REPLACED,),
@@ -63,8 +70,12 @@ PART_E2 = Part(
             "who-counts",
             judge=attempts.attempts_count,
             unit_tests=(
-                unit_test("the first attempt", unit_tests.numbers_begin_with_one, "app_keeper"),
-                unit_test("a busy cluster", unit_tests.preempted_without_end, "app_keeper"),
+                unit_test(
+                    "attempt numbers start at 1", unit_tests.numbers_begin_with_one, "app_keeper"
+                ),
+                unit_test(
+                    "every attempt is preempted", unit_tests.preempted_without_end, "app_keeper"
+                ),
             ),
             needs=(PREEMPTED, GIVEN_UP),
         ),

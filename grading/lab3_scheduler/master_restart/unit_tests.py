@@ -48,8 +48,9 @@ class Successor(Bench):
             for task in message.start:
                 require(
                     task.name == "waits",
-                    f"the second master has {task.name!r} started on {neighbour}",
-                    "only 'waits': workers report in each answer that the others run or are done",
+                    f"The second AM attempt started task {task.name!r} on {neighbour}, although a worker "
+                    "had reported that task as running or done.",
+                    "only the task 'waits'",
                     task.name,
                     code="SC-S15",
                 )
@@ -57,8 +58,8 @@ class Successor(Bench):
                     running.append(task.name)
                 require(
                     len(running) <= self.config.slots,
-                    f"the second master has more started on {neighbour} than it has slots for",
-                    f"at most {self.config.slots} at once",
+                    f"The second AM attempt started more tasks on {neighbour} than that worker has slots.",
+                    f"at most {self.config.slots} tasks",
                     ", ".join(running),
                     code="SC-S15",
                 )
@@ -102,7 +103,8 @@ def another_decision_comes_first(solution: Solution) -> None:
         result = objects.get(p.result_key(output.task), objects[output.key])
         require(
             result == objects[output.key],
-            f"another master decides right before this one writes its decision: the result of {output.task!r}",
+            "Another attempt wrote its commit decision first, but the AM copied a different output as "
+            f"the result of task {output.task!r}.",
             f"a copy of {output.key}",
             result.decode(errors="replace"),
         )
@@ -115,7 +117,7 @@ def numbers_begin_with_one(solution: Solution) -> None:
     keeper.call(p.RunTasks((Task("t1"),)))
     keeper.advance(config.lease)
     for start in keeper.said(p.StartAttempt):
-        require(start.attempt >= 1, "the RM starts an attempt", "numbers from 1", start.attempt)
+        require(start.attempt >= 1, "the RM starts an attempt", "1 or higher", start.attempt)
 
 
 def preempted_without_end(solution: Solution) -> None:
@@ -136,7 +138,8 @@ def preempted_without_end(solution: Solution) -> None:
         effects = keeper.advance(config.heartbeat // 2)
     require(
         (outcome := keeper.outcome(ticket)) is None,
-        f"{preempted} attempts were preempted, and none has died",
-        "the application goes on",
+        f"The RM ended the application after {preempted} preempted attempts, although no attempt had "
+        "failed.",
+        "an application that is still running",
         repr(outcome),
     )

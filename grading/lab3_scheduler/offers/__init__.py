@@ -12,15 +12,18 @@ from grading.lab3_scheduler.offers.schedules import SCHEDULES
 from grading.lab3_scheduler.offers.unit_tests import job_scheduler, master
 
 WENT_BACK = Situation("an offer was rescinded", saw("an offer was rescinded"))
-TOO_LATE = Situation("an offer was taken too late", saw("an offer was taken too late"))
-REPLACED = Situation("the master died while something ran", saw("the master died"))
-LOST = Situation("something was lost", saw("something was lost"))
-DIED = Situation("a machine died while something ran on it", saw("an agent died"))
-REPEATED = Situation("news had to be repeated", saw("news was repeated"))
-REVOKED = Situation("something was revoked", saw("something was revoked"))
+TOO_LATE = Situation(
+    "a framework accepted an offer that was no longer outstanding",
+    saw("an offer was taken too late"),
+)
+REPLACED = Situation("the master crashed while a task was running", saw("the master died"))
+LOST = Situation("a task was reported LOST", saw("something was lost"))
+DIED = Situation("an agent crashed while a task was running on it", saw("an agent died"))
+REPEATED = Situation("a status update was repeated", saw("news was repeated"))
+REVOKED = Situation("a task was revoked", saw("something was revoked"))
 DECLINED = Situation("an offer was declined", saw("an offer was declined"))
-ON_BOTH = Situation("a job ran on requests", judges.was_on_requests)
-APART = Situation("a job had its tasks apart", judges.was_apart)
+ON_BOTH = Situation("a job ran on the request-based cluster", judges.was_on_requests)
+APART = Situation("a job's tasks were spread over different machines", judges.was_apart)
 
 PART_F = Part(
     code="F",
@@ -42,12 +45,12 @@ PART_F = Part(
             judge=judge("ME-S1"),
             unit_tests=(
                 unit_test(
-                    "a report for the master before",
+                    "a report for the previous master",
                     master.a_report_for_the_master_before,
                     "offer_master",
                 ),
                 unit_test(
-                    "a report of the life before",
+                    "a report from an agent's previous incarnation",
                     master.a_report_of_the_life_before,
                     "offer_master",
                 ),
@@ -61,10 +64,20 @@ PART_F = Part(
             "only-on-an-offer",
             judge=judge("ME-S2"),
             unit_tests=(
-                unit_test("more than was offered", master.too_much, "offer_master"),
-                unit_test("an offer of somebody else", master.somebody_elses, "offer_master"),
-                unit_test("orders of others", master.orders_of_others, "agent"),
-                unit_test("an order of long ago", master.an_order_of_long_ago, "agent"),
+                unit_test(
+                    "a framework accepts more than was offered", master.too_much, "offer_master"
+                ),
+                unit_test(
+                    "a framework accepts another framework's offer",
+                    master.somebody_elses,
+                    "offer_master",
+                ),
+                unit_test("an agent receives stale orders", master.orders_of_others, "agent"),
+                unit_test(
+                    "an agent receives a very old launch order again",
+                    master.an_order_of_long_ago,
+                    "agent",
+                ),
             ),
             needs=(TOO_LATE, REPLACED),
         ),
@@ -93,13 +106,35 @@ PART_F = Part(
             "guaranteed",
             judge=judges.guaranteed,
             unit_tests=(
-                unit_test("who is asked first", master.owed_first, "offer_master"),
-                unit_test("who has to go, and when", master.others_go, "offer_master"),
-                unit_test("how many have to go", master.no_more_than_needed, "offer_master"),
-                unit_test("owed a second time", master.owed_again, "offer_master"),
-                unit_test("who has had his chance", master.has_his_chance, "offer_master"),
-                unit_test("who need not go", master.in_vain, "offer_master"),
-                unit_test("one to spare", master.one_to_spare, "offer_master"),
+                unit_test(
+                    "a framework below its guarantee gets the first offer",
+                    master.owed_first,
+                    "offer_master",
+                ),
+                unit_test("tasks are revoked after a delay", master.others_go, "offer_master"),
+                unit_test(
+                    "only the necessary tasks are revoked",
+                    master.no_more_than_needed,
+                    "offer_master",
+                ),
+                unit_test(
+                    "a framework needs its guarantee a second time",
+                    master.owed_again,
+                    "offer_master",
+                ),
+                unit_test(
+                    "a framework declines its guaranteed share",
+                    master.has_his_chance,
+                    "offer_master",
+                ),
+                unit_test(
+                    "no task is revoked if that would not free enough",
+                    master.in_vain,
+                    "offer_master",
+                ),
+                unit_test(
+                    "a framework can spare only one task", master.one_to_spare, "offer_master"
+                ),
             ),
             needs=(REVOKED,),
         ),
@@ -119,8 +154,10 @@ PART_F = Part(
             "in-turn",
             judge=judges.asked_in_turn,
             unit_tests=(
-                unit_test("who takes it all", master.takes_turns, "offer_master"),
-                unit_test("full in one dimension", master.what_is_left, "offer_master"),
+                unit_test("one framework accepts every offer", master.takes_turns, "offer_master"),
+                unit_test(
+                    "a machine is full in one resource only", master.what_is_left, "offer_master"
+                ),
             ),
             needs=(DECLINED,),
         ),
@@ -142,8 +179,10 @@ PART_F = Part(
             judge=judges.apart_on_both,
             needs=(ON_BOTH, APART),
             unit_tests=(
-                unit_test("places", job_scheduler.places, module="job_scheduler"),
-                unit_test("the life of a job", job_scheduler.life, module="job_scheduler"),
+                unit_test(
+                    "choosing tasks for a machine", job_scheduler.places, module="job_scheduler"
+                ),
+                unit_test("a job's lifecycle", job_scheduler.life, module="job_scheduler"),
             ),
         ),
     ),

@@ -37,7 +37,9 @@ def ends_in_time(run: Run) -> Verdict:
         if not all(_has_place(run, task) for task in tasks):
             continue
         verdict = bounded_liveness(
-            entry.ended, deadline(run.scenario, entry.began), f"the end of {entry.client}'s job"
+            entry.ended,
+            deadline(run.scenario, entry.began),
+            f"The completion of {entry.client}'s job",
         )
         if verdict.is_broken:
             return verdict
@@ -48,9 +50,10 @@ def ends_in_time(run: Run) -> Verdict:
         ]
         if entry.value != len(tasks) or left:
             return broken(
-                f"{entry.client} ended its job as {entry.outcome!r}",
+                f"{entry.client} finished its job with {entry.outcome!r}, but it must return the number "
+                "of tasks, and only after all of them have completed.",
                 entry.ret,
-                expected=f"Ok({len(tasks)}), when each task has run to its end",
+                expected=f"Ok({len(tasks)}), after every task has completed",
                 got=f"not done: {', '.join(left) or 'none'}",
             )
     return kept()
@@ -105,7 +108,9 @@ def asked_in_turn(run: Run) -> Verdict:
                     gap = max(b - a for a, b in pairwise(edges))
                     if gap > TURN:
                         return broken(
-                            f"{entry.client} waits with {task.name}, {node} has room for it, and it is not offered",
+                            f"Starvation: {entry.client} received no usable offer of {node} for "
+                            f"{gap // MS} ms, although that machine had room for its waiting task "
+                            f"{task.name!r}.",
                             entry.call,
                             expected=f"an offer within {TURN // MS} ms",
                             got=f"none for {gap // MS} ms",
@@ -172,11 +177,12 @@ def guaranteed(run: Run) -> Verdict:
             ]
             if others and share.fits(total(attempt.launch for attempt in others)):
                 return broken(
-                    f"{entry.client} is guaranteed {share}, and has waited in vain for {SHARE // MS} ms",
+                    f"{entry.client} is guaranteed {share} but was not offered that much within "
+                    f"{SHARE // MS} ms, although the master could have revoked tasks to make room.",
                     entry.call,
                     *(attempt.event.id for attempt in others),
-                    expected=f"others make room on {node}, who are guaranteed nothing",
-                    got="nobody has ended, and nothing was offered",
+                    expected=f"revocation of unguaranteed tasks on {node}",
+                    got="no revocation and no sufficient offer",
                 )
     return kept()
 
@@ -211,7 +217,8 @@ def apart_on_both(run: Run) -> Verdict:
                 if attempt is None or (attempt.until is not None and attempt.until <= event.time):
                     continue
             return broken(
-                f"two tasks of {whose} run on {event.node} at once, and its job wants them apart",
+                f"Two tasks of {whose} ran on {event.node} concurrently, although the job requires "
+                "separate machines (`apart`).",
                 other.id,
                 event.id,
                 expected="one at a time on each machine",

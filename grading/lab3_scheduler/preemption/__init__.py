@@ -12,11 +12,13 @@ from grading.lab3_scheduler.preemption.schedules import SCHEDULES
 
 JUDGES = OracleJudges(PreemptionOracle)
 
-CLAIMED = Situation("room was claimed for somebody who was owed", JUDGES.saw("claimed"))
-NAMED = Situation("somebody had to go for a claim", JUDGES.saw("named"))
-ENDED = Situation("a container was ended", JUDGES.saw("ended"))
-WITHDRAWN = Situation("somebody who was warned was not needed any more", JUDGES.saw("withdrawn"))
-SERVED = Situation("a claim was served where somebody had gone", JUDGES.saw("served by preemption"))
+CLAIMED = Situation("a plan claimed room for a queue below its min", JUDGES.saw("claimed"))
+NAMED = Situation("a claim named a victim", JUDGES.saw("named"))
+ENDED = Situation("a container was preempted", JUDGES.saw("ended"))
+WITHDRAWN = Situation(
+    "a warned container was no longer needed as a victim", JUDGES.saw("withdrawn")
+)
+SERVED = Situation("a claim was satisfied by preemption", JUDGES.saw("served by preemption"))
 
 PART_C = Part(
     code="C",

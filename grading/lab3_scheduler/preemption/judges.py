@@ -99,7 +99,8 @@ class PreemptionOracle(FairnessOracle):
         state.nobody_is_left_out()
         if self.is_same and unordered(claims) != unordered(self.last_claims):
             raise Wrong(
-                "nothing has happened since the last look, and the plan is another one",
+                "The plan's claims changed, although nothing in the cluster had changed since the "
+                "previous plan.",
                 self.last_claims,
                 claims,
                 "SC-L2",
@@ -124,14 +125,15 @@ class PreemptionOracle(FairnessOracle):
             since = self.named.get(number)
             if since is None:
                 raise Wrong(
-                    f"container {number} ends, and no claim needs it",
+                    f"The plan kills container {number}, but none of its claims names that container as a "
+                    "victim.",
                     "a claim that names it",
                     code="SC-S12",
                 )
             if now - since < GRACE:
                 raise Wrong(
-                    f"container {number} ends",
-                    f"{GRACE // MS} ms after it was warned",
+                    f"The plan kills container {number} before its grace period has elapsed.",
+                    f"at least {GRACE // MS} ms after the warning",
                     f"{(now - since) // MS} ms",
                     "SC-S12",
                 )
@@ -146,7 +148,8 @@ class PreemptionOracle(FairnessOracle):
             if now - began > SERVED:
                 mine = [claim for claim in state.claims if claim.queue == queue]
                 raise Wrong(
-                    f"{queue} is owed, has a claim, and waits",
+                    f"Queue {queue!r} is below its min and has had a claim for more than {SERVED // MS} "
+                    "ms, but it still has not received a container.",
                     f"at most {SERVED // MS} ms",
                     f"{(now - began) // MS} ms: {mine[0]}",
                     "SC-L1",
@@ -177,36 +180,55 @@ class PlanCheck:
     def check(self, claim: Claim) -> None:
         """Check one claim, before it is added."""
         oracle, size = self.oracle, claim.capability
-        what = f"{claim.app} has a claim to {size} on {claim.node}"
+        what = f"The plan claims {size} on {claim.node} for {claim.app}"
         if oracle.apps.get(claim.app) != claim.queue:
-            raise Wrong(what, oracle.apps.get(claim.app), claim.queue, "SC-S11")
+            raise Wrong(
+                f"{what}, but the claim names the wrong queue for that application.",
+                oracle.apps.get(claim.app),
+                claim.queue,
+                "SC-S11",
+            )
         mine = [c for c in self.claims if (c.app, c.capability) == (claim.app, size)]
         if oracle.waits(claim.app, size) <= len(mine):
-            raise Wrong(f"{what}, and does not wait for it", "no claim", code="SC-S11")
+            raise Wrong(
+                f"{what}, but that application has no further pending request of that size.",
+                "no claim",
+                code="SC-S11",
+            )
         if not self.is_owed(claim.queue):
-            raise Wrong(f"{what}, and {claim.queue} is not owed so much", "no claim", code="SC-S11")
+            raise Wrong(
+                f"{what}, but queue {claim.queue!r} has already reached its min, counting the plan's earlier "
+                "claims.",
+                "no claim",
+                code="SC-S11",
+            )
         free = self.free[claim.node]
         for number in claim.victims:
             self.check_victim(claim, number)
             free = free.plus(oracle.running[number].ask.capability)
         if not size.fits(free):
             raise Wrong(
-                f"{what}, and it would not fit when its victims have gone", size, free, "SC-S11"
+                f"{what}, but the container would not fit there even after the claim's victims are "
+                "preempted.",
+                size,
+                free,
+                "SC-S11",
             )
         if not claim.victims:
             return
         if node := self.room(size):
             raise Wrong(
-                f"{what}, and containers must go for it",
-                f"none: {node} has room",
+                f"{what} and names victims, although {node} has enough free resources without preemption.",
+                "no victims",
                 claim.victims,
                 "SC-S8",
             )
         for number in claim.victims:
             if size.fits(free.minus(oracle.running[number].ask.capability)):
                 raise Wrong(
-                    f"{what}, and {number} must go for it",
-                    "without it there is room enough",
+                    f"{what} and names container {number} as a victim, although the claim fits without "
+                    "preempting it.",
+                    "only necessary victims",
                     claim.victims,
                     "SC-S8",
                 )
@@ -214,17 +236,33 @@ class PlanCheck:
     def check_victim(self, claim: Claim, number: int) -> None:
         victim = self.oracle.running.get(number)
         if victim is None or victim.node != claim.node:
-            raise Wrong(f"{number} must go from {claim.node}", "a container there", victim, "SC-S8")
+            raise Wrong(
+                f"A claim on {claim.node} names container {number} as a victim, but that container is not "
+                "running on that node.",
+                "a container on that node",
+                victim,
+                "SC-S8",
+            )
         if number in self.gone or claim.victims.count(number) > 1:
-            raise Wrong(f"{number} must go for two claims", "for one", code="SC-S8")
+            raise Wrong(
+                f"The plan names container {number} as a victim more than once.",
+                "each victim named once",
+                code="SC-S8",
+            )
         if not victim.ask.preemptible:
-            raise Wrong(f"{number} must go", "what is preemptible", "what is not", "SC-S8")
+            raise Wrong(
+                f"The plan names container {number} as a victim, but that container is not preemptible.",
+                "a preemptible container",
+                "a non-preemptible container",
+                "SC-S8",
+            )
         queue = self.oracle.apps[victim.app]
         if self.oracle.is_owed(queue, self.oracle.used(queue, "")):
             raise Wrong(
-                f"{number} of {queue} must go",
-                "somebody above its min",
-                f"{queue} is owed something itself",
+                f"The plan names container {number} as a victim, but its queue {queue!r} is itself below "
+                "its min.",
+                "a victim from a queue above its min",
+                f"a victim from queue {queue!r}",
                 "SC-S8",
             )
 
@@ -246,7 +284,7 @@ class PlanCheck:
             before = self.oracle.used(queue, "")
             if used != before and self.oracle.is_owed(queue, used):
                 raise Wrong(
-                    f"when all have gone who must, {queue} is below its min",
+                    f"Preempting all of the plan's victims would push queue {queue!r} below its min.",
                     f"at least {self.oracle.least[queue]}",
                     used,
                     "SC-L2",
@@ -263,11 +301,16 @@ class PlanCheck:
             for node in oracle.nodes:
                 if any(claim.node == node for claim in self.claims):
                     continue
-                what = f"{queue} is owed, {app} waits for {size}, and has no claim"
+                what = (
+                    f"Queue {queue!r} is below its min and its application {app} is waiting for {size}, but "
+                    "the plan has no claim for that request."
+                )
                 if size.fits(self.free[node]):
-                    raise Wrong(what, f"a claim on {node}: there is room", code="SC-S3")
+                    raise Wrong(what, f"a claim on {node}, which has free room", code="SC-S3")
                 if names := self.who_could_go(node, size):
-                    raise Wrong(what, f"a claim on {node}: {names} could go", code="SC-S3")
+                    raise Wrong(
+                        what, f"a claim on {node}, for example with victims {names}", code="SC-S3"
+                    )
 
     def who_could_go(self, node: str, size: Resources) -> list[int]:
         """Permitted victims that would make room on the node: one container, or all of some queues; else none."""

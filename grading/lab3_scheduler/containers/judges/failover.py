@@ -34,10 +34,11 @@ def work_goes_on(run: Run) -> Verdict:
             met = inherited.get((event.what.epoch, container))
             if container >> 40 < event.what.epoch and not _has_spoken(run, event, container):
                 return broken(
-                    f"a new RM has {_name(container)} killed, and has not heard its master yet",
+                    f"The new RM ordered {_name(container)} killed before that container's "
+                    "ApplicationMaster had registered with it.",
                     event.id,
-                    expected="it goes on until its master has said whether it holds it",
-                    got=f"killed in epoch {event.what.epoch}",
+                    expected="no kill until the AM has reported its containers",
+                    got=f"a kill in epoch {event.what.epoch}",
                 )
             is_new = container >> 40 == event.what.epoch
             if not is_new and (met is None or met.id > event.id):
@@ -51,11 +52,11 @@ def work_goes_on(run: Run) -> Verdict:
             if any(each is not None and each.id < event.id for each in (end, given_back, before)):
                 continue
             return broken(
-                f"a new RM has {_name(container)} killed, which its node runs and its master holds",
+                f"The RM ordered {_name(container)} killed, although its ApplicationMaster still holds it.",
                 told[0].id if met is None else met.id,
                 event.id,
-                expected="it goes on",
-                got=f"killed in epoch {event.what.epoch}",
+                expected="no kill",
+                got=f"a kill in epoch {event.what.epoch}",
             )
     for judge in (
         _lives_go_on,
@@ -100,11 +101,12 @@ def _lives_go_on(run: Run) -> Verdict:
             before = asked.pop(event.node, None)
             if before is not None and what.life != before.what.life:
                 return broken(
-                    f"{event.node} began a new life, since an RM said Resync that it does not belong to",
+                    f"{event.node} started a new incarnation, which kills its containers, because of a "
+                    "Resync about a different epoch than the one that it follows.",
                     before.id,
                     event.id,
-                    expected=f"life {before.what.life} goes on, with all that runs",
-                    got=f"life {what.life}",
+                    expected=f"incarnation {before.what.life}, with its containers still running",
+                    got=f"incarnation {what.life}",
                 )
             life[event.node] = what.life
             epoch[event.node] = max(epoch.get(event.node, 0), what.epoch)
@@ -126,10 +128,11 @@ def _lost_in_time(run: Run) -> Verdict:
                 and not (told is not None and _is_known_to_be_over(run, event, told[1]))
             ):
                 return broken(
-                    f"a new RM takes {_name(completed.container)} for lost as soon as it leads",
+                    f"The new RM reported {_name(completed.container)} as LOST before its recovery period "
+                    "had ended.",
                     begun.id,
                     event.id,
-                    expected=f"nodes have {p.ManagerConfig(b'').recovery // MS} ms to speak",
+                    expected=f"a wait of {p.ManagerConfig(b'').recovery // MS} ms for nodes to register",
                     got=f"{(event.time - begun.time) / MS:.0f} ms",
                 )
     return kept()
@@ -158,10 +161,10 @@ def _granted_in_time(run: Run) -> Verdict:
             continue
         if event.time - begun.time < PATIENCE:
             return broken(
-                "a new RM grants containers as soon as it leads",
+                "The new RM granted containers before its recovery period had ended.",
                 begun.id,
                 event.id,
-                expected=f"nodes and masters have {p.ManagerConfig(b'').recovery // MS} ms to speak",
+                expected=f"a wait of {p.ManagerConfig(b'').recovery // MS} ms for nodes and AMs to register",
                 got=f"{(event.time - begun.time) / MS:.0f} ms",
             )
     return kept()
@@ -197,10 +200,11 @@ def _given_up_is_killed(run: Run) -> Verdict:
                 spared[epoch, container] = spared.get((epoch, container), 0) + 1
                 if spared[epoch, container] > ANSWERS_BEFORE_KILL:
                     return broken(
-                        f"{event.peer} runs {_name(container)}, which its master does not hold",
+                        f"The new RM did not order {event.peer} to kill {_name(container)}, although its "
+                        "ApplicationMaster has registered and does not hold it.",
                         event.id,
-                        expected="a new RM that has heard both has it killed",
-                        got="it runs on",
+                        expected="an order to kill it",
+                        got="no such order",
                     )
     return kept()
 
@@ -237,11 +241,12 @@ def _only_the_silent_die(run: Run) -> Verdict:
             key = event.node, event.peer, what.life, what.epoch
             if key in first and key not in silent:
                 return broken(
-                    f"{event.node} ends a life of {event.peer} that it has registered, and that was never silent",
+                    f"{event.node} sent Resync to {event.peer}, which ends that node's incarnation, "
+                    "although the node was registered and had not timed out.",
                     first[key].id,
                     event.id,
-                    expected="the same answer once more: NodeRegistered",
-                    got="Resync: all that runs there is lost",
+                    expected="NodeRegistered or NodeAnswer",
+                    got="Resync, which kills the node's containers",
                 )
     return kept()
 
@@ -307,7 +312,7 @@ def _masters_hold_what_they_started(run: Run) -> Verdict:
             left_out = {c for c, app in mine.items() if app == what.app} - set(what.holding)
             if left_out:
                 return broken(
-                    f"{event.node} registers with a new RM, and leaves out what was started for it",
+                    f"{event.node} registered with a new RM but omitted running containers from `holding`.",
                     event.id,
                     expected=f"also {sorted(left_out)}",
                     got=list(what.holding),
@@ -337,7 +342,8 @@ def _noted_is_told(run: Run) -> Verdict:
                 if before is None or claim is None or completed.exit is claim[1]:
                     continue
                 return broken(
-                    f"a new RM has noted that {_name(completed.container)} is {claim[1]}, and does not tell so",
+                    f"The new RM acknowledged that {_name(completed.container)} exited as "
+                    f"{claim[1].value!r}, but reported a different exit status to the ApplicationMaster.",
                     claim[0].id,
                     before.id,
                     event.id,

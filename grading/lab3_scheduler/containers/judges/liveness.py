@@ -19,9 +19,7 @@ def ends_in_time(run: Run) -> Verdict:
     expected: dict[str, str] = run.scenario.shape.get("refused", {})
     for kill in run.history.of_type(p.KillApp):
         deadline = max(healed, kill.began) + slack(run.scenario)
-        verdict = bounded_liveness(
-            kill.ended, deadline, "the end of an application that was killed"
-        )
+        verdict = bounded_liveness(kill.ended, deadline, "The reply to KillApp")
         if verdict.is_broken:
             return verdict
         verdict = _kill_is_answered(run, kill)
@@ -31,7 +29,9 @@ def ends_in_time(run: Run) -> Verdict:
         if not can_run(run, spec):
             continue
         deadline = max(healed, entry.began) + slack(run.scenario) + work(run.scenario)
-        verdict = bounded_liveness(entry.ended, deadline, f"the end of {spec.name}")
+        verdict = bounded_liveness(
+            entry.ended, deadline, f"The completion of application {spec.name!r}"
+        )
         if verdict.is_broken:
             return verdict
         code = entry.outcome.reason if isinstance(entry.outcome, Fail) else ""
@@ -40,7 +40,7 @@ def ends_in_time(run: Run) -> Verdict:
             continue
         if code != wanted or (not code and entry.value != len(spec.tasks)):
             return broken(
-                f"{spec.name} ended as {entry.outcome!r}",
+                f"Application {spec.name!r} finished with the wrong outcome, {entry.outcome!r}.",
                 entry.ret,
                 expected=f"Fail({wanted!r})" if wanted else f"Ok({len(spec.tasks)})",
                 got=repr(entry.outcome),
@@ -70,16 +70,16 @@ def _kill_is_answered(run: Run, kill: Entry) -> Verdict:
     ]
     if kill.is_ok and not begun:
         return broken(
-            f"{name} had not begun, and whoever wanted it killed heard that it was",
+            f"KillApp succeeded for application {name!r}, which had not been submitted.",
             kill.ret,
             expected=f"Fail({UNKNOWN_APP!r})",
             got=repr(kill.outcome),
         )
     if kill.is_failed and any(one.ended is None or one.ended > kill.ended for one in begun):
         return broken(
-            f"{name} had begun and was not over, and whoever wanted it killed was refused",
+            f"KillApp failed for application {name!r}, although it was still running.",
             kill.ret,
-            expected="Ok(), when it is over",
+            expected="Ok(), once it has ended",
             got=repr(kill.outcome),
         )
     return kept()
@@ -123,9 +123,10 @@ def all_ran(run: Run, spec: p.AppSpec, ret: int) -> Verdict:
     for task in spec.tasks:
         if task.name not in done:
             return broken(
-                f"{spec.name} was reported as over, and its task {task.name} had never run to its end",
+                f"Application {spec.name!r} reported success, but its task {task.name!r} had not run to "
+                "completion.",
                 ret,
-                expected="each task done",
+                expected="all tasks completed",
                 got=f"{len(done)} of {len(spec.tasks)}",
             )
     return kept()
@@ -139,30 +140,33 @@ def given_back(run: Run) -> Verdict:
         shows = {"manager": p.Books, "node": p.Held}.get(run.cluster.role(address), object)
         if not isinstance(probe, shows):
             return broken(
-                f"{address} does not show what it has",
+                f"{address}'s probe() did not return {shows.__name__}, so the grader cannot check its "
+                "state.",
                 expected=f"{shows.__name__} from probe()",
                 got=repr(probe),
             )
         match probe:
             case p.Books(containers=left, apps=apps) if left or apps:
                 return broken(
-                    f"all is over, and {address} has {len(left)} containers and {len(apps)} applications in its books",
+                    f"All applications have finished, but {address} still tracks {len(left)} containers "
+                    f"and {len(apps)} applications.",
                     expected="none",
                     got=f"{list(left)}, {list(apps)}",
                 )
             case p.Held(running=running, untold=untold) if running or untold:
                 return broken(
-                    f"all applications are over, and {address} still has something to run or to tell",
+                    f"All applications have finished, but {address} still has running containers or "
+                    "unacknowledged exits.",
                     expected="nothing",
-                    got=f"{list(running)} running, {list(untold)} not noted by the RM",
+                    got=f"{list(running)} running, {list(untold)} not acknowledged by the RM",
                 )
     for attempt in facts(run).attempts:
         if attempt.until is None:
             return broken(
-                f"all applications are over, and a container still runs on {attempt.node}",
+                f"All applications have finished, but a container is still running on {attempt.node}.",
                 attempt.event.id,
-                expected="killed, and said so",
-                got="running",
+                expected="no running containers",
+                got="a running container",
             )
     return kept()
 
@@ -179,9 +183,10 @@ def no_surplus(run: Run) -> Verdict:
         needed = len(spec.tasks) + sum(_did_no_work(found, container) for container, _ in mine)
         if len(mine) > needed:
             return broken(
-                f"{spec.name} was given {len(mine)} containers, and could use {needed}",
+                f"Application {spec.name!r} was granted {len(mine)} containers but could use only "
+                f"{needed}.",
                 mine[needed][1].id,
-                expected=f"at most {needed}: {len(spec.tasks)} tasks, and what came to nothing",
+                expected=f"at most {needed}: one for each of {len(spec.tasks)} tasks, plus replacements",
                 got=len(mine),
             )
     return kept()
@@ -227,7 +232,8 @@ def late_binding(run: Run) -> Verdict:
                 )
                 if alike and other.prefers == lease.node:
                     return broken(
-                        f"a lease on {lease.node} was used for {task.name}; {other.name} waited, whose data is there",
+                        f"The ApplicationMaster used a container on {lease.node} for task {task.name!r}, "
+                        f"although task {other.name!r}, whose data is on that node, was waiting.",
                         event.id,
                         expected=f"{other.name}, which prefers {lease.node}",
                         got=f"{task.name}, which prefers {task.prefers}",
@@ -246,14 +252,17 @@ def few_messages(run: Run) -> Verdict:
             case p.NodeHeartbeat() | p.RegisterNode():
                 sent.setdefault((event.node, "the RM"), []).append(event.id)
             case p.Allocate(app=app) | p.RegisterMaster(app=app) | p.FinishMaster(app=app):
-                sent.setdefault((event.node, f"the RM for {app}"), []).append(event.id)
+                sent.setdefault((event.node, f"the RM about application {app!r}"), []).append(
+                    event.id
+                )
     most = 2 * run.time // p.NodeConfig("", b"").heartbeat + 10
     for (node, about), events in sent.items():
         if len(events) > most:
             return broken(
-                f"{node} spoke to {about} {len(events)} times in {run.time // MS} ms",
+                f"{node} sent {len(events)} messages to {about} in {run.time // MS} ms, which is more "
+                "than two per heartbeat interval.",
                 events[-1],
-                expected=f"at most {most} times: one message a heartbeat, and as many again",
+                expected=f"at most {most} messages",
                 got=len(events),
             )
     return kept()

@@ -26,7 +26,8 @@ def fits_the_node(run: Run) -> Verdict:
         used = total([each.lease.resources for each in here[attempt.node]])
         if not used.fits(capacity):
             return broken(
-                f"{len(here[attempt.node])} containers run on {attempt.node} at once, more than it has room for",
+                f"{attempt.node} ran {len(here[attempt.node])} containers concurrently, which together "
+                "exceed its capacity.",
                 *(other.event.id for other in others),
                 attempt.event.id,
                 expected=f"at most {capacity}",
@@ -35,12 +36,13 @@ def fits_the_node(run: Run) -> Verdict:
     for attempt in found.attempts:
         if attempt.said and attempt.ended is not None:
             return broken(
-                f"{attempt.node} said that container {number(attempt)} is over, and it was still running",
+                f"{attempt.node} stopped reporting container {number(attempt)} as running, although its "
+                "process was still running.",
                 attempt.event.id,
                 attempt.ended.id,
                 attempt.said,
-                expected="what a node says of a container is true",
-                got=f"its process ended {(attempt.ended.time - (attempt.until or 0)) / 1000:.0f} ms later",
+                expected="the container in every report until it exits",
+                got=f"an exit {(attempt.ended.time - (attempt.until or 0)) / 1000:.0f} ms later",
             )
     return kept()
 
@@ -53,29 +55,31 @@ def once_with_a_live_lease(run: Run) -> Verdict:
         lease, event = attempt.lease, attempt.event
         if lease.container in first:
             return broken(
-                f"something was started twice in container {number(attempt)}",
+                f"Container {number(attempt)} was started twice.",
                 first[lease.container].event.id,
                 event.id,
-                expected="once",
-                got=f"on {first[lease.container].node} and on {attempt.node}",
+                expected="one start",
+                got=f"starts on {first[lease.container].node} and on {attempt.node}",
             )
         first[lease.container] = attempt
         told = found.grants.get(lease.container)
         if told is None or told[1] != lease or told[0].id > event.id:
             return broken(
-                f"{attempt.node} started container {number(attempt)} with a lease that nobody granted",
+                f"{attempt.node} started container {number(attempt)} with a lease that the RM had not "
+                "granted.",
                 event.id,
-                expected="a lease as the RM has signed it",
+                expected="a lease that the RM signed",
                 got=repr(lease),
             )
         node = found.registered(attempt.node, event.time)
         if lease.node != attempt.node or node is None or lease.life != node.life:
             return broken(
-                f"{attempt.node} started something with a lease for another node, or another life of it",
+                f"{attempt.node} started a container with a lease for another node or for another "
+                "incarnation of itself.",
                 told[0].id,
                 event.id,
-                expected=f"node {attempt.node}, life {node.life if node else 0}",
-                got=f"node {lease.node}, life {lease.life}",
+                expected=f"node {attempt.node}, incarnation {node.life if node else 0}",
+                got=f"node {lease.node}, incarnation {lease.life}",
             )
         follows = [
             each for each in found.epochs if each[0].node == attempt.node and each[0].id < event.id
@@ -86,7 +90,8 @@ def once_with_a_live_lease(run: Run) -> Verdict:
             and follows[-1][0].incarnation == event.incarnation
         ):
             return broken(
-                f"{attempt.node} started container {number(attempt)} with a lease of an RM that it knew to be replaced",
+                f"{attempt.node} started container {number(attempt)} with a lease from an old epoch, "
+                "although it already knew of a newer RM.",
                 follows[-1][0].id,
                 event.id,
                 expected=f"a lease of epoch {follows[-1][1]}",
@@ -95,11 +100,12 @@ def once_with_a_live_lease(run: Run) -> Verdict:
         claim = found.reported_exits.get(lease.container)
         if claim is not None and claim[0].id < event.id:
             return broken(
-                f"{attempt.node} said that container {number(attempt)} is over ({claim[1]}), and started it then",
+                f"{attempt.node} started container {number(attempt)} after it had already reported that "
+                f"container as ended ({claim[1]}).",
                 claim[0].id,
                 event.id,
-                expected="what is over stays over",
-                got="started",
+                expected="StartRefused",
+                got="a started container",
             )
     return _refused_for_good(run)
 
@@ -112,11 +118,12 @@ def _refused_for_good(run: Run) -> Verdict:
         attempt = started.get(event.what.container)
         if attempt is not None and attempt.node == event.node and attempt.event.id > event.id:
             return broken(
-                f"{event.node} refused to start something in container {number(attempt)}, and did it later",
+                f"{event.node} refused to start container {number(attempt)} but started it later. A "
+                "refusal must be final.",
                 event.id,
                 attempt.event.id,
-                expected="a refusal is final",
-                got="started",
+                expected="no start after a refusal",
+                got="a started container",
             )
     return kept()
 
@@ -129,14 +136,16 @@ def where_it_may(run: Run) -> Verdict:
         label = node.label if node is not None else ""
         if attempt.task.label != label:
             return broken(
-                f"task {attempt.task.name} of {attempt.lease.app} runs on {attempt.node}, which has another label",
+                f"Task {attempt.task.name!r} of application {attempt.lease.app!r} ran on {attempt.node}, "
+                "whose label differs from the task's.",
                 attempt.event.id,
                 expected=f"label {attempt.task.label!r}",
                 got=f"label {label!r}",
             )
         if not attempt.task.capability.fits(attempt.lease.resources):
             return broken(
-                f"task {attempt.task.name} of {attempt.lease.app} runs in a container that is too small for it",
+                f"Task {attempt.task.name!r} of application {attempt.lease.app!r} ran in a container that "
+                "is too small for it.",
                 attempt.event.id,
                 expected=f"at least {attempt.task.capability}",
                 got=str(attempt.lease.resources),

@@ -37,7 +37,7 @@ def signature(solution: Solution) -> None:
     expected = p.SignedLease(LEASE, hmac_sha256(KEY, encode(LEASE)))
     require(
         got == expected,
-        "sign(key, lease) is not the lease with HMAC-SHA-256 of its encoding under the key",
+        "leases.sign(key, lease) did not return the lease with the HMAC-SHA-256 of its encoding.",
         expected.mac.hex(),
         getattr(got, "mac", got),
     )
@@ -62,10 +62,10 @@ def faults(solution: Solution) -> None:
         name: structs.replace(good, lease=structs.replace(LEASE, **{name: value}))
         for name, value in other.items()
     }
-    cases = [("a good lease", good, "node-1", 3, 1, 0, "")]
+    cases = [("a valid lease", good, "node-1", 3, 1, 0, "")]
     cases += [
         (
-            f"another {name} written into it",
+            f"a lease whose {name!r} field was changed after signing",
             lease,
             "node-2" if name == "node" else "node-1",
             3,
@@ -76,9 +76,17 @@ def faults(solution: Solution) -> None:
         for name, lease in forged.items()
     ]
     cases += [
-        ("no signature", p.SignedLease(LEASE, b""), "node-1", 3, 1, 0, p.BAD_SIGNATURE),
         (
-            "half a signature",
+            "a lease with an empty signature",
+            p.SignedLease(LEASE, b""),
+            "node-1",
+            3,
+            1,
+            0,
+            p.BAD_SIGNATURE,
+        ),
+        (
+            "a lease with a truncated signature",
             p.SignedLease(LEASE, good.mac[:16]),
             "node-1",
             3,
@@ -86,15 +94,15 @@ def faults(solution: Solution) -> None:
             0,
             p.BAD_SIGNATURE,
         ),
-        ("for another node", good, "node-2", 3, 1, 0, p.WRONG_NODE),
-        ("for an earlier life", good, "node-1", 4, 1, 0, p.OLD_LIFE),
-        ("for a later life", good, "node-1", 2, 1, 0, p.OLD_LIFE),
-        ("of an RM that was replaced", good, "node-1", 3, 2, 0, p.OLD_EPOCH),
-        ("of an RM newer than we know", good, "node-1", 3, 0, 0, ""),
-        ("just in time", good, "node-1", 3, 1, LEASE.expiry - 1, ""),
-        ("just too late", good, "node-1", 3, 1, LEASE.expiry, p.EXPIRED),
+        ("a lease for another node", good, "node-2", 3, 1, 0, p.WRONG_NODE),
+        ("a lease for an earlier incarnation of the node", good, "node-1", 4, 1, 0, p.OLD_LIFE),
+        ("a lease for a later incarnation of the node", good, "node-1", 2, 1, 0, p.OLD_LIFE),
+        ("a lease from an older epoch", good, "node-1", 3, 2, 0, p.OLD_EPOCH),
+        ("a lease from a newer epoch than the node knows", good, "node-1", 3, 0, 0, ""),
+        ("a lease just before its expiry time", good, "node-1", 3, 1, LEASE.expiry - 1, ""),
+        ("a lease exactly at its expiry time", good, "node-1", 3, 1, LEASE.expiry, p.EXPIRED),
         (
-            "forged, for another node, too late",
+            "a forged lease that also fails every other check",
             forged["app"],
             "node-2",
             4,
@@ -102,13 +110,34 @@ def faults(solution: Solution) -> None:
             LEASE.expiry,
             p.BAD_SIGNATURE,
         ),
-        ("for another node, life and RM", good, "node-2", 4, 2, LEASE.expiry, p.WRONG_NODE),
-        ("for another life, of another RM", good, "node-1", 4, 2, LEASE.expiry, p.OLD_LIFE),
-        ("of another RM, too late", good, "node-1", 3, 2, LEASE.expiry, p.OLD_EPOCH),
+        (
+            "an expired lease with the wrong node, incarnation and epoch",
+            good,
+            "node-2",
+            4,
+            2,
+            LEASE.expiry,
+            p.WRONG_NODE,
+        ),
+        (
+            "an expired lease with the wrong incarnation and epoch",
+            good,
+            "node-1",
+            4,
+            2,
+            LEASE.expiry,
+            p.OLD_LIFE,
+        ),
+        ("an expired lease from an older epoch", good, "node-1", 3, 2, LEASE.expiry, p.OLD_EPOCH),
     ]
     for name, signed, node, life, epoch, time, expected in cases:
         got = fault(signed, KEY, node, life, epoch, time)
-        require(got == expected, f"leases.fault of a lease: {name}", repr(expected), repr(got))
+        require(
+            got == expected,
+            f"leases.fault returned the wrong result for {name}.",
+            repr(expected),
+            repr(got),
+        )
 
 
 # -- late binding -----------------------------------------------------------------------------------------------------
@@ -119,13 +148,13 @@ def sizes_and_labels(solution: Solution) -> None:
     choose = solution.module("binding").choose
     small, large = Resources(1024, 1), Resources(2048, 2)
     cases = [
-        ("one that is too large", [p.Task("a", capability=large)], None),
-        ("one that is smaller", [p.Task("a", capability=Resources(512, 1))], None),
-        ("one that needs more cores", [p.Task("a", capability=Resources(1024, 2))], None),
-        ("one of another label", [p.Task("a", label="gpu")], None),
-        ("nothing", [], None),
-        ("one that suits behind others", [p.Task("a", capability=large), p.Task("b", label="gpu"), p.Task("c")], "c"),
-        ("an urgent one that is too large", [p.Task("a", capability=large, priority=-1), p.Task("b")], "b"),
+        ("the only waiting task is larger than the lease", [p.Task("a", capability=large)], None),
+        ("the only waiting task is smaller than the lease", [p.Task("a", capability=Resources(512, 1))], None),
+        ("the only waiting task needs more vcores than the lease has", [p.Task("a", capability=Resources(1024, 2))], None),
+        ("the only waiting task has a different label than the lease", [p.Task("a", label="gpu")], None),
+        ("no task is waiting", [], None),
+        ("only the last of three tasks matches the lease's size and label", [p.Task("a", capability=large), p.Task("b", label="gpu"), p.Task("c")], "c"),
+        ("the most urgent task is larger than the lease", [p.Task("a", capability=large, priority=-1), p.Task("b")], "b"),
     ]  # fmt: skip
     check_choices(choose, structs.replace(LEASE, resources=small), cases)
 
@@ -135,12 +164,12 @@ def whose_data_is_there(solution: Solution) -> None:
     choose = solution.module("binding").choose
     here, there = "node-1", "node-2"
     cases = [
-        ("none prefers it", [p.Task("a"), p.Task("b")], "a"),
-        ("the second prefers it", [p.Task("a"), p.Task("b", prefers=here)], "b"),
-        ("the first prefers another one", [p.Task("a", prefers=there), p.Task("b")], "a"),
-        ("both prefer it", [p.Task("a", prefers=here), p.Task("b", prefers=here)], "a"),
-        ("the second is more urgent", [p.Task("a", prefers=here, priority=2), p.Task("b", prefers=there)], "b"),
-        ("equally urgent", [p.Task("a", prefers=there, priority=1), p.Task("b", prefers=here, priority=1)], "b"),
+        ("neither task prefers the lease's node", [p.Task("a"), p.Task("b")], "a"),
+        ("only the second task prefers the lease's node", [p.Task("a"), p.Task("b", prefers=here)], "b"),
+        ("the first task prefers another node and the second has no preference", [p.Task("a", prefers=there), p.Task("b")], "a"),
+        ("both tasks prefer the lease's node", [p.Task("a", prefers=here), p.Task("b", prefers=here)], "a"),
+        ("the first task prefers the lease's node but the second is more urgent", [p.Task("a", prefers=here, priority=2), p.Task("b", prefers=there)], "b"),
+        ("both tasks are equally urgent and the second prefers the lease's node", [p.Task("a", prefers=there, priority=1), p.Task("b", prefers=here, priority=1)], "b"),
     ]  # fmt: skip
     check_choices(choose, LEASE, cases)
 
@@ -152,7 +181,7 @@ def check_choices(
         got = choose(list(waiting), lease)
         require(
             (got.name if got is not None else None) == expected,
-            f"binding.choose among tasks: {name}",
+            f"binding.choose returned the wrong result when {name}.",
             expected,
             got and got.name,
         )
@@ -180,7 +209,8 @@ def alike_ones_are_counted(solution: Solution) -> None:
     got = solution.module("binding").asks_for(waiting)
     require(
         set(got) == expected and len(got) == len(expected),
-        "what to ask for, for seven tasks that wait",
+        "binding.asks_for returned the wrong asks for seven waiting tasks. Tasks with the same size, "
+        "label, priority and preferred node must share one ask.",
         repr(expected),
         repr(got),
     )

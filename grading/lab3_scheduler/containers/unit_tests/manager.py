@@ -64,14 +64,23 @@ class ManagerBench(Bench):
 
 def nothing_is_free_before_its_node_says_so(solution: Solution) -> None:
     """A container's room is free when its node says that it is over, not when it is released, left or unused."""
-    for how in ("given back", "left behind by an application that is over", "not used in time"):
+    for how in (
+        "released by their AM",
+        "left behind by a finished application",
+        "not used in time",
+    ):
         rm = ManagerBench(solution)
         rm.register("old")
         rm.register("new")
         mine = tuple(rm.get("old", 2))
-        require(len(mine) == 2, "two containers fit", "2 granted", len(mine))
+        require(
+            len(mine) == 2,
+            "The RM did not grant exactly the two requested containers, although both fit on the node.",
+            "2 granted",
+            len(mine),
+        )
         early = rm.allocate("new", 2)
-        if how == "given back":
+        if how == "released by their AM":
             rm.beat(mine)
             rm.allocate("old", 0, mine)
         elif how == "not used in time":
@@ -86,7 +95,12 @@ def nothing_is_free_before_its_node_says_so(solution: Solution) -> None:
         answer = rm.beat(running)
         early += rm.allocate("new", 2)
         ordered = () if answer is None else (answer.kill, answer.void)["not" in how]
-        expect(sorted(ordered), sorted(mine), f"two containers are {how}: the node is to end them")
+        expect(
+            sorted(ordered),
+            sorted(mine),
+            f"Two containers were {how}, but the RM's next NodeAnswer did not order the node to end them "
+            "(`kill` if running, `void` if unused).",
+        )
         answers = []
         for _ in range(2 * ROUNDS):
             rm.advance(40 * MS)
@@ -94,21 +108,24 @@ def nothing_is_free_before_its_node_says_so(solution: Solution) -> None:
         expect(
             sorted({n for one in answers[ROUNDS:] if one for n in (*one.kill, *one.void)}),
             sorted(mine),
-            f"two containers are {how}, and ten orders to end them were lost: the order is repeated",
+            f"Two containers were {how}, but the RM stopped repeating its order to end them before the "
+            "node had reported their exits.",
         )
         early += rm.allocate("new", 2)
         require(
             not early,
-            f"two containers are {how}, and their node has not said that they are over",
-            "no room for others",
+            f"Two containers were {how}, and the RM granted their resources again before the node had "
+            "reported their exits.",
+            "no grants",
             f"{len(early)} granted",
         )
         rm.beat((), *(p.Completed(number, p.Exit.UNUSED) for number in mine))
         late = rm.get("new", 2)
         require(
             len(late) == 2,
-            f"two containers are {how}, and their node has said that they are over",
-            "room for two others",
+            f"Two containers were {how} and the node reported their exits, but the RM did not grant the "
+            "freed resources to a waiting application.",
+            "2 granted",
             f"{len(late)} granted",
         )
 
@@ -123,7 +140,8 @@ def only_ones_own_containers(solution: Solution) -> None:
     answer = rm.beat(mine)
     require(
         answer is not None and not answer.kill and not answer.void,
-        "a master gave back containers of another application",
+        "An AM released another application's containers. The RM must ignore that, but it ordered them "
+        "ended or did not answer the heartbeat.",
         "nothing to kill",
         repr(answer),
     )
@@ -131,8 +149,9 @@ def only_ones_own_containers(solution: Solution) -> None:
     answer = rm.beat(mine)
     require(
         answer is not None and not answer.kill,
-        "a master said that an application of another master is over",
-        "it goes on: nothing to kill",
+        "An AM sent FinishMaster for another AM's application. The RM must ignore that, but it ordered "
+        "the containers killed or did not answer the heartbeat.",
+        "nothing to kill",
         repr(answer),
     )
 
@@ -146,18 +165,28 @@ def counts_in_flight(solution: Solution) -> None:
         wanted = 2 - len(told)  # also where both are granted, and nobody was told
         last = rm.allocate("a", wanted)
         again = rm.allocate("a", wanted, repeat=True) if last else last
-        expect(sorted(again), sorted(last), "a wish that comes twice is answered alike")
+        expect(
+            sorted(again),
+            sorted(last),
+            "The RM replied to a repeated Allocate with different grants than the first time.",
+        )
         told += last
         if len(told) >= 2:
             break
         rm.beat()
-    require(len(told) == 2, "two containers are wanted, and fit", "2 granted", len(told))
+    require(
+        len(told) == 2,
+        "The RM did not grant exactly the two requested containers, although both fit on the node.",
+        "2 granted",
+        len(told),
+    )
     rm.beat(tuple(told))
     rm.beat((), *(p.Completed(number, p.Exit.DONE) for number in told))
     more = rm.allocate("a", 0)
     require(
         not more,
-        "two were wanted, two were granted, while the master repeated that it wants two",
+        "The AM asked for two containers in total, but the RM granted more. Grants that the AM has not "
+        "received yet must count toward its request.",
         "2 in all",
         2 + len(more),
     )
@@ -171,8 +200,9 @@ def answers_are_told_once(solution: Solution) -> None:
     second = rm.allocate("a", 0)
     require(
         len(first) == 1 and not second,
-        "a lease is told in one answer, and not in the next",
-        "1, then none",
+        "The RM must send a granted lease in the reply to exactly one Allocate, but it sent it in none "
+        "or in several.",
+        "one lease, then none",
         f"{first}, {second}",
     )
 
@@ -187,8 +217,9 @@ def the_dead_stay_dead(solution: Solution) -> None:
         effects = rm.deliver(p.RegisterNode(life, ROOM, "rack", ""), "node-1")
         require(
             not sent(effects, p.NodeRegistered, to="node-1"),
-            f"a node was silent for {later} ms in its life 3; now comes an old registration of life {life}",
-            "that life is over: not NodeRegistered",
+            f"The RM accepted a delayed registration of incarnation {life} of a node, although "
+            f"incarnation 3 had already timed out after {later} ms without heartbeats.",
+            "no NodeRegistered",
             "NodeRegistered",
         )
 
@@ -202,9 +233,10 @@ def old_lives_say_nothing(solution: Solution) -> None:
     rm.deliver(p.NodeHeartbeat(1, 1, 10, (), ()), "node-1")
     require(
         sent(rm.deliver(p.NodeHeartbeat(2, 1, 1, (), ()), "node-1"), p.NodeAnswer),
-        "a late heartbeat of a node's first life, number 10; then number 1 of its second life",
-        "NodeAnswer to that one",
-        "silence",
+        "The RM did not answer heartbeat 1 of a node's second incarnation after it had received a "
+        "delayed heartbeat 10 from the first incarnation.",
+        "NodeAnswer",
+        "no reply",
     )
 
 
@@ -213,15 +245,16 @@ def over_before_it_began(solution: Solution) -> None:
     rm = ManagerBench(solution)
     require(
         sent(rm.deliver(p.FinishMaster("late", 1), "master of late"), p.MasterFinished),
-        "an end of which the RM knows nothing",
-        "confirmed",
-        "silence",
+        "The RM did not acknowledge FinishMaster for an application that had never registered.",
+        "MasterFinished",
+        "no reply",
     )
     rm.register("late")
     require(
         not (books := rm.node.probe().apps),
-        "an application is over, and now comes its registration, which was under way for long",
-        "its name is used up: nothing in the books",
+        "A delayed RegisterMaster arrived after the application's FinishMaster, and the RM admitted the "
+        "finished application.",
+        "no applications",
         books,
     )
 
@@ -236,7 +269,8 @@ def started_a_moment_ago(solution: Solution) -> None:
     expect(
         sorted({number for answer in answers if answer is not None for number in answer.kill}),
         sorted(mine),
-        "an application is over, and only then its node reports that two containers run: to be killed",
+        "A node first reported two containers as running after their application had finished, but the "
+        "RM did not order them killed.",
     )
 
 
@@ -250,9 +284,10 @@ def over_while_something_runs(solution: Solution) -> None:
         effects = rm.deliver(p.FinishMaster("a", 1), "master of a") + rm.advance(MOMENT)
         require(
             sent(effects, p.MasterFinished),
-            f"FinishMaster comes for the {when} time, and a container of the application still runs",
-            "confirmed at once",
-            "silence",
+            f"The RM did not acknowledge the {when} FinishMaster immediately while a container of the "
+            "application was still running.",
+            "MasterFinished",
+            "no reply",
         )
     more = rm.allocate("a", 1)
     for _ in range(ROUNDS):
@@ -260,8 +295,9 @@ def over_while_something_runs(solution: Solution) -> None:
     more += [number for number in rm.node.probe().containers if number not in mine]
     require(
         not more,
-        "an application is over, and now comes its last Allocate, which was overtaken",
-        "nothing is granted",
+        "The RM granted containers for a delayed Allocate that arrived after the application had "
+        "finished.",
+        "no grants",
         more,
     )
 
@@ -278,7 +314,8 @@ def a_name_is_used_up(solution: Solution) -> None:
     expect(
         sent(effects, to="another master")[:1],
         [p.MasterRefused("app-1", DUPLICATE)],
-        "70 applications are over, and another master registers the name of the first",
+        "After 70 applications had finished, another AM registered the name of the first, but the RM did "
+        "not refuse it with DUPLICATE.",
     )
 
 
@@ -306,8 +343,8 @@ class Overtaken(Bench):
 def writes_then_looks(solution: Solution) -> None:
     """An RM that is replaced right before it writes a fact does not confirm it: its successor has not read it."""
     for fact, key, word in (
-        ("is admitted", app_key("a"), p.MasterRegistered),
-        ("is over", over_key("a"), p.MasterFinished),
+        ("was admitted", app_key("a"), p.MasterRegistered),
+        ("had finished", over_key("a"), p.MasterFinished),
     ):
         rm = Overtaken(solution, key)
         rm.deliver(p.RegisterMaster("a", "default"), "master of a")
@@ -315,7 +352,8 @@ def writes_then_looks(solution: Solution) -> None:
             rm.deliver(p.FinishMaster("a", 1), "master of a")
         require(
             not (rm.is_replaced and rm.said(word)),
-            f"another RM takes over right before this one writes that an application {fact}",
-            "first write, then look, then answer: no confirmation",
+            f"The RM confirmed that an application {fact}, although another RM took over just before that "
+            "was written to the store. It must check its epoch after the write.",
+            "no confirmation",
             word.__name__,
         )

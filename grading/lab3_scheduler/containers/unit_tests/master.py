@@ -45,7 +45,9 @@ class MasterBench(Bench):
         until = self.time + WAIT
         while not (found := [one for one in self.said(kind) if suits(one)]):
             if self.time >= until:
-                raise Wrong("a master has two tasks to run", f"its next {kind.__name__}", "silence")
+                raise Wrong(
+                    "a master has two tasks to run", f"its next {kind.__name__}", "no such message"
+                )
             self.advance(5 * MS)
         return found[0]
 
@@ -57,7 +59,10 @@ def repeats_unchanged(solution: Solution) -> None:
     effects = master.deliver(p.StartRefused(LEASE.container, p.EXPIRED), LEASE.node)
     for again in sent(effects + master.advance(WAIT), p.Allocate):
         expect(
-            again, wish, "a start is refused while an Allocate is not answered: what is sent next"
+            again,
+            wish,
+            "After a StartRefused, the ApplicationMaster sent a different Allocate while the previous "
+            "one was still unanswered. It must retry an Allocate unchanged.",
         )
 
 
@@ -74,14 +79,20 @@ def meets(master: MasterBench, epoch: int) -> None:
     holding = master.first(p.RegisterMaster, lambda one: one.epoch == epoch).holding
     require(
         LEASE.container in holding,
-        f"a master has sent a start, has heard of no end, and registers in epoch {epoch}",
+        f"The ApplicationMaster registered in epoch {epoch} without listing a container for which it had "
+        "sent StartContainer and received no exit.",
         f"holding {LEASE.container}",
         holding,
     )
     master.deliver(p.Started(LEASE.container), LEASE.node)
     master.deliver(p.MasterRegistered(APP, 1, epoch), "rm")
     wish = master.first(p.Allocate, lambda one: one.epoch == epoch)
-    expect(wish.number, 1, f"the number of a master's first Allocate in epoch {epoch}")
+    expect(
+        wish.number,
+        1,
+        f"The ApplicationMaster's first Allocate in epoch {epoch} has the wrong number. Numbering must "
+        "restart at 1 in each epoch.",
+    )
 
 
 def turns_to_the_next(solution: Solution) -> None:
@@ -94,7 +105,8 @@ def turns_to_the_next(solution: Solution) -> None:
         master.answered = wish.number
     require(
         sent(master.advance(SLACK), to="rm-2"),
-        f"an RM has answered 40 times, and is silent for {SLACK // MS} ms",
-        "after `patience` messages the master turns to the next RM",
+        f"The RM replied 40 times and then stopped replying for {SLACK // MS} ms, but the "
+        "ApplicationMaster did not try the standby RM.",
+        "a message to rm-2 after `patience` unanswered messages",
         "no message to rm-2",
     )

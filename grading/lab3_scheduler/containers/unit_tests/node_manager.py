@@ -47,7 +47,7 @@ class NodeBench(Bench):
         said = sent(effects, p.Started, p.StartRefused)
         runs = any(isinstance(effect, JobStarted) for effect in effects)
         if len(said) != 1 or said[0].container != lease.lease.container:
-            return f"{len(said)} answers"
+            return f"{len(said)} replies"
         if isinstance(said[0], p.StartRefused):
             return said[0].code + (", and runs" if runs else "")
         return "runs" if runs else "Started"
@@ -65,46 +65,65 @@ def one_container(solution: Solution) -> None:
     other = p.Task("t2")
     forged = structs.replace(b, mac=bytes(32))
     steps = [
-        ("a good lease", lambda: node.launch(a), "runs"),
-        ("the same once more", lambda: node.launch(a), "Started"),
-        ("the same lease with another task", lambda: node.launch(a, other), p.USED),
-        ("a forged copy of a lease", lambda: node.launch(forged), p.BAD_SIGNATURE),
-        ("the genuine one after it", lambda: node.launch(b), "runs"),
-        ("a forged copy of a lease in use", lambda: node.launch(forged), p.BAD_SIGNATURE),
+        ("a valid lease", lambda: node.launch(a), "runs"),
+        ("the same lease and task as before", lambda: node.launch(a), "Started"),
+        ("a used lease and a different task", lambda: node.launch(a, other), p.USED),
+        ("a forged lease", lambda: node.launch(forged), p.BAD_SIGNATURE),
+        ("a valid lease, after a forged copy of it was refused", lambda: node.launch(b), "runs"),
+        ("a forged copy of a lease that is in use", lambda: node.launch(forged), p.BAD_SIGNATURE),
     ]
     check_steps(steps)
     node.finish_job(node.jobs[0])
     beat = node.beat()
     node.answer(noted=(a.lease.container,), void=(b.lease.container, c.lease.container))
     over = p.Completed(a.lease.container, p.Exit.DONE)
-    require(over in beat.completed, "a container has ended", repr(over), repr(beat.completed))
+    require(
+        over in beat.completed,
+        "A container exited, but the NodeManager's next heartbeat did not report it as DONE.",
+        repr(over),
+        repr(beat.completed),
+    )
     later = node.beat()
     unused = p.Completed(c.lease.container, p.Exit.UNUSED)
     require(
         later.completed == (unused,) and later.running == (b.lease.container,),
-        "the RM has noted one end, and asked to take back a container that runs and one that does not",
-        f"only {unused}; the other one runs",
+        "The NodeManager's heartbeat was wrong after the RM acknowledged one exit and voided one running "
+        "and one unused container.",
+        f"only {unused}, with the other container still running",
         f"{later.completed}, running {later.running}",
     )
     node.answer(kill=(b.lease.container, d.lease.container), noted=(c.lease.container,))
     last = {completed.container: completed.exit for completed in node.beat().completed}
     require(
         last == {b.lease.container: p.Exit.KILLED, d.lease.container: p.Exit.UNUSED},
-        "the RM wanted two containers killed, one of which was never started",
-        "the one killed, the other one unused",
+        "The NodeManager reported the wrong exits after the RM ordered it to kill one running container "
+        "and one that was never started.",
+        "one KILLED and one UNUSED",
         repr(last),
     )
     early = node.lease(7, expiry=node.time + 1 * MS)
     node.advance(5 * MS)
     node.answer()  # for programs that know the RM's time from its last message only
     steps = [
-        ("a start that comes again when all is over", lambda: node.launch(a), "Started"),
-        ("another task when all is over", lambda: node.launch(a, other), p.USED),
-        ("a start after the container was taken back", lambda: node.launch(c), p.VOID),
-        ("a start after an unused container was killed", lambda: node.launch(d), p.VOID),
-        ("a start of a container that was killed", lambda: node.launch(b), "Started"),
-        ("a lease that is too late", lambda: node.launch(early), p.EXPIRED),
-        ("a good lease after all this", lambda: node.launch(e), "runs"),
+        (
+            "the lease and task of a container that has already exited",
+            lambda: node.launch(a),
+            "Started",
+        ),
+        (
+            "a different task for a container that has already exited",
+            lambda: node.launch(a, other),
+            p.USED,
+        ),
+        ("a lease that the RM has voided", lambda: node.launch(c), p.VOID),
+        ("the lease of an unused container that the RM has killed", lambda: node.launch(d), p.VOID),
+        (
+            "the lease and task of a container that was started and then killed",
+            lambda: node.launch(b),
+            "Started",
+        ),
+        ("an expired lease", lambda: node.launch(early), p.EXPIRED),
+        ("a valid lease, after several others were refused", lambda: node.launch(e), "runs"),
     ]
     check_steps(steps)
     effects = node.deliver(p.Resync(node.life, 1, 1), "rm")
@@ -112,17 +131,23 @@ def one_container(solution: Solution) -> None:
     old, node.life = node.life, hello[-1].life if hello else node.life
     require(
         node.life > old and not node.jobs,
-        "the RM has taken the node for dead",
-        "a new life, with nothing running",
-        f"life {node.life} after {old}, {len(node.jobs)} containers running",
+        "After a Resync from its own RM, the NodeManager must kill its containers and register a new "
+        "incarnation, but it did not.",
+        "a new incarnation with no running containers",
+        f"incarnation {node.life} after {old}, {len(node.jobs)} containers running",
     )
-    expect(hello[-1].running, (), "a node registers a new life: the leases of what runs")
+    expect(
+        hello[-1].running,
+        (),
+        "The NodeManager registered a new incarnation but listed containers of the previous one as running.",
+    )
     node.deliver(p.NodeRegistered(old, 1), "rm")
     require(
         sent(node.advance(25 * MS), p.RegisterNode),
-        "a node begins a new life, and hears late that the one before was registered",
-        "it says on that there is a new one: RegisterNode",
-        "it does not",
+        "The NodeManager stopped retrying RegisterNode for its new incarnation when a delayed "
+        "NodeRegistered for the previous one arrived.",
+        "another RegisterNode",
+        "none",
     )
     node.deliver(p.NodeRegistered(node.life, 1), "rm")
     node.deliver(p.Resync(old, 1, 1), "rm")
@@ -130,15 +155,20 @@ def one_container(solution: Solution) -> None:
     told = node.beat().completed
     require(
         all(end.container != f.lease.container for end in told),
-        "a late answer to the life before takes a lease back",
-        "it means nothing in this life",
-        f"the heartbeat reports {told}",
+        "The NodeManager voided a lease because of a delayed NodeAnswer that was meant for its previous "
+        "incarnation.",
+        "no exit for that container",
+        f"a heartbeat that reports {told}",
     )
     foreign = node.lease(8, node="node-2")
     check_steps(
         [
-            ("a lease of the life before", lambda: node.launch(f), p.OLD_LIFE),
-            ("a lease of this life", lambda: node.launch(node.lease(9)), "runs"),
+            ("a lease for the node's previous incarnation", lambda: node.launch(f), p.OLD_LIFE),
+            (
+                "a valid lease for the node's new incarnation",
+                lambda: node.launch(node.lease(9)),
+                "runs",
+            ),
             ("a lease for another node", lambda: node.launch(foreign), p.WRONG_NODE),
         ]
     )
@@ -148,7 +178,7 @@ def long_over(solution: Solution) -> None:
     """What became of a container is known for the whole life, however many have come after it."""
     node = NodeBench(solution)
     used, void = node.lease(1), node.lease(2, expiry=node.time + 60_000 * MS)
-    check_steps([("a good lease", lambda: node.launch(used), "runs")])
+    check_steps([("a valid lease", lambda: node.launch(used), "runs")])
     node.finish_job(node.jobs[0])
     for _ in range(50):
         node.beat()
@@ -156,7 +186,8 @@ def long_over(solution: Solution) -> None:
     expect(
         node.beat().completed,
         (p.Completed(used.lease.container, p.Exit.DONE),),
-        "a task is done, and 50 answers have not noted it: what the next heartbeat tells",
+        "The NodeManager stopped reporting a container's exit, although none of the RM's 50 replies had "
+        "acknowledged it.",
     )
     node.answer(void=(void.lease.container,))
     for first in range(3, 203, 4):
@@ -165,11 +196,11 @@ def long_over(solution: Solution) -> None:
         node.answer(noted=tuple(each.container for each in node.beat().completed))
         for number in range(first, first + 4):
             node.launch(node.lease(number))
-    later = "a start, 200 containers after its own"
+    later = "a lease that is 200 containers old and"
     check_steps(
         [
-            (f"{later} has ended", lambda: node.launch(used), "Started"),
-            (f"{later} was taken back", lambda: node.launch(void), p.VOID),
+            (f"{later} whose container has exited", lambda: node.launch(used), "Started"),
+            (f"{later} was voided", lambda: node.launch(void), p.VOID),
         ]
     )
 
@@ -178,7 +209,15 @@ def expired_on_the_rms_clock(solution: Solution) -> None:
     """A lease expires by the RM's clock, whatever the node's own clock shows."""
     node = NodeBench(solution)
     node.now = lambda: 10**15  # type: ignore[method-assign]
-    check_steps([("the node's clock is years ahead", lambda: node.launch(node.lease(1)), "runs")])
+    check_steps(
+        [
+            (
+                "a valid lease while the node's wall clock is years ahead",
+                lambda: node.launch(node.lease(1)),
+                "runs",
+            )
+        ]
+    )
     node.now = lambda: 0  # type: ignore[method-assign]
     hour = 3_600_000 * MS
     ahead = node.lease(2, expiry=node.time + hour + 100 * MS)
@@ -186,13 +225,33 @@ def expired_on_the_rms_clock(solution: Solution) -> None:
     node.answer(time=node.time + hour)
     check_steps(
         [
-            ("the RM's clock is an hour ahead of ours", lambda: node.launch(ahead), "runs"),
-            ("and so the lease has run out", lambda: node.launch(late), p.EXPIRED),
-            ("and is not better the second time", lambda: node.launch(late), p.EXPIRED),
+            (
+                "a valid lease from an RM whose clock is an hour ahead of the node's",
+                lambda: node.launch(ahead),
+                "runs",
+            ),
+            (
+                "a lease that has expired by the RM's clock but not by the node's",
+                lambda: node.launch(late),
+                p.EXPIRED,
+            ),
+            (
+                "a lease that it had already refused as expired",
+                lambda: node.launch(late),
+                p.EXPIRED,
+            ),
         ]
     )
     node.answer()
-    check_steps([("nor after an answer that is an hour old", lambda: node.launch(late), p.EXPIRED)])
+    check_steps(
+        [
+            (
+                "an expired lease, after a delayed NodeAnswer with an earlier time",
+                lambda: node.launch(late),
+                p.EXPIRED,
+            )
+        ]
+    )
 
 
 def another_rm(solution: Solution) -> None:
@@ -201,22 +260,45 @@ def another_rm(solution: Solution) -> None:
     hour = 3_600_000 * MS
     node.answer(time=node.time + hour)
     old = node.lease(1, expiry=node.time + hour + 500 * MS)
-    check_steps([("the RM's clock is an hour ahead of ours", lambda: node.launch(old), "runs")])
+    check_steps(
+        [
+            (
+                "a valid lease from an RM whose clock is an hour ahead of the node's",
+                lambda: node.launch(old),
+                "runs",
+            )
+        ]
+    )
     node.deliver(p.Resync(node.life, 2, 1), "rm")
     node.deliver(p.NodeRegistered(node.life, 2), "rm")
     node.deliver(p.NodeAnswer(node.life, 2, node.time, (), (), ()), "rm")
     new = node.lease(2, epoch=2)
-    check_steps([("and that of the next RM is not", lambda: node.launch(new), "runs")])
+    check_steps(
+        [
+            (
+                "a valid lease from a new RM whose clock is an hour behind the old RM's",
+                lambda: node.launch(new),
+                "runs",
+            )
+        ]
+    )
     node.deliver(p.NodeRegistered(node.life, 1), "rm")
     unused = node.lease(3, expiry=old.lease.expiry)
     check_steps(
-        [("a late word and a lease of the old RM", lambda: node.launch(unused), p.OLD_EPOCH)]
+        [
+            (
+                "a lease from the old RM, after a delayed NodeRegistered from that RM",
+                lambda: node.launch(unused),
+                p.OLD_EPOCH,
+            )
+        ]
     )
     node.answer(kill=(old.lease.container,))
     require(
         old.lease.container in (running := node.beat().running),
-        "an RM that was replaced wants a container killed, and its node knows the new one",
-        "it runs on",
+        "The NodeManager obeyed a kill order from a replaced RM, although it had already registered with "
+        "the new one.",
+        "the container still running",
         f"running: {running}",
     )
 
@@ -225,7 +307,7 @@ def ended_under_the_rm_before(solution: Solution) -> None:
     """An end that no RM has noted is told to the next one as it was, also if the start comes again."""
     node = NodeBench(solution)
     lease = node.lease(1)
-    check_steps([("a good lease", lambda: node.launch(lease), "runs")])
+    check_steps([("a valid lease", lambda: node.launch(lease), "runs")])
     node.finish_job(node.jobs[0])
     node.deliver(p.Resync(node.life, 2, 1), "rm")
     node.deliver(p.NodeRegistered(node.life, 2), "rm")
@@ -233,7 +315,8 @@ def ended_under_the_rm_before(solution: Solution) -> None:
     expect(
         node.beat().completed,
         (p.Completed(lease.lease.container, p.Exit.DONE),),
-        "a task is done, another RM takes over, and the start comes again: what the node tells that RM",
+        "A container exited before an RM failover, and its StartContainer was repeated. The NodeManager "
+        "did not report it to the new RM as DONE.",
     )
 
 
@@ -241,24 +324,34 @@ def outlives_its_rms(solution: Solution) -> None:
     """A life goes on while nobody leads, under each new RM, and whatever those before still say."""
     node = NodeBench(solution)
     lease = node.lease(1)
-    check_steps([("a good lease", lambda: node.launch(lease), "runs")])
+    check_steps([("a valid lease", lambda: node.launch(lease), "runs")])
     node.advance(2_000 * MS)
     for epoch, heard in ((2, 1), (4, 2)):
         effects = node.deliver(p.Resync(node.life, epoch, heard), "rm") + node.advance(25 * MS)
         expect(
             [(one.life, one.epoch, one.running) for one in sent(effects, p.RegisterNode)[-1:]],
             [(node.life, epoch, (lease,))],
-            f"nobody has led for 2 s, and the RM of epoch {epoch} says Resync: life, epoch and leases",
+            f"After a Resync from the new RM of epoch {epoch}, the NodeManager must register with the "
+            "same incarnation, the new epoch and its running leases, but it did not.",
         )
         node.deliver(p.NodeRegistered(node.life, epoch), "rm")
         node.deliver(p.Resync(node.life, heard, heard), "rm")
         node.deliver(p.Resync(node.life, heard, epoch), "rm")
-        require(node.jobs, "an RM that was replaced says Resync", "all runs on", "nothing runs")
+        require(
+            node.jobs,
+            "The NodeManager killed its containers because of a Resync from a replaced RM.",
+            "the container still running",
+            "no running containers",
+        )
 
 
 def check_steps(steps: list[tuple[str, Any, str]]) -> None:
     for name, step, expected in steps:
-        expect(step(), expected, f"a node by itself: {name}")
+        expect(
+            step(),
+            expected,
+            f"The NodeManager responded incorrectly to a StartContainer with {name}.",
+        )
 
 
 def lives_rise(solution: Solution) -> None:
@@ -277,7 +370,8 @@ def lives_rise(solution: Solution) -> None:
         lives.append(hello[0].life if hello else 0)
     require(
         sorted(set(lives)) == lives,
-        "a node loses power three times, hears Resync, and loses power again, with all that is not synced: its lives",
+        "The NodeManager's incarnation numbers did not strictly increase over four power failures and a "
+        "Resync. Each number must be synced to disk before it is sent.",
         "each greater than the one before",
         lives,
     )

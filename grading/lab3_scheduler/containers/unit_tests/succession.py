@@ -29,9 +29,10 @@ def claims(rm: Bench, epoch: int) -> None:
     while not rm.objects.exists(epoch_key(epoch)):
         require(
             rm.time < until,
-            f"an RM hears from no leader, and the newest epoch is {epoch - 1}",
-            f"it claims {epoch_key(epoch)}",
-            "it does not",
+            f"The RM did not claim epoch {epoch}, although it had heard from no active RM for four "
+            "election timeouts.",
+            f"{epoch_key(epoch)} in the store",
+            "no such object",
         )
         rm.advance(5 * MS)
 
@@ -98,7 +99,12 @@ def answers_nobody(rm: Bench, who: str, newest: int) -> None:
             answers = sent(rm.deliver(question, sender), to=sender)
             if rm.objects.exists(epoch_key(newest + 1)):
                 return
-            require(not answers, f"an RM that {who} gets {question}", "silence", answers)
+            require(
+                not answers,
+                f"An RM that {who} replied to {question}. Only the active RM may reply.",
+                "no reply",
+                answers,
+            )
             rm.deliver(Leading(newest), leading)
 
 
@@ -111,7 +117,7 @@ def one_of_two_claims_succeeds(solution: Solution) -> None:
     if rm.meanwhile is not None:
         return
     claims(asked, 1)
-    answers_nobody(asked, "has claimed epoch 1 right after another one", 1)
+    answers_nobody(asked, "lost the race to claim epoch 1", 1)
     claims(rm, 2)
 
 
@@ -135,15 +141,17 @@ def claims_then_reads(solution: Solution) -> None:
             any(one.app == "admitted" for one in old.said(p.MasterRegistered))
             and rm.said(p.MasterRegistered)
         ),
-        "an application is admitted right before this RM claims its epoch; then another master wants the name",
-        "first claim, then read: the name is taken",
+        "The new RM let a second AM register an application that the old RM had admitted just before the "
+        "failover. It must claim its epoch before it reads the store.",
+        "no MasterRegistered",
         "MasterRegistered",
     )
     require(
         not (old.said(p.MasterFinished) and "over" in rm.node.probe().apps),
-        "the end of an application is confirmed right before this RM claims its epoch",
-        "first claim, then read: it is over",
-        "it is in the books",
+        "The new RM still tracks an application that the old RM had confirmed as finished just before "
+        "the failover. It must claim its epoch before it reads the store.",
+        "no record of the application",
+        "the application in Books.apps",
     )
 
 
@@ -155,7 +163,7 @@ def silent_unless_it_leads(solution: Solution) -> None:
     answers_nobody(rm, "was replaced 60 ms ago", 2)
     rm.crash()
     rm.start()
-    answers_nobody(rm, "is started while another one leads", 2)
+    answers_nobody(rm, "restarted while another RM was active", 2)
 
 
 def recovers_each_time(solution: Solution) -> None:
@@ -171,8 +179,9 @@ def recovers_each_time(solution: Solution) -> None:
         rm.deliver(p.Allocate("a", 1, 3, number, (Ask(SMALL),), ()), "am-1")
         require(
             rm.time - since > 4 * HEARTBEAT or not any(a.grants for a in rm.said(p.Allocated)),
-            "an RM is replaced as soon as it leads, and takes over again",
-            "in its first 100 ms it grants nothing",
+            "An RM was replaced during its recovery period and then took over again, but it granted "
+            "containers without waiting for a full new recovery period.",
+            "no grants in the first 100 ms",
             f"a grant after {(rm.time - since) // MS} ms",
         )
         rm.advance(HEARTBEAT)
@@ -188,7 +197,12 @@ class Heir(ManagerBench):
         super().__init__(solution)
         self.register("old")
         self.mine = tuple(self.get("old", 2))
-        require(len(self.mine) == 2, "two containers fit", "2 granted", len(self.mine))
+        require(
+            len(self.mine) == 2,
+            "The RM did not grant exactly the two requested containers, although both fit on the node.",
+            "2 granted",
+            len(self.mine),
+        )
         self.leases = {s.lease.container: s for one in self.said(p.Allocated) for s in one.grants}
         self.beat(self.mine)
 
@@ -227,8 +241,8 @@ def old_words_are_not_taken(solution: Solution) -> None:
     answers = sent(effects + rm.advance(MOMENT), p.NodeRegistered, p.MasterRegistered)
     require(
         not answers,
-        "registrations that name epoch 2 come to the RM of epoch 3",
-        "Resync, and MasterUnknown",
+        "The RM of epoch 3 accepted a registration that was meant for epoch 2.",
+        "Resync and MasterUnknown",
         answers,
     )
 
@@ -254,7 +268,8 @@ def tells_what_has_ended(solution: Solution) -> None:
         expect(
             [end for one in rm.said(p.Allocated) for end in one.completed][:1],
             [done],
-            f"a task is done while nobody leads; node and master tell the new RM, the {first} first: the master hears",
+            "A container exited while no RM was active, but the new RM did not report it to the "
+            f"ApplicationMaster as DONE (the {first} registered first).",
         )
 
 
@@ -268,9 +283,10 @@ def misses_a_node_without_heartbeats(solution: Solution) -> None:
     while not any(one.completed for one in rm.said(p.Allocated)):
         require(
             rm.time < until,
-            f"a node has registered with a new RM, and is silent for {SLACK // MS} ms",
-            "the master hears that what ran there is lost",
-            "it does not",
+            f"A node registered with a new RM and then sent no heartbeat for {SLACK // MS} ms, but the RM "
+            "did not report its containers as LOST.",
+            "LOST containers in an Allocated",
+            "none",
         )
         rm.advance(HEARTBEAT)
         rm.allocate("old", 0)
@@ -278,9 +294,9 @@ def misses_a_node_without_heartbeats(solution: Solution) -> None:
 
 def what_runs_counts(solution: Solution) -> None:
     """A container from before takes room also if its master is silent, or its application is over."""
-    for whose in ("whose master has not registered", "that is over"):
+    for whose in ("whose AM has not registered yet", "that has finished"):
         rm = Heir(solution)
-        if whose == "that is over":
+        if whose == "that has finished":
             rm.deliver(p.FinishMaster("old", 1), "master of old")
         rm.comes_back()
         rm.meet_node(rm.mine)
@@ -289,8 +305,9 @@ def what_runs_counts(solution: Solution) -> None:
             rm.beat(rm.mine)
             require(
                 not (granted := rm.allocate("new", 2)),
-                f"a new RM has a node that is full of containers of an application {whose}",
-                "no room for others",
+                "The new RM granted containers on a node that is still full with the running containers "
+                f"of an application {whose}.",
+                "no grants",
                 f"{len(granted)} granted",
             )
             rm.advance(HEARTBEAT)

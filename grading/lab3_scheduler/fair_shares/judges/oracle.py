@@ -115,8 +115,14 @@ class FairnessOracle:
         code = self.refusal(who, what, answer.container)
         got = answer.refused.partition(":")[0]
         if code != got:
-            shown = got or "taken"
-            raise Wrong(f"{who}: {what!r}", code or "taken", shown, "SC-S10")
+            shown = got or "accepted"
+            raise Wrong(
+                f"The scheduler must {'reject' if code else 'accept'} {what!r} from "
+                f"{who}{f' with {code}' if code else ''}, but it did not.",
+                code or "accepted",
+                shown,
+                "SC-S10",
+            )
         if code:
             self.seen["refused"] += 1
             return
@@ -126,14 +132,14 @@ class FairnessOracle:
                 self.seen["totals changed"] += bool(self.running)
             case p.Leave():
                 gone = {number for number, g in self.running.items() if g.node == who}
-                self.ended(gone, answer.grants, f"{who} is gone")
+                self.ended(gone, answer.grants, f"node {who} was removed")
                 del self.nodes[who]
                 self.seen["totals changed"] += bool(self.running)
             case p.Enter(queue):
                 self.apps[who] = queue
             case p.Quit():
                 gone = {number for number, g in self.running.items() if g.app == who}
-                self.ended(gone, answer.grants, f"{who} is over")
+                self.ended(gone, answer.grants, f"application {who} was removed")
                 for key in [key for key in self.wants if key[0] == who]:
                     del self.wants[key]
                 del self.apps[who]
@@ -154,7 +160,12 @@ class FairnessOracle:
         """End the containers of a node or application that is gone; the answer must name them."""
         told = sorted(grant.container for grant in grants)
         if told != sorted(gone):
-            raise Wrong(f"{why}: which containers end with it", sorted(gone), told, "SC-S10")
+            raise Wrong(
+                f"When {why}, the scheduler returned the wrong list of containers that ended with it.",
+                sorted(gone),
+                told,
+                "SC-S10",
+            )
         for number in gone:
             del self.running[number]
 
@@ -216,9 +227,10 @@ class FairnessOracle:
         for (app, ask), count in self.wants.items():
             if count and self.may_go(app, ask, node):
                 raise Wrong(
-                    f"{node} has {self.free(node)} free, {app} asks for {ask.capability}, and gets nothing",
+                    f"The scheduler left {app}'s request for {ask.capability} waiting, although {node} "
+                    f"has {self.free(node)} free and no limit prevents the grant.",
                     "a grant: nothing stands against it",
-                    f"{len(grants)} grants to others" if grants else "no grant",
+                    f"{len(grants)} other grants" if grants else "no grant",
                     "SC-L1",
                 )
 
@@ -234,33 +246,69 @@ class FairnessOracle:
     def objection(self, app: str, ask: Ask, node: str) -> Wrong | None:
         """Why such a container may not go on that node now; None if it may."""
         view, size = self.nodes[node], ask.capability
-        what = f"{app} gets {size} on {node}"
+        what = f"The scheduler granted {app} a container of {size} on {node}"
         if ask.label != view.label:
-            return Wrong(f"{what}, which is of another label", ask.label, view.label, "SC-S4")
+            return Wrong(
+                f"{what}, but that node's label differs from the requested one.",
+                ask.label,
+                view.label,
+                "SC-S4",
+            )
         if not ask.relax and ask.location not in (ANY, view.name, view.rack):
-            return Wrong(f"{what}, in {view.rack}", ask.location, node, "SC-S4")
+            return Wrong(
+                f"{what} (rack {view.rack!r}), but the request is for {ask.location!r} and does not allow "
+                "another location.",
+                ask.location,
+                node,
+                "SC-S4",
+            )
         if not size.fits(self.free(node)):
-            return Wrong(what, f"at most {self.free(node)}", size, "SC-S1")
+            return Wrong(
+                f"{what}, but that node does not have enough free resources.",
+                f"at most {self.free(node)}",
+                size,
+                "SC-S1",
+            )
         for queue in self.path(self.apps[app]):
             limits = self.limits(queue, view.label)
             assert limits is not None
             used = self.used(queue, view.label).plus(size)
             if limits.max is not None and not used.fits(limits.max):
-                return Wrong(f"{what}: more than {queue} may use", limits.max, used, "SC-S3")
+                return Wrong(
+                    f"{what}, which takes queue {queue!r} above its max.", limits.max, used, "SC-S3"
+                )
             fixed = self.used(queue, view.label, fixed=True).plus(size)
             if not ask.preemptible and limits.quota is not None and not fixed.fits(limits.quota):
-                return Wrong(f"{what}: above the quota of {queue}", limits.quota, fixed, "SC-S3")
+                return Wrong(
+                    f"{what}, which takes queue {queue!r} above its quota.",
+                    limits.quota,
+                    fixed,
+                    "SC-S3",
+                )
         return None
 
     def check(self, grant: Grant, node: str) -> None:
         """Check one grant, before it is counted."""
         app, ask = grant.app, grant.ask
         if grant.container in self.ever:
-            raise Wrong(f"container {grant.container} is given twice", "a new number", code="SC-S2")
+            raise Wrong(
+                f"The scheduler used container ID {grant.container} twice.",
+                "a new ID",
+                code="SC-S2",
+            )
         if grant.node != node:
-            raise Wrong(f"{node} reported", f"grants on {node}", f"one on {grant.node}", "SC-S10")
+            raise Wrong(
+                f"allocate() was called for {node} but returned a grant on {grant.node}.",
+                f"grants on {node}",
+                f"one on {grant.node}",
+                "SC-S10",
+            )
         if not self.wants.get((app, ask)):
-            raise Wrong(f"{app} gets {ask}, which it does not ask for", got=grant, code="SC-S2")
+            raise Wrong(
+                f"The scheduler granted {app} a container for which it has no pending request: {ask}.",
+                got=grant,
+                code="SC-S2",
+            )
         if (wrong := self.objection(app, ask, node)) is not None:
             raise wrong
         self.check_turn(app, ask, node)
@@ -276,7 +324,8 @@ class FairnessOracle:
             is_open = self.wants[other, wish] > 0 and wish.priority < ask.priority
             if other == app and is_open and self.may_go(other, wish, node):
                 raise Wrong(
-                    f"{app} gets a container of priority {ask.priority} on {node}, and one of {wish.priority} fits",
+                    f"The scheduler granted {app} a container of priority {ask.priority} on {node}, "
+                    f"although its more urgent request of priority {wish.priority} also fits.",
                     f"priority {wish.priority} first",
                     f"priority {ask.priority}",
                     "SC-S5",
@@ -290,7 +339,8 @@ class FairnessOracle:
             me, you = next((m, y) for m, y in zip(mine, theirs, strict=False) if m != y)
             if self.goes_before(you, me, label):
                 raise Wrong(
-                    f"{app} gets {ask.capability} on {node}, and it was the turn of {other}",
+                    f"The scheduler granted {app} a container of {ask.capability} on {node}, but dominant "
+                    f"resource fairness puts {other} first.",
                     f"{you} first: {self.described(you, label)}",
                     f"{me}: {self.described(me, label)}",
                     "SC-S5",
@@ -299,7 +349,7 @@ class FairnessOracle:
     def described(self, who: str, label: str) -> str:
         """Use, share and weight of a queue or an application, for people."""
         used, total = self.used(who, label), self.total(label)
-        owed = "owed, " if self.rank(who, label)[0] else ""
+        owed = "below its min, " if self.rank(who, label)[0] else ""
         weight = self.queues[who].weight if who in self.queues else 1
         return f"{owed}uses {used} of {total}" + (f", weight {weight}" if weight != 1 else "")
 

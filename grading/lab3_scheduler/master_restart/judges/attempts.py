@@ -32,7 +32,8 @@ def attempts_count(run: Run) -> Verdict:
         extra = started[counted[most]]
         if decided is None or extra.id < decided.id:
             return broken(
-                f"a master is started after {most} have died",
+                f"The RM started another attempt after {most} attempts had already failed, which is the "
+                "limit.",
                 extra.id,
                 expected=f"{p.TOO_MANY_ATTEMPTS}",
                 got=f"attempt {extra.what.attempt}; {len(gone)} were preempted",
@@ -40,10 +41,11 @@ def attempts_count(run: Run) -> Verdict:
     for entry in run.history.of_type(p.RunTasks):
         if isinstance(entry.outcome, Fail) and len(counted) < most:
             return broken(
-                f"the application is given up after {len(counted)} attempts that count",
+                f"The RM failed the application after only {len(counted)} attempts that count toward the "
+                f"limit of {most}.",
                 *(event.id for event in started.values()),
                 entry.ret,
-                expected=f"{most}; those that were preempted ({len(gone)}) do not count",
+                expected=f"{most} attempts, not counting the {len(gone)} preempted",
                 got=repr(entry.outcome),
             )
     return kept()
@@ -58,9 +60,10 @@ def _are_ended(run: Run) -> Verdict:
             continue
         if entry.value in gone or (ends and ends[0] < entry.call):
             return broken(
-                f"attempt {entry.value} is preempted, and was over",
+                f"PreemptMaster succeeded for attempt {entry.value}, although that attempt had already "
+                "ended.",
                 entry.ret,
-                expected="UNKNOWN_APP: there is none that could be",
+                expected="UNKNOWN_APP",
                 got=repr(entry.outcome),
             )
         gone[entry.value] = entry
@@ -69,18 +72,20 @@ def _are_ended(run: Run) -> Verdict:
         since = entry_of.ended if entry_of is not None else None
         if entry_of is not None and since is not None and event.time - since >= MOMENT:
             return broken(
-                f"attempt {event.what.attempt} was preempted, and is told to go on",
+                f"The RM sent Continue to attempt {event.what.attempt} after that attempt had been "
+                "preempted.",
                 entry_of.ret,
                 event.id,
-                expected="it ends, and there is another one",
+                expected="no Continue, and a new attempt",
             )
     attempts = stated(run, "attempts")
     for event in run.trace.sent(p.StartAttempt) if attempts else ():
         if event.what.attempt > attempts:
             return broken(
-                f"attempt {event.what.attempt} is started, and nothing has ended the one before",
+                f"The RM started attempt {event.what.attempt}, although the previous attempt had neither "
+                "failed nor been preempted.",
                 event.id,
-                expected=f"{attempts} attempts: what is said to an older one ends no other",
+                expected=f"{attempts} attempts",
             )
     return kept()
 
@@ -93,7 +98,7 @@ def ends_in_time(run: Run) -> Verdict:
         return kept()
     for entry in run.history.of_type(p.RunTasks):
         due = deadline(run.scenario, entry.began)
-        verdict = bounded_liveness(entry.ended, due, "the end of the application")
+        verdict = bounded_liveness(entry.ended, due, "The completion of the application")
         if verdict.is_broken:
             return verdict
         allowed = isinstance(entry.outcome, Fail) and entry.outcome.reason == p.TOO_MANY_ATTEMPTS
@@ -101,7 +106,7 @@ def ends_in_time(run: Run) -> Verdict:
         must_succeed |= bool(stated(run, "ends_well")) and len(hosts(shape)) > 1
         if entry.value != len(entry.operation.tasks) and (must_succeed or not allowed):
             return broken(
-                f"the application ended as {entry.outcome!r}",
+                f"The application finished with the wrong outcome, {entry.outcome!r}.",
                 entry.ret,
                 expected=f"Ok({len(entry.operation.tasks)})",
                 got=repr(entry.outcome),
@@ -110,7 +115,7 @@ def ends_in_time(run: Run) -> Verdict:
             return verdict
     unheard = next((e for e in run.history.of_type(p.PreemptMaster) if e.is_open), None)
     if unheard is not None:
-        return broken("nobody answers who wants the container back", unheard.call)
+        return broken("The RM never completed a PreemptMaster call.", unheard.call)
     return kept()
 
 
@@ -119,19 +124,20 @@ def _is_quiet_after(run: Run, entry: Entry) -> Verdict:
     for event in run.trace.sent(p.StartAttempt):
         if event.id > entry.ret:
             return broken(
-                f"the application is over, and attempt {event.what.attempt} is started",
+                f"The RM started attempt {event.what.attempt} after the application had finished.",
                 entry.ret,
                 event.id,
-                expected="no master for what is over",
+                expected="no further attempts",
             )
     quiet_from = max(entry.ended or 0, run.well_from) + QUIET
     for event in run.trace.sent(p.Alive):
         if event.time > quiet_from:
             return broken(
-                f"the application is over, and attempt {event.what.attempt} speaks on",
+                f"Attempt {event.what.attempt} kept sending Alive more than {QUIET // MS} ms after the "
+                "application had finished.",
                 entry.ret,
                 event.id,
-                expected="who is told to stop is silent, and whoever speaks is told",
+                expected="no further Alive messages",
             )
     return kept()
 

@@ -48,9 +48,10 @@ def one_master(run: Run) -> Verdict:
             answered[what.attempt] = max(alive, answered.get(what.attempt, alive))
             if what.attempt < max(started, default=0):
                 return broken(
-                    f"the RM tells attempt {what.attempt} to go on, and has started another one",
+                    f"The RM renewed the lease of attempt {what.attempt} with Continue, although it had "
+                    "already started a later attempt.",
                     event.id,
-                    expected=f"no word to anybody but attempt {max(started)}",
+                    expected=f"Continue only for attempt {max(started)}",
                     got="two masters",
                 )
         elif event.kind == Kind.SEND and isinstance(what, p.StartAttempt):
@@ -61,19 +62,21 @@ def one_master(run: Run) -> Verdict:
                 and event.time < last.time + p.LEASE
             ):
                 return broken(
-                    f"attempt {what.attempt} is started, and the one before may still act",
+                    f"The RM started attempt {what.attempt} before the previous attempt's lease had "
+                    "expired, so both may act at the same time.",
                     last.id,
                     event.id,
-                    expected=f"{p.LEASE // MS} ms after the last Alive that was answered",
+                    expected=f"{p.LEASE // MS} ms after the last Alive that it answered",
                     got=f"{(event.time - last.time) / MS:.0f} ms",
                 )
             first = started.setdefault(what.attempt, event)
             if first.peer != event.peer:
                 return broken(
-                    f"attempt {what.attempt} is started in two places",
+                    f"The RM started attempt {what.attempt} on two hosts. A start on another host needs a "
+                    "new attempt number.",
                     first.id,
                     event.id,
-                    expected=f"on {first.peer}; elsewhere it is another attempt",
+                    expected=f"only on {first.peer}",
                     got=f"on {event.peer}, too",
                 )
         elif _acts(event):
@@ -81,10 +84,11 @@ def one_master(run: Run) -> Verdict:
             is_old = isinstance(what, p.Look) and what.attempt != attempt
             if since is None or is_old or _decided_at(run, event) >= since.time + p.LEASE:
                 return broken(
-                    f"{event.node} acts as master, and may have been replaced",
+                    f"{event.node} started a task or wrote to the store without a valid lease, so another "
+                    "attempt may already have replaced it.",
                     *([since.id] if since is not None else []),
                     event.id,
-                    expected=f"a word of the RM in answer to something said less than {p.LEASE // MS} ms ago",
+                    expected=f"a Continue for an Alive sent less than {p.LEASE // MS} ms ago",
                     got=f"{(event.time - since.time) / MS:.0f} ms ago" if since else "none",
                 )
     return kept()
@@ -111,7 +115,7 @@ def one_commit(run: Run) -> Verdict:
     first = next(iter(puts(run, RESULTS)), None)
     if first is not None and (decided is None or first.id < decided.id):
         return broken(
-            "a result was written, and nobody had decided which outputs count",
+            "An ApplicationMaster wrote a result before the commit decision was in the store.",
             first.id,
             expected=f"first {p.DECISION}, then the results",
             got=first.what[1],
@@ -121,12 +125,18 @@ def one_commit(run: Run) -> Verdict:
         outputs = p.Decision.from_bytes(blob).outputs if blob is not None else ()
     except msgspec.MsgspecError as error:
         by = decided.id if decided is not None else 0
-        return broken(f"{p.DECISION} holds no Decision", by, expected="one", got=str(error))
+        return broken(
+            f"The store object {p.DECISION!r} cannot be decoded as a Decision.",
+            by,
+            expected="a Decision",
+            got=str(error),
+        )
     for output in outputs:
         found = run.store.get(p.result_key(output.task))
         if found is not None and found != run.store.get(output.key):
             return broken(
-                f"the result of {output.task} is not the output that was decided upon",
+                f"The result of task {output.task!r} differs from the output that the commit decision "
+                "names.",
                 decided.id if decided is not None else 0,
                 expected=output.key,
                 got=found.decode(errors="replace"),
@@ -134,19 +144,21 @@ def one_commit(run: Run) -> Verdict:
     for entry in run.history.of_type(p.RunTasks):
         if isinstance(entry.outcome, Fail) and decided is not None:
             return broken(
-                "the user is told that the application has failed, and its results were decided upon",
+                "The RM reported the application as failed, although a commit decision had been written "
+                "and must be carried out.",
                 decided.id,
                 entry.ret,
-                expected="what was decided is carried out",
+                expected="Ok, once the results are written",
                 got=repr(entry.outcome),
             )
         written = {e.what[1] for e in puts(run, RESULTS) if e.id < entry.ret and e.what[2]}
         missing = [t.name for t in entry.operation.tasks if p.result_key(t.name) not in written]
         if entry.is_ok and missing:
             return broken(
-                "the user is told that all results are there",
+                "The RM reported the application as successful before all of its results had been "
+                "written.",
                 entry.ret,
-                expected="all of them",
+                expected="a result for every task",
                 got=f"missing: {', '.join(missing)}",
             )
     return kept()
@@ -214,9 +226,10 @@ def nothing_twice(run: Run) -> Verdict:
             silent = [name for name in names if (node, name) not in spoken]
             if attempt > 1 and silent and event.time - since < patience:
                 return broken(
-                    f"{node} has something started, and has not heard yet what runs on {silent[0]}",
+                    f"{node} started a task before worker {silent[0]} had reported which tasks it is "
+                    "already running.",
                     event.id,
-                    expected=f"to wait until all workers have answered, or {patience // MS} ms",
+                    expected=f"a wait for all workers, or for {patience // MS} ms",
                     got=f"{(event.time - since) / MS:.0f} ms",
                 )
             for name in names:
@@ -230,11 +243,12 @@ def nothing_twice(run: Run) -> Verdict:
                     continue
                 if event.time - _heard_at(run, told, reports[node, name]) < patience // 2:
                     return broken(
-                        f"{node} has {again[0]} started, and {name} has told it that it has it",
+                        f"{node} started task {again[0]!r}, although worker {name} had reported that task "
+                        "as running or done.",
                         told.id,
                         event.id,
-                        expected="what runs goes on, and what is done is done",
-                        got=f"started again on {event.peer}",
+                        expected="no second start",
+                        got=f"a second start on {event.peer}",
                     )
             told = seen.get((node, event.peer))
             verdict = _not_asked_of_two(event, since, asked, seen)
@@ -285,10 +299,11 @@ def _not_asked_of_two(
         twice = sorted(names & {task.name for task in other.what.start})
         if twice and not is_answered and event.time - heard < p.AttemptConfig("").patience:
             return broken(
-                f"{node} has {twice[0]} started on {event.peer}, and {worker} was asked for it, too",
+                f"{node} started task {twice[0]!r} on {event.peer} while its request to start that task "
+                f"on {worker} was still pending.",
                 other.id,
                 event.id,
-                expected="a task is started once, as long as its worker is not silent",
+                expected="no second start until the first worker replies or times out",
             )
     return kept()
 
@@ -300,9 +315,9 @@ def _has_slots(event: Event, told: Event | None) -> Verdict:
     if len(names) <= slots:
         return kept()
     return broken(
-        f"{event.node} has more started on {event.peer} than it has slots for",
+        f"{event.node} started more tasks on {event.peer} than that worker has slots.",
         event.id,
-        expected=f"at most {slots} at once",
+        expected=f"at most {slots} tasks",
         got=", ".join(sorted(names)),
     )
 

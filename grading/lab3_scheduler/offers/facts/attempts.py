@@ -91,30 +91,37 @@ class AttemptFacts:
     def _started(self, event: Event, launch: Launch) -> None:
         node, name = event.node, launch.id
         if node not in self.configs:
-            self.broke("ME-S2", f"{node} is no agent", event, expected="no attempt", got=name)
+            self.broke(
+                "ME-S2",
+                f"{node} launched a task attempt, but it is not an agent.",
+                event,
+                expected="no attempt",
+                got=name,
+            )
             return
         accepted = self.accepted.get(name)
         if name in self.attempts:
             self.broke(
                 "ME-S2",
-                f"attempt {name} was started twice",
+                f"Task attempt {name!r} was launched twice.",
                 self.attempts[name].event,
                 event,
-                expected="once",
-                got=f"on {self.attempts[name].event.node} and on {node}",
+                expected="one launch",
+                got=f"launches on {self.attempts[name].event.node} and on {node}",
             )
         elif accepted is None or accepted[2] != node:
             self.broke(
                 "ME-S2",
-                f"{node} runs {name}, for which no valid offer of it was accepted",
+                f"{node} launched task attempt {name!r} without a valid accepted offer of that machine.",
                 event,
-                expected="an offer that was out when its framework took it, and large enough",
-                got="started",
+                expected="an Accept of an outstanding, large enough offer",
+                got="a launch without one",
             )
         elif accepted[1] >> EPOCH_BITS < self.epochs.get(node, 0):
             self.broke(
                 "ME-S2",
-                f"{node} runs {name} by order of a master that it knows to be replaced",
+                f"{node} launched task attempt {name!r} on orders from an old master, although it already "
+                "knew of a newer epoch.",
                 accepted[0],
                 event,
                 expected=f"orders of epoch {self.epochs[node]}",
@@ -123,27 +130,28 @@ class AttemptFacts:
         if name in self.lost:
             self.broke(
                 "ME-S3",
-                f"the master said that {name} is lost, and it was started then",
+                f"{node} launched task attempt {name!r} after the master had reported it as LOST.",
                 self.lost[name],
                 event,
-                expected="what is lost never runs",
-                got="started",
+                expected="no launch",
+                got="a launch",
             )
         for other in self.attempts.values():
             same = other.launch.framework, other.launch.task.name
             if other.runs and same == (launch.framework, launch.task.name):
                 self.broke(
                     "ME-S3",
-                    f"task {launch.task.name} of {launch.framework} is run again, and the attempt before still runs",
+                    f"Task {launch.task.name!r} of {launch.framework} was launched again while its "
+                    "previous attempt was still running.",
                     other.event,
                     event,
-                    expected="what runs goes on, and nobody takes it for lost",
-                    got=f"on {other.event.node} and on {node}",
+                    expected="one running attempt per task",
+                    got=f"attempts on {other.event.node} and on {node}",
                 )
         if launch.task.label != self.configs[node].label:
             self.broke(
                 "ME-C2",
-                f"task {launch.task.name} runs on {node}, which has another label",
+                f"Task {launch.task.name!r} ran on {node}, whose label differs from the task's.",
                 event,
                 expected=f"label {launch.task.label!r}",
                 got=f"label {self.configs[node].label!r}",
@@ -154,7 +162,7 @@ class AttemptFacts:
         if not used.fits(self.configs[node].capacity):
             self.broke(
                 "ME-S1",
-                f"{len(here)} attempts run on {node} at once, more than it has room for",
+                f"{node} ran {len(here)} task attempts concurrently, which together exceed its capacity.",
                 *(attempt.event for attempt in here),
                 expected=f"at most {self.configs[node].capacity}",
                 got=str(used),
@@ -167,11 +175,12 @@ class AttemptFacts:
         if attempt.said is not None:
             self.broke(
                 "ME-S1",
-                f"{event.node} reported that {name} is over, and it was still running",
+                f"{event.node} stopped reporting task attempt {name!r} as running, although its process "
+                "was still running.",
                 attempt.said,
                 event,
-                expected="what an agent reports is true",
-                got=f"its process ended {(event.time - attempt.said.time) / MS:.0f} ms later",
+                expected="RUNNING until the process exits",
+                got=f"an exit {(event.time - attempt.said.time) / MS:.0f} ms later",
             )
         attempt.end, attempt.until = State.DONE if is_done else State.FAILED, event.time
 
@@ -186,10 +195,11 @@ class AttemptFacts:
                 if now is None or not now.is_news or now.state is not each.state:
                     self.broke(
                         "ME-S4",
-                        f"{node} reports no more that {each.launch.id} is {state}, and nobody has acknowledged it",
+                        f"{node} stopped reporting the status update {state!r} for task attempt "
+                        f"{each.launch.id!r} before the framework had acknowledged it.",
                         event,
                         expected=f"{state}, until it is acknowledged",
-                        got=now.state.value if now is not None else "not a word of it",
+                        got=now.state.value if now is not None else "no update",
                     )
                 else:
                     self.seen["news was repeated"] += 1
@@ -212,16 +222,18 @@ class AttemptFacts:
             if (node, name, State.RUNNING.value) not in self.acknowledged:
                 self.broke(
                     "ME-S4",
-                    f"{node} reports how {name} ended, and its framework has not acknowledged that it runs",
+                    f"{node} reported the end of task attempt {name!r} before the framework had "
+                    "acknowledged its RUNNING update.",
                     attempt.event,
                     event,
-                    expected="one after the other",
+                    expected="RUNNING, until it is acknowledged",
                     got=told.state.value,
                 )
             if attempt.end is not None and told.state not in (attempt.end, State.REVOKED):
                 self.broke(
                     "ME-S4",
-                    f"{node} reports that {name} is {told.state.value}",
+                    f"{node} reported task attempt {name!r} as {told.state.value!r}, but its process "
+                    f"ended as {attempt.end.value!r}.",
                     attempt.event,
                     event,
                     expected=attempt.end.value,
@@ -233,11 +245,12 @@ class AttemptFacts:
         ):
             self.broke(
                 "ME-S4",
-                f"{node} says no more of {name}, and nobody has acknowledged how it ended",
+                f"{node} dropped task attempt {name!r} from its reports before the framework had "
+                "acknowledged a final status update.",
                 attempt.event,
                 event,
-                expected="running; and then how it ended, until that is acknowledged",
-                got="not a word of it",
+                expected="the attempt in every report until its end is acknowledged",
+                got="a report without it",
             )
 
 

@@ -137,19 +137,21 @@ class Facts(AttemptFacts):
             if said.time + MOMENT <= event.time < until - MS and offer.room.fits(room):
                 self.broke(
                     "ME-C1",
-                    f"{event.peer} has declined {offer.agent}, and is offered it again at once",
+                    f"The master offered {offer.agent} to {event.peer} again before the refusal period in "
+                    "that framework's Decline had expired.",
                     said,
                     event,
-                    expected=f"not within {(until - said.time) / MS:.0f} ms, unless there is more",
-                    got=f"after {(event.time - said.time) / MS:.0f} ms",
+                    expected=f"no offer for {(until - said.time) / MS:.0f} ms, unless more becomes free",
+                    got=f"an offer after {(event.time - said.time) / MS:.0f} ms",
                 )
         is_old = event.time - self.wanted.get(event.peer, 0) > SILENCE
         if is_old and event.time - self.satisfied.get(event.peer, event.time) >= MOMENT:
             self.broke(
                 "ME-C1",
-                f"{event.peer} wants no offers, and gets one",
+                f"The master sent an offer to {event.peer}, although that framework's Subscribe says that "
+                "it wants no offers.",
                 event,
-                expected=f"none, after {SILENCE // MS} ms without a word that it wants some",
+                expected="no offer",
                 got=str(offer.room),
             )
         out = [each for each in self.offers.values() if each.offer.agent == offer.agent]
@@ -162,11 +164,15 @@ class Facts(AttemptFacts):
         if not used.plus(offer.room).fits(capacity):
             self.broke(
                 "ME-S1",
-                f"{offer.room} of {offer.agent} is offered, and is not free",
+                f"The master offered {offer.room} on {offer.agent}, which is more than running tasks and "
+                "outstanding offers leave free.",
                 *(attempt.event for attempt in here),
                 *(each.event for each in out),
                 event,
-                expected=f"at most {capacity.minus(used)}: {len(here)} attempts run there, {len(out)} offers are out",
+                expected=(
+                    f"at most {capacity.minus(used)} ({len(here)} running tasks, {len(out)} outstanding "
+                    "offers)"
+                ),
                 got=str(offer.room),
             )
         self.offers[offer.number] = OpenOffer(event, offer, event.peer)
@@ -226,9 +232,10 @@ class Facts(AttemptFacts):
         if is_known and not self._answers_an_offer(event):
             self.broke(
                 "ME-C1",
-                f"{event.node} accepts again, and knows already that all of that runs",
+                f"{event.node} resent an Accept, although it had already acknowledged that all of its "
+                "tasks are running.",
                 event,
-                expected="an Accept is said until something is heard of its attempts",
+                expected="no further retries",
                 got=", ".join(launch.id for launch in accept.launch),
             )
 
@@ -245,18 +252,20 @@ class Facts(AttemptFacts):
             if run.time - event.time > SILENCE:
                 self.broke(
                     "ME-C1",
-                    f"{event.node} was offered something, and has not answered: nobody else may have it meanwhile",
+                    f"{event.node} neither accepted nor declined an offer within {SILENCE // MS} ms. An "
+                    "unanswered offer keeps its resources from other frameworks.",
                     event,
-                    expected="accepted or declined, at once",
-                    got=f"no word of offer {number & ((1 << EPOCH_BITS) - 1)}",
+                    expected="an immediate Accept or Decline",
+                    got=f"no reply to offer {number & ((1 << EPOCH_BITS) - 1)}",
                 )
         for (name, state), event in self.told.items():
             if run.time - event.time > SILENCE:
                 self.broke(
                     "ME-S4",
-                    f"{event.node} was told that {name} is {state}, and has not acknowledged it",
+                    f"{event.node} received the status update {state!r} for task attempt {name!r} but did "
+                    "not acknowledge it.",
                     event,
-                    expected="an acknowledgement for each update, also for one that is no news",
+                    expected="an Acknowledge for every update, including duplicates",
                     got="none",
                 )
 
@@ -277,11 +286,12 @@ class Facts(AttemptFacts):
         if not knows:
             self.broke(
                 "ME-S3",
-                f"the master says that {update.id} is lost, and {attempt.event.node} has it",
+                f"The master reported task attempt {update.id!r} as LOST, although {attempt.event.node} "
+                "launched it and has not crashed since.",
                 attempt.event,
                 event,
-                expected="what its agent says of it",
-                got="lost",
+                expected="the status that its agent reports",
+                got="LOST",
             )
 
     def _ordered(self, event: Event, orders: p.Orders) -> None:
@@ -316,7 +326,8 @@ class Facts(AttemptFacts):
         if lacks:
             self.broke(
                 "ME-S5",
-                f"{name} is ended for somebody else, and {mine} keeps less than it is guaranteed",
+                f"The master revoked task attempt {name!r}, which leaves {mine} with less than its "
+                "guaranteed share.",
                 attempt.event,
                 event,
                 expected=f"at least {share}",

@@ -13,19 +13,19 @@ from labs.lab3_scheduler.scheduling import Resources
 
 CASES: Sequence[tuple[str, Sequence[Task], dict[str, Any], list[str]]] = (
     (
-        "the urgent one first",
+        "The more urgent task must go first",
         (Task("a", capability=LARGE, priority=1), Task("b", capability=LARGE)),
         {},
         ["b"],
     ),
     (
-        "of equals, the one whose data is there",
+        "At equal priority, the task with local data must go first",
         (Task("a", capability=LARGE), Task("b", capability=LARGE, prefers="node-1")),
         {},
         ["b"],
     ),
     (
-        "the urgent one before the one whose data is there",
+        "Priority must take precedence over data locality",
         (
             Task("a", capability=LARGE, prefers="node-1", priority=1),
             Task("b", capability=LARGE, prefers="node-2"),
@@ -34,19 +34,19 @@ CASES: Sequence[tuple[str, Sequence[Task], dict[str, Any], list[str]]] = (
         ["b"],
     ),
     (
-        "of equals, the largest; and then what still fits",
+        "The largest task must go first, followed by any that still fit",
         (Task("a", capability=SMALL), Task("b", capability=SMALL), Task("c", capability=LARGE)),
         {},
         ["c", "a"],
     ),
     (
-        "no room in one dimension",
+        "A task must fit in both memory and vcores",
         (Task("a", capability=Resources(100, 5)), Task("b", capability=Resources(5000, 1))),
         {},
         [],
     ),
-    ("another label", (Task("a", label="gpu"), Task("b")), {}, ["b"]),
-    ("one at the most", (Task("a"), Task("b")), {"most": 1}, ["a"]),
+    ("A task's label must match the machine's", (Task("a", label="gpu"), Task("b")), {}, ["b"]),
+    ("With most=1, only one task may be placed", (Task("a"), Task("b")), {"most": 1}, ["a"]),
 )
 
 
@@ -55,7 +55,12 @@ def places(solution: Solution) -> None:
     scheduler = solution.module("job_scheduler").JobScheduler
     for name, tasks, more, expected in CASES:
         got = [task.name for task in scheduler(tasks).place("node-1", ROOM, "", **more)]
-        expect(sorted(got), sorted(expected), f"{name}: {', '.join(map(_shown, tasks))}")
+        expect(
+            sorted(got),
+            sorted(expected),
+            f"{name}, but place() chose incorrectly for node-1 among these tasks: "
+            f"{'; '.join(map(_shown, tasks))}.",
+        )
 
 
 def _shown(task: Task) -> str:
@@ -69,17 +74,58 @@ def life(solution: Solution) -> None:
     job = solution.module("job_scheduler").JobScheduler((Task("a"), Task("b")), True)
     steps: list[tuple[str, object, object]] = []
     first = [task.name for task in job.place("node-1", ROOM, "")]
-    steps.append(("apart, and a place on node-1", first, ["a"]))
-    steps.append(("a second place on node-1", job.place("node-1", ROOM, ""), []))
-    steps.append(("what is asked for", [(a.capability, a.count) for a in job.asks()], [(SMALL, 1)]))
-    steps.append(("b has a place on node-2", len(job.place("node-2", ROOM, "")), 1))
-    steps.append(("whether it wants more", job.wants(), False))
+    steps.append(
+        (
+            "For a job whose tasks 'a' and 'b' need separate machines, place() on node-1 did not return just 'a'.",
+            first,
+            ["a"],
+        )
+    )
+    steps.append(
+        (
+            "The job's tasks need separate machines and 'a' is on node-1, but a second place() on node-1 did not "
+            "return an empty list.",
+            job.place("node-1", ROOM, ""),
+            [],
+        )
+    )
+    steps.append(
+        (
+            "One task is placed and one is waiting, but asks() did not request exactly one container of its size.",
+            [(a.capability, a.count) for a in job.asks()],
+            [(SMALL, 1)],
+        )
+    )
+    steps.append(
+        (
+            "Task 'b' is waiting and node-2 is empty, but place() on node-2 did not return one task.",
+            len(job.place("node-2", ROOM, "")),
+            1,
+        )
+    )
+    steps.append(("Both tasks are placed, but wants() did not return False.", job.wants(), False))
     job.ended("a", False)
-    steps.append(("a came to nothing: whether it wants more", job.wants(), True))
+    steps.append(
+        ("Task 'a' failed and must run again, but wants() did not return True.", job.wants(), True)
+    )
     job.ended("b", True)
-    steps.append(("whether it is over", job.is_over(), False))
-    steps.append(("a has a place where b was", len(job.place("node-2", ROOM, "")), 1))
+    steps.append(
+        (
+            "Task 'a' has not completed yet, but is_over() did not return False.",
+            job.is_over(),
+            False,
+        )
+    )
+    steps.append(
+        (
+            "Task 'b' has completed on node-2, but place() on node-2 did not return the waiting task 'a'.",
+            len(job.place("node-2", ROOM, "")),
+            1,
+        )
+    )
     job.ended("a", True)
-    steps.append(("whether it is over when both are done", job.is_over(), True))
+    steps.append(
+        ("Both tasks have completed, but is_over() did not return True.", job.is_over(), True)
+    )
     for what, got, expected in steps:
         expect(got, expected, what)

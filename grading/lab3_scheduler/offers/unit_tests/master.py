@@ -131,8 +131,9 @@ def too_much(solution: Solution) -> None:
         master.report()
         require(
             not master.running,
-            f"{ROOM} was offered, and {' and '.join(map(str, sizes))} were taken of it",
-            "none of it is started",
+            f"The master launched tasks from an Accept of {' and '.join(map(str, sizes))}, which exceeds "
+            f"the offered {ROOM}.",
+            "no launches",
             f"started: {', '.join(master.running)}",
         )
 
@@ -147,8 +148,8 @@ def somebody_elses(solution: Solution) -> None:
     master.report()
     require(
         not master.running,
-        "fw-1 was offered a machine, and fw-2 has accepted that offer",
-        "it is fw-1's: nothing is started",
+        "The master launched a task for fw-2, which had accepted an offer that was made to fw-1.",
+        "no launches",
         f"started: {', '.join(master.running)}",
     )
 
@@ -161,9 +162,10 @@ def owed_first(solution: Solution) -> None:
     master.report()
     asked = [e.to for e in master.effects if isinstance(e, Sent) and isinstance(e.message, p.Offer)]
     expect(
-        asked[0] if asked else "nobody",
+        asked[0] if asked else "no framework",
         "fw-3",
-        f"four frameworks want offers, and fw-3 is guaranteed {HALF}: who is asked first?",
+        "Four frameworks want offers, but the first offer did not go to fw-3, the only one below its "
+        f"guaranteed share of {HALF}.",
     )
 
 
@@ -177,29 +179,31 @@ def others_go(solution: Solution) -> None:
         master.subscribe(framework, wants=False)
     master.wait(200 * MS)
     master.subscribe("fw-2")
-    told = f"fw-1 runs four tasks, and fw-2 begins to want the {HALF} that it is guaranteed"
+    told = f"fw-1 filled the machine with four tasks, and then fw-2 wanted its guaranteed {HALF}"
     master.wait(80 * MS)
     require(
         not master.revoked,
-        f"{told}: 80 ms later",
-        "nobody has to go yet: a task may end by itself",
-        f"ended: {', '.join(master.revoked)}",
+        f"{told}. The master revoked tasks within 80 ms, but it must first wait 100 ms for tasks to "
+        "finish on their own.",
+        "no revocations yet",
+        f"revoked: {', '.join(master.revoked)}",
     )
     master.wait(80 * MS)
     mine = master.said(p.Offer, to="fw-2")
     require(
         len(master.revoked) == 2 and mine,
-        f"{told}: 160 ms later",
-        "two have gone, and it is offered their room",
-        f"ended: {', '.join(master.revoked) or 'nobody'}; {len(mine)} offers",
+        f"{told}. Within 160 ms the master must revoke exactly two tasks and send fw-2 an offer, but it "
+        "did not.",
+        "two revocations and an offer to fw-2",
+        f"revoked: {', '.join(master.revoked) or 'none'}; {len(mine)} offers",
     )
     master.deliver(p.Decline(mine[-1].number, "node-1", 100 * MS), "fw-2")
     master.wait(600 * MS)
     require(
         len(master.revoked) <= 2,
-        f"{told}, has room made for it, and declines all of that",
-        "nobody else goes for it: it has had its chance",
-        f"ended: {', '.join(master.revoked)}",
+        f"{told}. The master revoked more tasks after fw-2 had declined an offer of that whole share.",
+        "no further revocations",
+        f"revoked: {', '.join(master.revoked)}",
     )
 
 
@@ -217,9 +221,10 @@ def no_more_than_needed(solution: Solution) -> None:
         master.answer("fw-2", SMALL)
     require(
         len(master.revoked) == 2,
-        f"fw-1 runs four tasks of {SMALL}, fw-2 is guaranteed {HALF}, and orders to revoke are lost for 250 ms",
-        "two tasks go",
-        f"ended: {', '.join(master.revoked) or 'nobody'}",
+        f"The master must revoke exactly two tasks of {SMALL} to free fw-2's guaranteed {HALF}, but it "
+        "did not. Its revoke orders were lost for the first 250 ms.",
+        "two revocations",
+        f"revoked: {', '.join(master.revoked) or 'none'}",
     )
 
 
@@ -241,9 +246,10 @@ def owed_again(solution: Solution) -> None:
                 break
         require(
             mine,
-            f"fw-1 has all of node-1, and fw-2 wants the {HALF} that it is guaranteed, for the {time} time",
-            f"room is made for it within {SHARE // MS} ms",
-            "it runs nothing",
+            f"fw-1 filled node-1, and the master did not make room when fw-2 wanted its guaranteed {HALF} "
+            f"for the {time} time.",
+            f"a running task of fw-2 within {SHARE // MS} ms",
+            "none",
         )
         master.subscribe("fw-2", wants=False)
         master.wait(5 * BEAT)
@@ -264,9 +270,10 @@ def has_his_chance(solution: Solution) -> None:
         master.answer("fw-2")
     require(
         not master.revoked,
-        f"fw-2 is guaranteed {HALF}, and has declined {ROOM}; fw-1 takes that",
-        "nobody goes for fw-2: it has had its chance",
-        f"ended: {', '.join(master.revoked)}",
+        f"The master revoked fw-1's tasks for fw-2, although fw-2 had declined an offer of {ROOM}, which "
+        f"covers its guaranteed {HALF}.",
+        "no revocations",
+        f"revoked: {', '.join(master.revoked)}",
     )
 
 
@@ -284,9 +291,10 @@ def in_vain(solution: Solution) -> None:
         master.wait(400 * MS)
         require(
             not master.revoked,
-            f"fw-1 runs 3 tasks of {SMALL} and is guaranteed {share}; fw-2 runs one; fw-3 waits for {HALF}",
-            "nobody has to go: only fw-2's may, and that is not enough",
-            f"ended: {', '.join(master.revoked)}",
+            f"The master revoked tasks, although that cannot free the {HALF} that fw-3 lacks. fw-1's "
+            f"tasks are protected by its guarantee of {share}, and fw-2 runs only one task of {SMALL}.",
+            "no revocations",
+            f"revoked: {', '.join(master.revoked)}",
         )
 
 
@@ -302,9 +310,10 @@ def one_to_spare(solution: Solution) -> None:
     master.wait(400 * MS)
     require(
         not master.revoked,
-        f"fw-1 runs 4 tasks of {SMALL} and is guaranteed {share}; fw-2 waits for {HALF}",
-        "nobody has to go: only one may, and that is not enough",
-        f"ended: {', '.join(master.revoked)}",
+        f"The master revoked tasks, although that cannot free the {HALF} that fw-2 lacks. fw-1 is "
+        f"guaranteed {share}, so it can spare only one of its four tasks of {SMALL}.",
+        "no revocations",
+        f"revoked: {', '.join(master.revoked)}",
     )
 
 
@@ -321,8 +330,9 @@ def takes_turns(solution: Solution) -> None:
             master.wait(BEAT)
         require(
             master.said(p.Offer, to=patient),
-            f"{greedy} and {patient} want offers, and {greedy} takes all of node-1 each time, for {BEAT // MS} ms",
-            f"{patient} is offered it within {TURN // MS} ms",
+            f"Starvation: {patient} received no offer within {TURN // MS} ms, while {greedy} accepted all "
+            "of node-1 whenever it was offered.",
+            f"an offer to {patient} within {TURN // MS} ms",
             f"{len(master.said(p.Offer, to=greedy))} offers to {greedy}, none to {patient}",
         )
 
@@ -341,8 +351,9 @@ def what_is_left(solution: Solution) -> None:
             master.wait(BEAT)
         require(
             master.said(p.Offer, to="fw-2"),
-            f"fw-1 runs a task of {taken} on node-1, and fw-2 has one that fits into the {left} that are left",
-            f"fw-2 is offered that within {TURN // MS} ms",
+            f"The master did not offer fw-2 the remaining {left} of node-1. A machine that is full in one "
+            "resource can still run tasks that need only the other.",
+            f"an offer to fw-2 within {TURN // MS} ms",
             "no offer",
         )
 
@@ -357,8 +368,9 @@ def a_report_for_the_master_before(solution: Solution) -> None:
     offers = master.said(p.Offer)
     require(
         not offers,
-        "the master has begun anew, and an agent reports that nothing runs: for the master before",
-        "no offer: orders of that one may be under way",
+        "A restarted master made an offer based on an agent report for the previous epoch. That agent "
+        "may still launch tasks on the old master's orders.",
+        "no offer",
         f"offered: {offers[0].room if offers else ''}",
     )
 
@@ -379,7 +391,8 @@ def a_report_of_the_life_before(solution: Solution) -> None:
     offers = sent(master.effects[before:], p.Offer)
     require(
         not (master.running and offers),
-        "a machine is full in its second life; now comes a late report of the first, in which nothing runs",
+        "The master offered a full machine because of a delayed, empty report from the agent's previous "
+        "incarnation.",
         "no offer",
         f"offered: {offers[0].room if offers else ''}",
     )
@@ -390,14 +403,20 @@ def orders_of_others(solution: Solution) -> None:
     agent = Bench(solution.module("agent").Agent, p.AgentConfig("master", ROOM), "node-1")
     life = _life(agent)
     agent.deliver(p.Orders(life, 2), "master")
-    told = "an agent has heard of the master's epoch 2"
-    _starts_nothing(agent, p.Orders(life, 1, _launch("a")), f"{told}, and gets orders of epoch 1")
+    told = "The agent knew of epoch 2"
+    _starts_nothing(
+        agent,
+        p.Orders(life, 1, _launch("a")),
+        f"{told} but launched a task on orders from the master of epoch 1.",
+    )
     agent.crash()
     agent.start()
     agent.deliver(p.Orders(_life(agent), 2), "master")
-    told = "an agent has died and is back"
+    told = "The agent restarted"
     _starts_nothing(
-        agent, p.Orders(life, 2, _launch("b")), f"{told}, and gets orders for its life before"
+        agent,
+        p.Orders(life, 2, _launch("b")),
+        f"{told} and then launched a task on orders for its previous incarnation.",
     )
 
 
@@ -415,7 +434,10 @@ def an_order_of_long_ago(solution: Solution) -> None:
                 agent.deliver(p.Acknowledge(launch.id, state), "fw-1")
             for job in list(agent.jobs):
                 agent.finish_job(job)
-    told = "an agent has run 100 attempts, and the order for the first one comes again"
+    told = (
+        "After running 100 task attempts, the agent received a duplicate order for the first one and "
+        "launched it again."
+    )
     _starts_nothing(agent, p.Orders(life, 1, _launch("a0")), told)
 
 
@@ -424,7 +446,7 @@ def _life(agent: Bench) -> int:
     before = len(agent.effects)
     while not (reports := sent(agent.effects[before:], p.AgentReport)) and agent.time < 1_000 * MS:
         agent.advance(BEAT)
-    require(reports, "an agent has started", "reports, all the while", "none")
+    require(reports, "The agent sent no AgentReport after it started.", "periodic reports", "none")
     life: int = reports[-1].life
     return life
 
@@ -436,4 +458,4 @@ def _launch(name: str) -> tuple[p.Launch, ...]:
 def _starts_nothing(agent: Bench, orders: p.Orders, why: str) -> None:
     agent.deliver(orders, "master")
     agent.advance(BEAT)
-    require(not agent.jobs, why, "it runs nothing of them", "started")
+    require(not agent.jobs, why, "no launch", "a launch")
