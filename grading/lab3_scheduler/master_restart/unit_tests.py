@@ -117,7 +117,12 @@ def numbers_begin_with_one(solution: Solution) -> None:
     keeper.call(p.RunTasks((Task("t1"),)))
     keeper.advance(config.lease)
     for start in keeper.said(p.StartAttempt):
-        require(start.attempt >= 1, "the RM starts an attempt", "1 or higher", start.attempt)
+        require(
+            start.attempt >= 1,
+            f"The RM started an attempt with number {start.attempt}, but attempt numbers must start at 1.",
+            "1 or higher",
+            start.attempt,
+        )
 
 
 def preempted_without_end(solution: Solution) -> None:

@@ -149,13 +149,33 @@ def sizes_and_labels(solution: Solution) -> None:
     small, large = Resources(1024, 1), Resources(2048, 2)
     cases = [
         ("the only waiting task is larger than the lease", [p.Task("a", capability=large)], None),
-        ("the only waiting task is smaller than the lease", [p.Task("a", capability=Resources(512, 1))], None),
-        ("the only waiting task needs more vcores than the lease has", [p.Task("a", capability=Resources(1024, 2))], None),
-        ("the only waiting task has a different label than the lease", [p.Task("a", label="gpu")], None),
+        (
+            "the only waiting task is smaller than the lease",
+            [p.Task("a", capability=Resources(512, 1))],
+            None,
+        ),
+        (
+            "the only waiting task needs more vcores than the lease has",
+            [p.Task("a", capability=Resources(1024, 2))],
+            None,
+        ),
+        (
+            "the only waiting task has a different label than the lease",
+            [p.Task("a", label="gpu")],
+            None,
+        ),
         ("no task is waiting", [], None),
-        ("only the last of three tasks matches the lease's size and label", [p.Task("a", capability=large), p.Task("b", label="gpu"), p.Task("c")], "c"),
-        ("the most urgent task is larger than the lease", [p.Task("a", capability=large, priority=-1), p.Task("b")], "b"),
-    ]  # fmt: skip
+        (
+            "only the last of three tasks matches the lease's size and label",
+            [p.Task("a", capability=large), p.Task("b", label="gpu"), p.Task("c")],
+            "c",
+        ),
+        (
+            "the most urgent task is larger than the lease",
+            [p.Task("a", capability=large, priority=-1), p.Task("b")],
+            "b",
+        ),
+    ]
     check_choices(choose, structs.replace(LEASE, resources=small), cases)
 
 
@@ -165,12 +185,32 @@ def whose_data_is_there(solution: Solution) -> None:
     here, there = "node-1", "node-2"
     cases = [
         ("neither task prefers the lease's node", [p.Task("a"), p.Task("b")], "a"),
-        ("only the second task prefers the lease's node", [p.Task("a"), p.Task("b", prefers=here)], "b"),
-        ("the first task prefers another node and the second has no preference", [p.Task("a", prefers=there), p.Task("b")], "a"),
-        ("both tasks prefer the lease's node", [p.Task("a", prefers=here), p.Task("b", prefers=here)], "a"),
-        ("the first task prefers the lease's node but the second is more urgent", [p.Task("a", prefers=here, priority=2), p.Task("b", prefers=there)], "b"),
-        ("both tasks are equally urgent and the second prefers the lease's node", [p.Task("a", prefers=there, priority=1), p.Task("b", prefers=here, priority=1)], "b"),
-    ]  # fmt: skip
+        (
+            "only the second task prefers the lease's node",
+            [p.Task("a"), p.Task("b", prefers=here)],
+            "b",
+        ),
+        (
+            "the first task prefers another node and the second has no preference",
+            [p.Task("a", prefers=there), p.Task("b")],
+            "a",
+        ),
+        (
+            "both tasks prefer the lease's node",
+            [p.Task("a", prefers=here), p.Task("b", prefers=here)],
+            "a",
+        ),
+        (
+            "the first task prefers the lease's node but the second is more urgent",
+            [p.Task("a", prefers=here, priority=2), p.Task("b", prefers=there)],
+            "b",
+        ),
+        (
+            "both tasks are equally urgent and the second prefers the lease's node",
+            [p.Task("a", prefers=there, priority=1), p.Task("b", prefers=here, priority=1)],
+            "b",
+        ),
+    ]
     check_choices(choose, LEASE, cases)
 
 

@@ -46,7 +46,10 @@ class MasterBench(Bench):
         while not (found := [one for one in self.said(kind) if suits(one)]):
             if self.time >= until:
                 raise Wrong(
-                    "a master has two tasks to run", f"its next {kind.__name__}", "no such message"
+                    "The ApplicationMaster has two tasks to run but did not send the expected "
+                    f"{kind.__name__} within {WAIT // MS} ms.",
+                    f"its next {kind.__name__}",
+                    "no such message",
                 )
             self.advance(5 * MS)
         return found[0]

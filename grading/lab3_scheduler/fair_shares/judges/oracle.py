@@ -229,7 +229,7 @@ class FairnessOracle:
                 raise Wrong(
                     f"The scheduler left {app}'s request for {ask.capability} waiting, although {node} "
                     f"has {self.free(node)} free and no limit prevents the grant.",
-                    "a grant: nothing stands against it",
+                    f"a grant to {app}",
                     f"{len(grants)} other grants" if grants else "no grant",
                     "SC-L1",
                 )

@@ -52,7 +52,7 @@ def one_master(run: Run) -> Verdict:
                     "already started a later attempt.",
                     event.id,
                     expected=f"Continue only for attempt {max(started)}",
-                    got="two masters",
+                    got=f"Continue for attempt {what.attempt}",
                 )
         elif event.kind == Kind.SEND and isinstance(what, p.StartAttempt):
             last = answered.get(what.attempt - 1)

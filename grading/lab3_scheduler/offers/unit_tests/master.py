@@ -78,7 +78,11 @@ class Master(Bench):
     def offer(self, framework: str) -> p.Offer:
         """The first offer to that framework."""
         offers: list[p.Offer] = self.said(p.Offer, to=framework)
-        require(offers, "a machine is free, a framework wants offers, and gets none")
+        require(
+            offers,
+            f"The master sent no offer to {framework}, although that framework wants offers and the machine "
+            "has free resources.",
+        )
         return offers[0]
 
     def accept(self, framework: str, offer: p.Offer, *sizes: Resources) -> None:
