@@ -30,7 +30,9 @@ def hint(lab: str, part: str, promise: str) -> int:
     memory, screen = hint_memory(), Screen()
     revealed = memory.reveal(found.name, key, known[key])
     write(own_folder() / "hints.json", memory.to_json())
-    title = next((p.title for part in found.parts for p in part.promises if p.code == code), code)
+    # Several parts may use one code for different promises, so the chosen part comes first.
+    parts = sorted(found.parts, key=lambda of: not of.code.startswith(part))
+    title = next((p.title for of in parts for p in of.promises if p.code == code), code)
     screen.lines([styled(line, "head") for line in wrapped(f"{code}: {title}", screen.width)])
     screen.say("")
     screen.lines(styled(line) for line in wrapped(revealed.text, screen.width, "  "))
