@@ -17,7 +17,7 @@ mutant = Mutants("C")
 
 @mutant("SC-S3", kind="liveness", code="m21")
 class NobodyMustGo(Draft):
-    """Waits for room to come by itself: a queue below its min starves behind long containers of others."""
+    """The planner never preempts, so a queue below its min starves behind other queues' long-running containers."""
 
     def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
         return [] if need.fits(self.free[node]) else None
@@ -25,8 +25,9 @@ class NobodyMustGo(Draft):
 
 @mutant("SC-S3", kind="liveness", code="m6", source="YARN-6538")
 class AddsUnits(Draft):
-    """Compares MiB plus vcores with MiB plus vcores. Where one resource counts in thousands, the other one is nothing:
-    preemption never fires for it."""
+    """The planner computes a share by adding MiB to vcores, so memory dominates and a shortage of vcores never
+    triggers preemption.
+    """
 
     def share(self, used: Resources) -> int:
         return used.memory + used.vcores
@@ -34,7 +35,9 @@ class AddsUnits(Draft):
 
 @mutant("SC-S11")
 class EitherBelow(Draft):
-    """A queue is owed while *any* resource is below its min: one that needs hardly any memory is owed for ever."""
+    """The planner treats a queue as below its min if either resource is, so a queue that needs little memory always
+    gets claims.
+    """
 
     def is_wanted(self, queue: str, app: str, capability: Resources) -> bool:
         will_have, least = self.used[queue].plus(self.claimed[queue]), self.least[queue]
@@ -49,7 +52,7 @@ class EitherBelow(Draft):
 
 @mutant("SC-S3", kind="liveness", code="m7", source="YARN-5829")
 class ForgottenWhenFreed(Reclaimer):
-    """Drops a claim as soon as nobody has to go for it any more: there is room now, and others take it."""
+    """The planner drops a claim as soon as its victims are gone, so other applications take the freed resources."""
 
     def plan(self, view: View) -> Plan:
         plan = super().plan(view)
@@ -58,7 +61,9 @@ class ForgottenWhenFreed(Reclaimer):
 
 @mutant("SC-S11", kind="liveness", code="m9", source="YARN-10546, YARN-4270")
 class ClaimsForEverything(Draft):
-    """Reserves for whatever is waited for, owed or not: soon every node is reserved, and nothing runs."""
+    """The planner makes a claim for every pending request, even for queues that have their min, so all nodes end up
+    reserved.
+    """
 
     def is_wanted(self, queue: str, app: str, capability: Resources) -> bool:
         mine = [c for c in self.claims if (c.app, c.capability) == (app, capability)]
@@ -68,7 +73,9 @@ class ClaimsForEverything(Draft):
 
 @mutant("SC-S11", kind="cost")
 class ClaimsDoNotCount(Draft):
-    """Asks what a queue uses, and forgets what is claimed for it already: ten claims where one was owed."""
+    """The planner does not count existing claims toward a queue's min, so it claims far more than the queue is
+    guaranteed.
+    """
 
     def is_wanted(self, queue: str, app: str, capability: Resources) -> bool:
         claimed, self.claimed[queue] = self.claimed[queue], NOTHING
@@ -80,7 +87,7 @@ class ClaimsDoNotCount(Draft):
 
 @mutant("SC-S12")
 class WithoutWarning(Reclaimer):
-    """Whoever is named ends at once."""
+    """The planner kills victims as soon as it names them, without a grace period."""
 
     def plan(self, view: View) -> Plan:
         plan = super().plan(view)
@@ -89,7 +96,7 @@ class WithoutWarning(Reclaimer):
 
 @mutant("SC-S12", kind="cost")
 class OnceWarned(Reclaimer):
-    """Whoever was warned ends when the time has come, needed or not."""
+    """The planner kills every warned container when its grace period ends, even if no claim needs it any more."""
 
     doomed: dict[int, int]
 
@@ -105,7 +112,7 @@ class OnceWarned(Reclaimer):
 
 @mutant("SC-L1")
 class OnlyWarns(Reclaimer):
-    """Warns, and trusts that whoever was warned will go."""
+    """The planner warns victims but never kills them."""
 
     def plan(self, view: View) -> Plan:
         return structs.replace(super().plan(view), kills=())
@@ -113,7 +120,7 @@ class OnlyWarns(Reclaimer):
 
 @mutant("SC-L1")
 class WarnsAgain(Reclaimer):
-    """Each look warns anew, and the grace begins anew: nobody ever goes."""
+    """The planner restarts the grace period with every plan, so it never kills a victim."""
 
     def plan(self, view: View) -> Plan:
         self.warned = {}
@@ -122,7 +129,9 @@ class WarnsAgain(Reclaimer):
 
 @mutant("SC-S12")
 class OneGraceForAll(Reclaimer):
-    """All victims of a claim end when one of them has had its grace, also those that it names for the first time."""
+    """The planner kills all of a claim's victims when the first one's grace period ends, including newly named
+    ones.
+    """
 
     def plan(self, view: View) -> Plan:
         plan = super().plan(view)
@@ -132,7 +141,9 @@ class OneGraceForAll(Reclaimer):
 
 @mutant("SC-S12")
 class CountsLooks(Reclaimer):
-    """Takes each look for 20 ms: where somebody looks more often, a grace is over in no time."""
+    """The planner counts each plan as 20 ms instead of reading the time, so frequent plans shorten the grace
+    period.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -145,7 +156,7 @@ class CountsLooks(Reclaimer):
 
 @mutant("SC-S8")
 class NobodyIsSafe(Draft):
-    """Throws out whatever is in the way, preemptible or not."""
+    """The planner chooses non-preemptible containers as victims."""
 
     def candidates(self, node: str) -> list[Running]:
         mine = [r for r in self.there.values() if r.node == node]
@@ -154,7 +165,7 @@ class NobodyIsSafe(Draft):
 
 @mutant("SC-S3", kind="liveness")
 class OneMustHaveItAll(Draft):
-    """Looks for one queue that can make room, where two could together."""
+    """The planner takes a claim's victims from a single queue only, even if two queues together could make room."""
 
     def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
         among = list(among)
@@ -167,7 +178,7 @@ class OneMustHaveItAll(Draft):
 
 @mutant("SC-S8", kind="cost")
 class TidiesUp(Draft):
-    """Throws out everybody who may go from a node, where one of them would have been enough."""
+    """The planner preempts every eligible container on a node, even if one would be enough."""
 
     def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
         among = list(among)
@@ -182,7 +193,7 @@ class TidiesUp(Draft):
 
 @mutant("SC-S8", kind="cost")
 class NotTheLeastOne(Draft):
-    """Adds victims up until there is room, and does not look whether the first ones are needed at all."""
+    """The planner adds victims until the claim fits, but does not check whether the earlier ones are still needed."""
 
     def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
         free = self.free[node]
@@ -198,7 +209,7 @@ class NotTheLeastOne(Draft):
 
 @mutant("SC-L2")
 class RobsThePoor(Draft):
-    """Takes from anybody, also from a queue that has no more than its min: next time it is that one's turn to take."""
+    """The planner preempts queues below their min, so two queues can preempt each other in turn."""
 
     def may_go(self, victims: list[Running]) -> bool:
         return True
@@ -206,7 +217,7 @@ class RobsThePoor(Draft):
 
 @mutant("SC-L2", kind="safety")
 class OneByOne(Draft):
-    """Asks of each victim whether its queue can spare it, and not whether it can spare all of them."""
+    """The planner checks whether a queue can spare each victim, but not whether it can spare all of them together."""
 
     def may_go(self, victims: list[Running]) -> bool:
         return all(super(OneByOne, self).may_go([victim]) for victim in victims)
@@ -214,7 +225,7 @@ class OneByOne(Draft):
 
 @mutant("SC-L2", kind="safety")
 class WithWhatIsLeft(Draft):
-    """Asks what a queue uses now, and forgets who of it is warned already: two claims take more than it can spare."""
+    """The planner does not count the victims of earlier claims, so two claims together push a queue below its min."""
 
     def add(self, claim: Claim) -> None:
         used = dict(self.used)
@@ -224,7 +235,7 @@ class WithWhatIsLeft(Draft):
 
 @mutant("SC-S8", kind="cost")
 class LooksAtOneNode(Draft):
-    """Throws somebody out on the first node where that helps, while another node is empty."""
+    """The planner preempts on the first node where that helps, even if another node has free room."""
 
     def claim(self, wish: Wish, last: str = "", old: list[Running] | None = None) -> bool:
         for node in self.free:
@@ -238,7 +249,7 @@ class LooksAtOneNode(Draft):
 
 @mutant("SC-S8", kind="cost")
 class StaysForGood(Draft):
-    """A claim that has victims keeps them, also when there is room elsewhere by now."""
+    """The planner keeps a claim's victims even after another node has free room for it."""
 
     def keep(self, claim: Claim) -> None:
         there = [self.there[c] for c in claim.victims if c in self.there]
@@ -251,7 +262,7 @@ class StaysForGood(Draft):
 
 @mutant("SC-S8")
 class NamedTwice(Draft):
-    """Two claims on one node count on the same victim."""
+    """The planner names the same victim for two claims."""
 
     def add(self, claim: Claim) -> None:
         there = dict(self.there)
@@ -261,7 +272,7 @@ class NamedTwice(Draft):
 
 @mutant("SC-L2")
 class WandersAbout(Reclaimer):
-    """Chooses a node by the clock: each look warns somebody else."""
+    """The planner's choice of node depends on the time, so each plan warns different victims."""
 
     def plan(self, view: View) -> Plan:
         self.claims = ()
@@ -272,7 +283,7 @@ class WandersAbout(Reclaimer):
 
 @mutant("SC-S3", kind="liveness")
 class OneAtATime(Draft):
-    """One claim in the whole cluster: all other queues that are owed wait until it is served."""
+    """The planner makes only one claim at a time, so all other queues below their min must wait."""
 
     def is_wanted(self, queue: str, app: str, capability: Resources) -> bool:
         return not self.claims and super().is_wanted(queue, app, capability)
@@ -280,7 +291,7 @@ class OneAtATime(Draft):
 
 @mutant("SC-S3", kind="liveness")
 class FirstInLine(Reclaimer):
-    """Stops at the first wish that nothing can be done for: those behind it wait for it."""
+    """The planner stops at the first request that it cannot satisfy (head-of-line blocking)."""
 
     def plan(self, view: View) -> Plan:
         draft = Draft(view)
@@ -294,7 +305,7 @@ class FirstInLine(Reclaimer):
 
 @mutant("SC-S11")
 class WishesAreForEver(Reclaimer):
-    """Keeps a claim although its application does not wait for it any more."""
+    """The planner keeps a claim after its application has canceled the request."""
 
     def plan(self, view: View) -> Plan:
         old = self.claims
@@ -308,7 +319,9 @@ class WishesAreForEver(Reclaimer):
 
 @mutant("SC-S11")
 class RoomForHalf(Draft):
-    """Looks at memory only: when all have gone who must, there are no processors for whom they went."""
+    """The planner checks only memory when it chooses victims, so the claim can still lack vcores after they are
+    killed.
+    """
 
     def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
         free, self.free[node] = self.free[node], structs.replace(self.free[node], vcores=1 << 30)
@@ -320,7 +333,9 @@ class RoomForHalf(Draft):
 
 @mutant("SC-S3", kind="liveness")
 class EightAtMost(Draft):
-    """Has at most eight containers go for one claim: a large one is never served where small ones run."""
+    """The planner names at most eight victims per claim, so a large request is never satisfied on a node with small
+    containers.
+    """
 
     def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
         found = super().victims(node, need, among)
@@ -329,7 +344,9 @@ class EightAtMost(Draft):
 
 @mutant("SC-S3", kind="liveness")
 class SixteenClaims(Draft):
-    """Makes at most 16 claims in a plan: free room that is owed beyond those goes to whoever comes first."""
+    """The planner makes at most 16 claims per plan, so other applications can take resources that a queue is
+    guaranteed.
+    """
 
     def is_wanted(self, queue: str, app: str, capability: Resources) -> bool:
         return len(self.claims) < 16 and super().is_wanted(queue, app, capability)
@@ -337,7 +354,7 @@ class SixteenClaims(Draft):
 
 @mutant("SC-S3", kind="liveness", source="volcano #582")
 class VictimsAlone(Draft):
-    """Wants the victims to make all the room: what is free beside them does not count."""
+    """The planner does not add a node's free resources to those of the victims, so it misses claims that need both."""
 
     def victims(self, node: str, need: Resources, among: Iterable[Running]) -> list[Running] | None:
         among, held = list(among), NOTHING
@@ -349,7 +366,7 @@ class VictimsAlone(Draft):
 
 @mutant("SC-S3", kind="liveness", source="Kubernetes #85677")
 class ClaimOutlivesItsNode(Draft):
-    """Keeps a claim on a node that has gone: its queue seems to be provided for, and gets no other one."""
+    """The planner keeps a claim on a node that has been removed, so the queue gets no claim on another node."""
 
     def keep(self, claim: Claim) -> None:
         if claim.node in self.free:
@@ -361,7 +378,9 @@ class ClaimOutlivesItsNode(Draft):
 
 @mutant("SC-L1")
 class ForgetsItsClaims(Reclaimer):
-    """Makes each plan from nothing: a claim moves whenever another node looks better, and its grace begins anew."""
+    """The planner builds each plan from scratch, so a claim can keep moving between nodes and restarting its grace
+    period.
+    """
 
     def plan(self, view: View) -> Plan:
         self.claims = ()

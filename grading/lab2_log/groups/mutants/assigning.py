@@ -24,8 +24,9 @@ _rightful, _wanted = assignors.rightful, assignors.wanted
 
 @mutant("CG-S5", replaces="assignors:range_assign")
 def all_topics_as_one(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """Cuts the list of all partitions into pieces, not each topic: balanced, and not what range means. Partitions of
-    equal number do not meet in one member, and a join of two topics finds nothing."""
+    """The range assignor splits the list of all partitions instead of each topic, so equal partition numbers of
+    different topics go to different members.
+    """
     everything = assignors.wanted(members, sizes)
     answer: Assignment = {m.member: [] for m in members}
     for n, part in enumerate(everything):
@@ -36,14 +37,16 @@ def all_topics_as_one(members: list[Member], sizes: Mapping[str, int]) -> Assign
 
 @mutant("CG-S5", replaces="assignors:range_assign")
 def rest_goes_last(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """The longer pieces go to the last members. Two members of different releases, and a partition has two owners."""
+    """The range assignor gives the longer ranges to the last members instead of the first."""
     answer = _range(list(reversed(members)), sizes)
     return {m.member: answer[m.member] for m in members}
 
 
 @mutant("CG-S5", replaces="assignors:range_assign")
 def pieces_of_one_size(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """Rounds the length of a piece up, and cuts until nothing is left: of four partitions the third member has none."""
+    """The range assignor rounds every range's length up, so with four partitions and three members the third gets
+    none.
+    """
     answer: Assignment = {m.member: [] for m in members}
     for topic in sorted(sizes):
         readers = sorted(m.member for m in members if topic in m.topics)
@@ -55,7 +58,9 @@ def pieces_of_one_size(members: list[Member], sizes: Mapping[str, int]) -> Assig
 
 @mutant("CG-S5", replaces="assignors:round_robin")
 def starts_anew_with_each_topic(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """Deals each topic out from the first member on: with many small topics the first one has them all."""
+    """The round-robin assignor restarts at the first member for each topic, so that member gets all
+    single-partition topics.
+    """
     answer: Assignment = {m.member: [] for m in members}
     for topic in sorted(sizes):
         for member, parts in _round_robin(members, {topic: sizes[topic]}).items():
@@ -65,13 +70,13 @@ def starts_anew_with_each_topic(members: list[Member], sizes: Mapping[str, int])
 
 @mutant("CG-S5", replaces="assignors:wanted")
 def ordered_as_texts(members: list[Member], sizes: Mapping[str, int]) -> list[Part]:
-    """Orders partitions by their names: 10 comes before 2."""
+    """The assignor sorts partitions as text, so partition 10 comes before partition 2."""
     return sorted(_wanted(members, sizes), key=str)
 
 
 @mutant("CG-S1", replaces="assignors:round_robin")
 def deals_to_everybody(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """Deals partitions to members that do not subscribe to their topic."""
+    """The assignor gives partitions to members that do not subscribe to their topic."""
     answer: Assignment = {m.member: [] for m in members}
     for n, part in enumerate(assignors.wanted(members, sizes)):
         answer[members[n % len(members)].member].append(part)
@@ -80,7 +85,7 @@ def deals_to_everybody(members: list[Member], sizes: Mapping[str, int]) -> Assig
 
 @mutant("CG-S5", replaces="assignors:sticky")
 def keeps_too_much(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """Sticky, and nothing else: a new member gets what is free, and nobody gives it anything."""
+    """The sticky assignor never moves an owned partition, so a new member gets only unowned ones."""
     answer: Assignment = {m.member: [] for m in members}
     topics = {m.member: m.topics for m in members}
     for part, owners in assignors.rightful(members, sizes).items():
@@ -96,7 +101,7 @@ def keeps_too_much(members: list[Member], sizes: Mapping[str, int]) -> Assignmen
 
 @mutant("CG-S5", replaces="assignors:sticky", kind="cost", source="KIP-54")
 def balanced_and_nothing_else(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """Balanced, and never mind who owns what: everything moves whenever somebody comes or goes."""
+    """The sticky assignor ignores current owners, so partitions move needlessly in every rebalance."""
     return _sticky([structs.replace(m, owned=()) for m in members], sizes)
 
 
@@ -109,8 +114,9 @@ def balanced_and_nothing_else(members: list[Member], sizes: Mapping[str, int]) -
 def generations_do_not_count(
     members: list[Member], sizes: Mapping[str, int]
 ) -> dict[Part, list[str]]:
-    """Claims of all generations count alike, and the first one wins: who was away for a while claims what others own by
-    now."""
+    """The sticky assignor ignores the generation of claims, so a returning member's stale claim can beat the
+    current owner's.
+    """
     found: dict[Part, list[str]] = {}
     for part, owners in _rightful(
         [structs.replace(m, generation=0) for m in members], sizes
@@ -121,7 +127,9 @@ def generations_do_not_count(
 
 @mutant("CG-S4", replaces="assignors:rightful", source="KAFKA-12984")
 def first_claim_wins(members: list[Member], sizes: Mapping[str, int]) -> dict[Part, list[str]]:
-    """Of two claims of one generation the first one is taken for true: the other one reads on."""
+    """When two members claim a partition in the same generation, the assignor accepts the first claim, although the
+    other member may still be consuming it.
+    """
     return {part: owners[:1] for part, owners in _rightful(members, sizes).items()}
 
 
@@ -129,20 +137,24 @@ def first_claim_wins(members: list[Member], sizes: Mapping[str, int]) -> dict[Pa
 def claims_to_what_is_gone(
     members: list[Member], sizes: Mapping[str, int]
 ) -> dict[Part, list[str]]:
-    """Claims to topics that a member does not subscribe to any more are honoured."""
+    """The assignor honors claims to topics that the member no longer subscribes to."""
     everything = tuple(sizes)
     return _rightful([structs.replace(m, topics=everything) for m in members], sizes)
 
 
 @mutant("CG-S4", replaces="assignors:cooperative", source="KIP-429")
 def gives_at_once(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """Sticky, in one step: the new owner begins while the old one has not heard yet."""
+    """The cooperative assignor moves a partition in a single round, so the new owner starts before the old one has
+    released it.
+    """
     return _sticky(members, sizes)
 
 
 @mutant("CG-S5", replaces="assignors:sticky")
 def limits_its_moves(members: list[Member], sizes: Mapping[str, int]) -> Assignment:
-    """Takes at most 20 partitions from each member, so a large group stays unbalanced when it grows."""
+    """The sticky assignor takes at most 20 partitions from each member, so a large group stays unbalanced when it
+    grows.
+    """
     answer = _sticky(members, sizes)
     owners = _rightful(members, sizes)
     for m in members:

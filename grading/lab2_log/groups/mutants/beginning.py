@@ -33,7 +33,7 @@ mutant = Mutants("G3")
 
 @mutant("CG-S3")
 class AlwaysFromTheBeginning(Member):
-    """Begins at the beginning where nothing is committed, whatever ``reset`` says."""
+    """Without a committed offset, the member always starts at the earliest offset, regardless of ``reset``."""
 
     def reset(self, place: Place, found: Found) -> None:
         super().reset(place, structs.replace(found, high_watermark=found.log_start))
@@ -41,7 +41,7 @@ class AlwaysFromTheBeginning(Member):
 
 @mutant("CG-S3")
 class BeginsSomewhere(Member):
-    """Nothing is committed, ``reset`` is none, and it begins all the same: the program is not told."""
+    """With no committed offset and ``reset`` set to none, the member starts consuming instead of failing the poll."""
 
     def on_start(self) -> None:
         if self.config.reset == NEVER:
@@ -51,7 +51,7 @@ class BeginsSomewhere(Member):
 
 @mutant("CG-L1")
 class OutOfRangeIsNothing(Member):
-    """Takes an offset that is gone for one that is not there yet, and waits."""
+    """The member ignores OFFSET_OUT_OF_RANGE and waits forever for records that have been deleted."""
 
     def on_records_fetched(self, answer: RecordsFetched, sender: Address) -> None:
         found = tuple(structs.replace(f, error="") for f in answer.found if f.error != OUT_OF_RANGE)
@@ -60,7 +60,9 @@ class OutOfRangeIsNothing(Member):
 
 @mutant("CG-S3")
 class GoesOnWithWhatIsLeft(Member):
-    """What is committed is deleted, and it goes on at the oldest record, whatever ``reset`` says."""
+    """When the committed offset has been deleted, the member continues at the oldest record, regardless of
+    ``reset``.
+    """
 
     def on_records_fetched(self, answer: RecordsFetched, sender: Address) -> None:
         for found in answer.found if answer.id in self.open else ():
@@ -71,7 +73,9 @@ class GoesOnWithWhatIsLeft(Member):
 
 @mutant("CG-L1")
 class CommitsItsBeginningOnce(Member):
-    """Commits where a reset has put it, and hands out nothing before that is answered: its coordinator has died."""
+    """The member commits its reset position only once. If the coordinator crashes before it replies, the member
+    never delivers a record.
+    """
 
     has_committed: bool
 
@@ -88,7 +92,7 @@ class CommitsItsBeginningOnce(Member):
 
 @mutant("CG-S3")
 class NothingLeftToCommit(Member):
-    """Has lost its place, and so has nothing to commit: it says that all is committed."""
+    """A member that was removed from the group returns Ok from CommitNow, although its offsets were not committed."""
 
     def on_commit_now(self, op: CommitNow, ticket: Ticket) -> None:
         if self.phase == OUT and not self.places:
@@ -99,7 +103,7 @@ class NothingLeftToCommit(Member):
 
 @mutant("CG-S3")
 class TakesMore(Member):
-    """Hands out all that it has fetched of a partition: the program has asked for four records, and gets ten."""
+    """A poll returns more than ``max_records`` records."""
 
     def on_poll(self, op: Poll, ticket: Ticket) -> None:
         super().on_poll(structs.replace(op, max_records=3 * op.max_records), ticket)
@@ -107,7 +111,7 @@ class TakesMore(Member):
 
 @mutant("CG-L1")
 class WaitsForTheGroup(Member):
-    """Does not come back from a poll while the group rebalances: the program can do nothing else meanwhile."""
+    """A poll does not time out while the group is rebalancing, so the application is blocked."""
 
     def on_poll_due(self, timer: PollDue) -> None:
         if self.is_asking(JoinGroup):
@@ -118,7 +122,9 @@ class WaitsForTheGroup(Member):
 
 @mutant("CG-L2", kind="cost")
 class JoinsEachCoordinator(Member):
-    """Joins each coordinator anew, though the next one knows its members from the log."""
+    """The member rejoins whenever the coordinator changes, although the new coordinator has loaded the group from
+    the log.
+    """
 
     def lose_coordinator(self) -> None:
         super().lose_coordinator()
@@ -127,7 +133,7 @@ class JoinsEachCoordinator(Member):
 
 @mutant("CG-L2", kind="cost")
 class BelievesOldAnswers(Member):
-    """Takes each answer to a heartbeat for one about now: an echo tells it of a rebalance that it has joined."""
+    """The member acts on stale heartbeat replies, so a duplicate REBALANCE_IN_PROGRESS makes it rejoin needlessly."""
 
     def on_heartbeat_answer(self, answer: HeartbeatAnswer, sender: Address) -> None:
         if self.phase == IN:
@@ -137,7 +143,9 @@ class BelievesOldAnswers(Member):
 
 @mutant("CG-L2", kind="cost")
 class StickyByName(Member):
-    """Does not say what it owned, unless the assignor is cooperative: nothing stays where it was."""
+    """With the sticky assignor, the member does not list its partitions in JoinGroup, so the assignment is not
+    preserved.
+    """
 
     def ask(self, message: Message, to: str = "") -> None:
         if isinstance(message, JoinGroup) and message.assignor == STICKY:
@@ -147,7 +155,7 @@ class StickyByName(Member):
 
 @mutant("CG-L2", kind="cost")
 class KnocksWithoutEnd(Member):
-    """Is told that the group has another assignor, and asks again at once."""
+    """The member retries JoinGroup immediately and endlessly after INCONSISTENT_GROUP_PROTOCOL."""
 
     def on_joined(self, answer: Joined, sender: Address) -> None:
         question = self.open.get(answer.id)
@@ -160,7 +168,7 @@ class KnocksWithoutEnd(Member):
 
 @mutant("CG-L1")
 class ItsOwnTopics(Member):
-    """Leads, and assigns the topics that it reads itself: those of the others nobody gets."""
+    """The group leader assigns only the topics that it subscribes to itself, so other members' topics get no owner."""
 
     def topics_of_all(self) -> tuple[str, ...]:
         return self.config.topics
@@ -168,7 +176,7 @@ class ItsOwnTopics(Member):
 
 @mutant("CG-S3")
 class AnyAnswerWillDo(Member):
-    """Tells the program that its commit is done when any commit is: that one was under way already."""
+    """The member completes CommitNow when any commit is acknowledged, even an earlier one with older offsets."""
 
     def note_committed(self, positions: tuple[Position, ...]) -> None:
         super().note_committed(positions)
@@ -177,7 +185,9 @@ class AnyAnswerWillDo(Member):
 
 @mutant("CG-S3", source="brod #531")
 class ZeroIsNoOffset(Member):
-    """Takes a committed offset of 0 for none: with ``latest`` it skips all that the partition has got since."""
+    """The member treats a committed offset of 0 as no offset, so with ``latest`` it skips the partition's existing
+    records.
+    """
 
     def on_offsets_fetched(self, answer: OffsetsFetched, sender: Address) -> None:
         positions = tuple(Position(p.partition, p.offset or None) for p in answer.positions)
@@ -186,7 +196,9 @@ class ZeroIsNoOffset(Member):
 
 @mutant("CG-L1", source="librdkafka #4533")
 class WatchesItsOwnTopics(Member):
-    """Leads, and sees only its own topics grow: a new partition of another member's topic gets no owner."""
+    """The group leader checks only its own topics for new partitions, so a new partition of another member's topic
+    gets no owner.
+    """
 
     def on_metadata_is(self, answer: MetadataIs, sender: Address) -> None:
         if self.phase == IN:
@@ -197,7 +209,7 @@ class WatchesItsOwnTopics(Member):
 
 @mutant("CG-S3", source="KAFKA-2978")
 class AcceptsStaleFetch(Member):
-    """Keeps fetched records although the position has changed since the fetch was sent."""
+    """The member keeps fetched records although its position has changed since it sent the fetch."""
 
     def on_records_fetched(self, answer: RecordsFetched, sender: Address) -> None:
         for found in answer.found if answer.id in self.open else ():
@@ -209,7 +221,9 @@ class AcceptsStaleFetch(Member):
 
 @mutant("CG-L2")
 class AssignsByRange(Member):
-    """Uses the range assignor where the group has chosen the sticky one, so partitions move needlessly."""
+    """The group leader uses the range assignor although the group is configured as sticky, so partitions move
+    needlessly.
+    """
 
     def on_metadata_is(self, answer: MetadataIs, sender: Address) -> None:
         config = self.config

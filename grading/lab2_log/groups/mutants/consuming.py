@@ -37,7 +37,7 @@ _take = places.take
 
 @mutant("CG-S3", replaces="places:to_commit", code="m8")
 def commits_what_is_fetched(of: Places) -> tuple[Position, ...]:
-    """Commits what was fetched. If the member dies, what waited for the program is never processed."""
+    """The member commits fetched records that it has not delivered yet, so they are skipped if it crashes."""
     positions = {position.partition: position for position in _to_commit(of)}
     for part, place in of.items():
         if place.fetched and place.committed is not None:
@@ -47,7 +47,7 @@ def commits_what_is_fetched(of: Places) -> tuple[Position, ...]:
 
 @mutant("CG-S3", replaces="places:to_commit")
 def commits_what_is_handed_out(of: Places) -> tuple[Position, ...]:
-    """Commits what the program has got. It has not processed it yet."""
+    """The member commits records as soon as it delivers them, before the application has processed them."""
     for place in of.values():
         if place.position is not None:
             place.processed = place.position
@@ -56,7 +56,9 @@ def commits_what_is_handed_out(of: Places) -> tuple[Position, ...]:
 
 @mutant("CG-L5", replaces="places:to_commit", kind="cost")
 def commits_the_last_one(of: Places) -> tuple[Position, ...]:
-    """Commits the offset of the last record that was processed, not of the next: each rebalance reads one twice."""
+    """The member commits the offset of the last processed record instead of the next one, so each rebalance
+    redelivers one record.
+    """
     return tuple(
         Position(part, max(place.committed or 0, place.processed - 1))
         for part, place in sorted(of.items())
@@ -67,26 +69,29 @@ def commits_the_last_one(of: Places) -> tuple[Position, ...]:
 
 @mutant("CG-S3", replaces="places:begin_at", code="m13")
 def takes_resets_for_commits(place: Place, offset: int, is_committed: bool) -> None:
-    """Does not commit where ``latest`` has put it. It dies before it has processed anything, the next owner begins
-    at the end as it is then, and what came in between nobody reads."""
+    """The member does not commit the position that ``latest`` chose. If it crashes, the next owner resets to a
+    later end and skips records.
+    """
     _begin_at(place, offset, True)
 
 
 @mutant("CG-S3", replaces="places:begin_at")
 def begins_at_the_beginning(place: Place, offset: int, is_committed: bool) -> None:
-    """Takes over a partition, and reads it from the beginning."""
+    """The member consumes a newly assigned partition from the beginning instead of the committed offset."""
     _begin_at(place, 0, is_committed)
 
 
 @mutant("CG-S3", replaces="places:begin_at")
 def begins_one_later(place: Place, offset: int, is_committed: bool) -> None:
-    """Takes the committed offset for that of the last record that was processed, and begins behind it."""
+    """The member starts one past the committed offset, so it skips a record."""
     _begin_at(place, offset + 1 if is_committed and offset else offset, is_committed)
 
 
 @mutant("CG-L5", replaces="places:hand_out", kind="safety")
 def one_offset_for_each(of: Places, allowed: Owned, most: int) -> tuple[Record, ...]:
-    """Moves on by as many offsets as it hands out records: where a log was cleaned it reads some of them again."""
+    """The member advances its position by the number of delivered records, so it redelivers records where
+    compaction has left gaps.
+    """
     before = {part: place.position for part, place in of.items()}
     records = _hand_out(of, allowed, most)
     for part, position in before.items():
@@ -97,8 +102,7 @@ def one_offset_for_each(of: Places, allowed: Owned, most: int) -> tuple[Record, 
 
 @mutant("CG-S3", replaces="places:hand_out")
 def drops_what_is_left(of: Places, allowed: Owned, most: int) -> tuple[Record, ...]:
-    """Hands out as many records as the program takes, and throws away the rest of what it has fetched: the position
-    goes on behind all of them."""
+    """The member discards the fetched records that exceed ``max_records`` and moves its position past them."""
     records = _hand_out(of, allowed, most)
     for part in {record.partition for record in records}:
         place = of[part]
@@ -109,7 +113,7 @@ def drops_what_is_left(of: Places, allowed: Owned, most: int) -> tuple[Record, .
 
 @mutant("CG-L3", code="m11", source="KIP-62")
 class HeartOfItsOwn(Member):
-    """The heart beats on while the program is stuck: its partitions are read by nobody."""
+    """The member keeps sending heartbeats while its application is stuck, so its partitions are never reassigned."""
 
     def on_beat(self, beat: Beat) -> None:
         self.polled_at = self.monotonic()
@@ -118,7 +122,9 @@ class HeartOfItsOwn(Member):
 
 @mutant("CG-S2")
 class KeepsWhatItLost(Member):
-    """Is told that it is out, joins again, and reads on meanwhile: so does its successor."""
+    """A member that was removed from the group keeps consuming its partitions while it rejoins, alongside their new
+    owner.
+    """
 
     def lose_place(self) -> None:
         places = dict(self.places)
@@ -133,8 +139,9 @@ class KeepsWhatItLost(Member):
 
 @mutant("CG-S4")
 class JoinsAtOnce(Member):
-    """Joins as soon as it hears of a rebalance, whatever the program is doing: another one begins with what it has in
-    its hands."""
+    """The member rejoins as soon as it learns of a rebalance, so another member can get a partition that its
+    application is still processing.
+    """
 
     def on_heartbeat_answer(self, answer: HeartbeatAnswer, sender: Address) -> None:
         super().on_heartbeat_answer(answer, sender)
@@ -144,7 +151,7 @@ class JoinsAtOnce(Member):
 
 @mutant("CG-S2")
 class ReadsWhileItJoins(Member):
-    """Lets go of nothing while the group rebalances, with an eager assignor too."""
+    """With an eager assignor, the member keeps consuming its partitions during a rebalance."""
 
     def let_go(self, parts: Owned) -> None:
         if self.config.assignor == COOPERATIVE or not self.must_join or self.phase != IN:
@@ -158,7 +165,9 @@ class ReadsWhileItJoins(Member):
 
 @mutant("CG-L2", kind="cost", source="KIP-429")
 class EagerAlways(Member):
-    """Lets go of everything before it joins, with the cooperative assignor too: all stand still, for one that comes."""
+    """With the cooperative assignor, the member releases all partitions before it rejoins, so the whole group stops
+    for each rebalance.
+    """
 
     def join(self) -> None:
         self.surplus = tuple(self.places)
@@ -167,7 +176,7 @@ class EagerAlways(Member):
 
 @mutant("CG-L1")
 class KeepsTheSurplus(Member):
-    """Is told that it gets less, and reads on what it had: it joins again, and claims all that."""
+    """The member keeps consuming and claiming partitions that its new assignment has revoked."""
 
     def take_over(self, assigned: Owned) -> None:
         super().take_over(assigned)
@@ -176,7 +185,9 @@ class KeepsTheSurplus(Member):
 
 @mutant("CG-L2", kind="cost", code="m7", source="KAFKA-13419, KAFKA-13891")
 class ResetsOnTheWrongError(Member):
-    """Is told that the group rebalances, and behaves as if it were out: what it owns is let go of and begun anew."""
+    """The member treats REBALANCE_IN_PROGRESS in reply to SyncGroup as removal from the group, and releases all its
+    partitions.
+    """
 
     def cope(self, error: str) -> None:
         if error == REBALANCE_IN_PROGRESS and self.phase == "syncing":
@@ -189,7 +200,9 @@ class ResetsOnTheWrongError(Member):
 
 @mutant("CG-S4", source="KIP-792")
 class ClaimsTheNewest(Member):
-    """Claims what it owns in the newest generation that it has heard of, though that has given it nothing yet."""
+    """The member claims its partitions with the latest generation that it has joined, although it received no
+    assignment in that generation.
+    """
 
     def ask(self, message: object, to: str = "") -> None:
         if isinstance(message, JoinGroup) and message.owned:
@@ -209,7 +222,7 @@ class ClaimsTheNewest(Member):
 
 @mutant("CG-S4", source="aiokafka #1176")
 class ClaimsWithoutAGeneration(Member):
-    """Never says in which generation it got what it claims: all claims look equally old."""
+    """The member's claims carry no generation, so the assignor cannot tell stale claims from current ones."""
 
     def take_over(self, assigned: Owned) -> None:
         super().take_over(assigned)
@@ -218,7 +231,7 @@ class ClaimsWithoutAGeneration(Member):
 
 @mutant("CG-L5", kind="cost")
 class NoLastWords(Member):
-    """Joins without committing what is processed: the next owner reads it again."""
+    """The member rejoins without committing its processed records, so the next owner processes them again."""
 
     def is_done_talking(self) -> bool:
         return True
@@ -226,8 +239,9 @@ class NoLastWords(Member):
 
 @mutant("CG-L1")
 class ClosedWhileJoining(Member):
-    """Closed while it joins for the first time, it has no place to give back, and says nothing; then it gets one, and
-    nobody to read what it owns."""
+    """A member that is closed during its first join sends no LeaveGroup, so it is assigned partitions that it never
+    consumes.
+    """
 
     def leave(self) -> None:
         if self.generation == NO_GENERATION:
@@ -240,7 +254,7 @@ class ClosedWhileJoining(Member):
 
 @mutant("CG-L1")
 class AsksTheCoordinatorOnce(Member):
-    """Asks the coordinator everything once."""
+    """The member never retries a request to the coordinator."""
 
     def on_ask_again(self, timer: AskAgain) -> None:
         question = self.open.get(timer.id)
@@ -253,7 +267,7 @@ class AsksTheCoordinatorOnce(Member):
 
 @mutant("CG-S3")
 class SaysCommitted(Member):
-    """Tells the program that its commit is done as soon as it is sent."""
+    """The member completes CommitNow as soon as it has sent the commit, without waiting for the acknowledgement."""
 
     def on_commit_now(self, op: CommitNow, ticket: Ticket) -> None:
         super().on_commit_now(op, ticket)
@@ -262,7 +276,7 @@ class SaysCommitted(Member):
 
 @mutant("CG-L5", kind="cost", source="Kafka's commitSync raises RebalanceInProgressException")
 class NotNow(Member):
-    """Refuses to commit while it joins. The program goes on, and the next owner reads again what it had processed."""
+    """The member fails CommitNow while it is rejoining, so the next owner processes those records again."""
 
     def on_commit_now(self, op: CommitNow, ticket: Ticket) -> None:
         super().on_commit_now(op, ticket)
@@ -272,7 +286,7 @@ class NotNow(Member):
 
 @mutant("CG-L1")
 class NeverLooksForMore(Member):
-    """The leader does not look whether its topics have grown: nobody reads the new partitions."""
+    """The group leader never refreshes topic metadata, so new partitions get no owner."""
 
     def on_refresh(self, _: Refresh) -> None:
         pass
@@ -280,7 +294,7 @@ class NeverLooksForMore(Member):
 
 @mutant("CG-L1")
 class OneCoordinator(Member):
-    """Stays with its first coordinator, whatever becomes of it."""
+    """The member never looks for a new coordinator, even when its first one has failed."""
 
     def lose_coordinator(self) -> None:
         coordinator = self.coordinator
@@ -290,8 +304,7 @@ class OneCoordinator(Member):
 
 @mutant("CG-L2", kind="cost", code="m2")
 class JoinsTwice(Member):
-    """Hears of a rebalance that it has joined already, in an answer to an old heartbeat, and joins again: and so do the
-    others then."""
+    """The member rejoins again right after it has received an assignment, which triggers a needless rebalance."""
 
     def on_synced(self, answer: Synced, sender: Address) -> None:
         is_news = answer.id in self.open and not answer.error and answer.generation % 2
@@ -301,7 +314,7 @@ class JoinsTwice(Member):
 
 @mutant("CG-L1")
 class ClosesInSilence(Member):
-    """Commits and is gone: the others hear of it when its session ends."""
+    """The member closes without sending LeaveGroup, so the group must wait for its session timeout."""
 
     def ask(self, message: Message, to: str = "") -> None:
         if isinstance(message, LeaveGroup):
@@ -313,7 +326,7 @@ class ClosesInSilence(Member):
 
 @mutant("CG-L1")
 class NeverClosed(Member):
-    """Leaves the group, and does not tell its program: that waits in ``Close`` for ever."""
+    """The member leaves the group but never completes ``Close``."""
 
     def has_left(self) -> None:
         self.open.clear()
@@ -322,7 +335,7 @@ class NeverClosed(Member):
 
 @mutant("CG-L1")
 class JoinsTheDefault(Member):
-    """Says the name that its group has by default, whatever the config says: two groups are one."""
+    """The member always uses the default group name instead of the configured one, so two groups are merged."""
 
     def ask(self, message: Message, to: str = "") -> None:
         if hasattr(message, "group"):

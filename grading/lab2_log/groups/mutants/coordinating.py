@@ -40,8 +40,9 @@ mutant = Mutants("G2")
 
 @mutant("CG-S2", code="m3", source="KIP-447, KIP-1251")
 class AnyGeneration(Coordinator):
-    """Members are asked for their names, not for their generation: a zombie that joins again is let in with what it
-    knew, and puts the offset back behind what others have processed."""
+    """The coordinator checks a commit's member but not its generation, so a zombie that has rejoined can overwrite
+    newer offsets with a stale commit.
+    """
 
     def may_not_commit(self, group: Group, ask: OffsetCommit) -> str:
         return NONE if ask.member in group.members else UNKNOWN_MEMBER
@@ -49,7 +50,7 @@ class AnyGeneration(Coordinator):
 
 @mutant("CG-S2", source="KIP-447")
 class AnybodyCommits(Coordinator):
-    """Whoever names the group may commit: a zombie that was thrown out overwrites its successor."""
+    """The coordinator accepts commits from any sender, so a removed member can overwrite the new owner's offsets."""
 
     def may_not_commit(self, group: Group, ask: OffsetCommit) -> str:
         return NONE
@@ -69,7 +70,9 @@ class AnybodyCommits(Coordinator):
 
 @mutant("CG-S2")
 class NoCommitInARebalance(Coordinator):
-    """Takes no commits from the moment in which a rebalance begins: what was processed meanwhile is read again."""
+    """The coordinator rejects commits as soon as a rebalance starts, so records that were already processed are
+    delivered again.
+    """
 
     def may_not_commit(self, group: Group, ask: OffsetCommit) -> str:
         error = super().may_not_commit(group, ask)
@@ -78,7 +81,9 @@ class NoCommitInARebalance(Coordinator):
 
 @mutant("CG-S1")
 class AnyAssignment(Coordinator):
-    """Takes the assignment that is in the log now for the one that it waits for. It is of the generation before."""
+    """The coordinator mistakes the log's late confirmation of the previous generation's assignment for the current
+    assignment.
+    """
 
     def written(self, record: Entry) -> None:
         group = self.groups[record.group]
@@ -89,7 +94,7 @@ class AnyAssignment(Coordinator):
 
 @mutant("CG-L4")
 class OnlyTheHeartCounts(Coordinator):
-    """Knows that a member lives by its heartbeats, and by no commit: who commits is thrown out as silent."""
+    """Only heartbeats renew a session, so the coordinator removes a member that is sending only commits."""
 
     is_commit: bool
 
@@ -109,7 +114,9 @@ class OnlyTheHeartCounts(Coordinator):
 
 @mutant("CG-L4")
 class TheHastiestCounts(Coordinator):
-    """Waits in a rebalance for as long as the member that needs least: the others are out."""
+    """The coordinator uses the shortest rebalance timeout in the group, so it removes members that are allowed more
+    time.
+    """
 
     def prepare(self, group: Group) -> None:
         least = min((m.rebalance_timeout for m in group.members.values()), default=0)
@@ -120,7 +127,7 @@ class TheHastiestCounts(Coordinator):
 
 @mutant("CG-L4")
 class LeavesTwice(Coordinator):
-    """Takes each LeaveGroup for news: an echo of one throws a member out that has come back."""
+    """The coordinator acts on a duplicate LeaveGroup, which removes a member that has since rejoined."""
 
     def on_leave_group(self, ask: LeaveGroup, sender: Address) -> None:
         group = self.groups.get(ask.group)
@@ -132,7 +139,9 @@ class LeavesTwice(Coordinator):
 
 @mutant("CG-L1")
 class WatchesWhoSpeaks(Coordinator):
-    """Learns from the log who the members are, and watches them when they speak: one that is dead stays for ever."""
+    """After a failover, the coordinator starts a member's session timer only when that member sends a request, so a
+    crashed member is never removed.
+    """
 
     def take_over(self) -> None:
         """Nobody is watched yet."""
@@ -140,7 +149,7 @@ class WatchesWhoSpeaks(Coordinator):
 
 @mutant("CG-S1", kind="liveness")
 class OneAssignorForEver(Coordinator):
-    """A group keeps its assignor when its last member has left: all are stopped for an upgrade, and none gets in."""
+    """An empty group keeps its old assignor, so members that restart with a different one are rejected."""
 
     def on_join_group(self, ask: JoinGroup, sender: Address) -> None:
         group = self.groups.get(ask.group)
@@ -152,7 +161,7 @@ class OneAssignorForEver(Coordinator):
 
 @mutant("CG-S1")
 class AnswersCommitsFirst(Coordinator):
-    """Acknowledges a commit, and writes it down then. Another coordinator has never heard of it."""
+    """The coordinator acknowledges a commit before it is in the log, so a failover can lose it."""
 
     def on_offset_commit(self, ask: OffsetCommit, sender: Address) -> None:
         super().on_offset_commit(ask, sender)
@@ -163,8 +172,9 @@ class AnswersCommitsFirst(Coordinator):
 
 @mutant("CG-S1")
 class SharesFirst(Coordinator):
-    """Tells the members what they get, and writes it down then: after a fail-over the next leader decides otherwise, in
-    the same generation."""
+    """The coordinator sends assignments before they are in the log, so after a failover the same generation can get
+    a different assignment.
+    """
 
     def on_sync_group(self, ask: SyncGroup, sender: Address) -> None:
         super().on_sync_group(ask, sender)
@@ -175,7 +185,7 @@ class SharesFirst(Coordinator):
 
 @mutant("CG-S3")
 class ForgetsOffsets(Coordinator):
-    """Reads the members from the log, and not the offsets: all begin anew after a fail-over."""
+    """The coordinator loads members from the log but not offsets, so a failover loses all commits."""
 
     def read(self, record: Entry) -> None:
         if not isinstance(record, OffsetRecord):
@@ -184,7 +194,7 @@ class ForgetsOffsets(Coordinator):
 
 @mutant("CG-L2", kind="cost")
 class ForgetsMembers(Coordinator):
-    """Reads the offsets from the log, and not the members: after a fail-over all have to join again, at once."""
+    """The coordinator loads offsets from the log but not members, so every failover causes a rebalance."""
 
     def read(self, record: Entry) -> None:
         if isinstance(record, OffsetRecord):
@@ -193,7 +203,7 @@ class ForgetsMembers(Coordinator):
 
 @mutant("CG-S3")
 class ServesAtOnce(Coordinator):
-    """Answers before it has read the log: nothing is committed, as far as it knows."""
+    """The coordinator serves requests before it has loaded the log, so it reports that no offsets are committed."""
 
     def refusal(self) -> str:
         return NONE if self.journal.leads(self) else super().refusal()
@@ -201,7 +211,7 @@ class ServesAtOnce(Coordinator):
 
 @mutant("CG-S3")
 class EchoesCount(Coordinator):
-    """Every commit counts that arrives, the older one behind the newer one too."""
+    """The coordinator applies commits in arrival order, so a delayed older commit overwrites a newer one."""
 
     def is_overtaken(self, group: Group, position: Position, ask: OffsetCommit) -> bool:
         return False
@@ -209,7 +219,9 @@ class EchoesCount(Coordinator):
 
 @mutant("CG-S3")
 class EchoesOfTheLogCount(Coordinator):
-    """Knows which commits it has had; after a fail-over it knows none."""
+    """The coordinator does not restore its duplicate detection from the log, so after a failover a stale commit
+    overwrites a newer one.
+    """
 
     def read(self, record: Entry) -> None:
         super().read(record)
@@ -218,7 +230,7 @@ class EchoesOfTheLogCount(Coordinator):
 
 @mutant("CG-L2", kind="cost")
 class EveryJoinIsNew(Coordinator):
-    """Every JoinGroup begins a rebalance, also one that comes for the second time, because its answer was late."""
+    """The coordinator starts a rebalance for every JoinGroup, even a retry of one that it has already answered."""
 
     def join_again(self, group: Group, member: GroupMember) -> None:
         if group.state in (COMPLETING, STABLE):
@@ -230,8 +242,7 @@ class EveryJoinIsNew(Coordinator):
 
 @mutant("CG-L4")
 class IgnoresRepeats(Coordinator):
-    """A JoinGroup that comes again is not answered again: if the answer was lost, the member waits until it is thrown
-    out."""
+    """The coordinator ignores a retried JoinGroup, so a member whose reply was lost waits until it is removed."""
 
     def join_again(self, group: Group, member: GroupMember) -> None:
         pass
@@ -239,7 +250,9 @@ class IgnoresRepeats(Coordinator):
 
 @mutant("CG-L4")
 class WaitsForASessionOnly(Coordinator):
-    """Waits for the session timeout, not for the rebalance timeout: a program that works a little longer loses all."""
+    """A rebalance waits for the session timeout instead of the rebalance timeout, so a member with a slow
+    application is removed.
+    """
 
     def prepare(self, group: Group) -> None:
         is_new = group.state not in (PREPARING, EMPTY)
@@ -251,7 +264,9 @@ class WaitsForASessionOnly(Coordinator):
 
 @mutant("CG-L4")
 class WaitersAreSilent(Coordinator):
-    """Watches the session of those who wait for the answer to their JoinGroup, too. They cannot speak."""
+    """The coordinator expires the sessions of members that are waiting for Joined, although they cannot send
+    heartbeats.
+    """
 
     def hear(self, group: Group, member: GroupMember) -> None:
         session = Session(group.name, member.subscription.member)
@@ -271,7 +286,7 @@ class WaitersAreSilent(Coordinator):
 
 @mutant("CG-L1")
 class WaitsForEver(Coordinator):
-    """Has no time limit for a rebalance: one that heartbeats and does not join stops all."""
+    """Rebalances have no timeout, so a member that sends heartbeats but never rejoins blocks the group."""
 
     def on_rebalance_due(self, due: RebalanceDue) -> None:
         group = self.groups.get(due.group)
@@ -281,7 +296,9 @@ class WaitsForEver(Coordinator):
 
 @mutant("CG-L1", code="m10")
 class NobodyWatchesTheLeader(Coordinator):
-    """While all wait for the leader's assignment no session ends. The leader is dead."""
+    """Sessions do not expire while the coordinator waits for the leader's assignment, so a crashed leader blocks
+    the group.
+    """
 
     def on_session(self, session: Session) -> None:
         group = self.groups.get(session.group)
@@ -291,7 +308,9 @@ class NobodyWatchesTheLeader(Coordinator):
 
 @mutant("CG-L1")
 class TellsNobody(Coordinator):
-    """A heartbeat is answered, and that is all: nobody hears that the group rebalances."""
+    """The coordinator never answers a heartbeat with REBALANCE_IN_PROGRESS, so members do not learn that they must
+    rejoin.
+    """
 
     def on_heartbeat(self, ask: Heartbeat, sender: Address) -> None:
         group = self.groups.get(ask.group, Group(ask.group))
@@ -304,7 +323,7 @@ class TellsNobody(Coordinator):
 
 @mutant("CG-S1")
 class GenerationStays(Coordinator):
-    """When somebody leaves the others go on in the same generation, with other shares."""
+    """When a member leaves, the coordinator reassigns the partitions without incrementing the generation."""
 
     def on_leave_group(self, ask: LeaveGroup, sender: Address) -> None:
         group = self.groups.get(ask.group)
@@ -317,7 +336,7 @@ class GenerationStays(Coordinator):
 
 @mutant("CG-S1")
 class ForgetsTheEmpty(Coordinator):
-    """A group that nobody is in is forgotten. Those who come next begin with generation 0, and from the beginning."""
+    """The coordinator forgets an empty group, so its generation restarts at 0 and its offsets are lost."""
 
     def complete(self, group: Group) -> None:
         super().complete(group)
@@ -333,7 +352,7 @@ class ForgetsTheEmpty(Coordinator):
 
 @mutant("CG-L4")
 class GoneAtOnce(Coordinator):
-    """A rebalance does not wait for those who have not joined yet: they are out."""
+    """A rebalance waits only 60 ms and removes the members that have not rejoined by then."""
 
     def prepare(self, group: Group) -> None:
         was_stable = group.state in (STABLE, COMPLETING)
@@ -344,7 +363,7 @@ class GoneAtOnce(Coordinator):
 
 @mutant("CG-L2", kind="cost")
 class LogsHeartbeats(Coordinator):
-    """Writes into the log who is alive, with each heartbeat, so that the next coordinator knows."""
+    """The coordinator writes a log record for every heartbeat."""
 
     def on_heartbeat(self, ask: Heartbeat, sender: Address) -> None:
         super().on_heartbeat(ask, sender)
@@ -369,7 +388,7 @@ class _First(dict[str, Group]):
 
 @mutant("CG-L1")
 class OneGroupForAll(Coordinator):
-    """Does not ask which group a member means: members of two groups share what each group should read."""
+    """The coordinator ignores the group name, so two groups split the partitions that each should consume in full."""
 
     def on_lead(self, lead: Lead, sender: Address) -> None:
         super().on_lead(lead, sender)
@@ -378,7 +397,9 @@ class OneGroupForAll(Coordinator):
 
 @mutant("CG-S3")
 class OffsetsOfAll(Coordinator):
-    """Notes for each partition how far it has been read, by whatever group: another one skips what it has not read."""
+    """The coordinator shares committed offsets among all groups, so one group skips records that another has
+    consumed.
+    """
 
     def note_offsets(self, group: Group, record: OffsetRecord) -> None:
         for each in self.groups.values():
@@ -387,7 +408,7 @@ class OffsetsOfAll(Coordinator):
 
 @mutant("CG-L2", kind="cost")
 class RebalancesSpread(Coordinator):
-    """When one group rebalances, all do."""
+    """A rebalance in one group triggers a rebalance in every group."""
 
     def prepare(self, group: Group) -> None:
         is_new = group.state == STABLE

@@ -31,8 +31,9 @@ mutant = Mutants("G2")
 
 @mutant("CG-L4")
 class AnEchoHasJoined(Coordinator):
-    """Takes the echo of a member's last JoinGroup for its next one: the group goes on without a member that is at work,
-    and believes that it is there."""
+    """The coordinator counts a duplicate of a member's last JoinGroup as a rejoin, so the rebalance completes while
+    that member is still processing.
+    """
 
     def join_again(self, group: Group, member: GroupMember) -> None:
         if group.state == PREPARING:
@@ -42,7 +43,9 @@ class AnEchoHasJoined(Coordinator):
 
 @mutant("CG-L2", kind="cost")
 class OldWishesCount(Coordinator):
-    """Knows the echo of a member's last JoinGroup, and takes those of the ones before for news."""
+    """The coordinator detects duplicates only of a member's latest JoinGroup, so an older duplicate triggers a
+    rebalance.
+    """
 
     def on_join_group(self, ask: JoinGroup, sender: Address) -> None:
         group = self.groups.get(ask.group)
@@ -54,7 +57,7 @@ class OldWishesCount(Coordinator):
 
 @mutant("CG-L4")
 class OnePatienceForAll(Coordinator):
-    """Every member may be silent for 200 ms, whatever it has asked for."""
+    """The coordinator uses a session timeout of 200 ms for every member, regardless of the one in its JoinGroup."""
 
     def hear(self, group: Group, member: GroupMember) -> None:
         member.session_timeout = 200 * MS
@@ -63,7 +66,9 @@ class OnePatienceForAll(Coordinator):
 
 @mutant("CG-S3")
 class SaysWhatIsOnItsWay(Coordinator):
-    """Tells of offsets that are on their way to the log: if they are lost, somebody has begun where nobody was."""
+    """OffsetFetch returns offsets that are not in the log yet, so a member can start from a commit that a failover
+    then loses.
+    """
 
     def on_offset_commit(self, ask: OffsetCommit, sender: Address) -> None:
         super().on_offset_commit(ask, sender)
@@ -76,7 +81,7 @@ class SaysWhatIsOnItsWay(Coordinator):
 
 @mutant("CG-S1", kind="safety")
 class MembersOnly(Coordinator):
-    """Takes commits of members only: nobody can set the offsets of a group that is empty."""
+    """The coordinator accepts commits only from members, so an admin tool cannot set the offsets of an empty group."""
 
     def may_not_commit(self, group: Group, ask: OffsetCommit) -> str:
         is_tool = (ask.member, ask.generation) == ("", NO_GENERATION)
@@ -85,7 +90,7 @@ class MembersOnly(Coordinator):
 
 @mutant("CG-S3")
 class OneOldAllOld(Coordinator):
-    """Drops a commit if a newer one has overtaken it in one partition, and acknowledges it for all."""
+    """The coordinator drops a whole commit if it is stale for one partition, but still acknowledges it."""
 
     def is_overtaken(self, group: Group, position: Position, ask: OffsetCommit) -> bool:
         return any(super(OneOldAllOld, self).is_overtaken(group, p, ask) for p in ask.positions)
@@ -93,7 +98,7 @@ class OneOldAllOld(Coordinator):
 
 @mutant("CG-S1")
 class FirstImpression(Coordinator):
-    """Tells the leader what a member said of itself when it came, whatever it has said since."""
+    """The coordinator gives the leader each member's first subscription and ignores changes in later JoinGroups."""
 
     def on_join_group(self, ask: JoinGroup, sender: Address) -> None:
         group = self.groups.get(ask.group)
@@ -106,7 +111,9 @@ class FirstImpression(Coordinator):
 
 @mutant("CG-L1")
 class WaitsForWhoHasLeft(Coordinator):
-    """Strikes off who leaves in a rebalance, and does not look whether all others are there."""
+    """When a member leaves during a rebalance, the coordinator does not check whether all remaining members have
+    already rejoined.
+    """
 
     def remove(self, group: Group, name: str) -> None:
         if group.state == PREPARING and len(group.members) > 1:
@@ -117,7 +124,7 @@ class WaitsForWhoHasLeft(Coordinator):
 
 @mutant("CG-S1")
 class NoneIsNone(Coordinator):
-    """Is asked for the offsets of no partition in particular, and tells of none."""
+    """An OffsetFetch that lists no partitions returns no offsets instead of all of them."""
 
     def on_offset_fetch(self, ask: OffsetFetch, sender: Address) -> None:
         if ask.partitions or self.refusal():
@@ -128,7 +135,9 @@ class NoneIsNone(Coordinator):
 
 @mutant("CG-L4")
 class AStableGroupHasHeard(Coordinator):
-    """Takes each JoinGroup that comes again in a stable group for an echo: the leader's answer came, not this one."""
+    """The coordinator ignores a retried JoinGroup once the group is stable, so a member whose reply was lost never
+    gets one.
+    """
 
     def join_again(self, group: Group, member: GroupMember) -> None:
         if group.state != STABLE:
@@ -137,7 +146,9 @@ class AStableGroupHasHeard(Coordinator):
 
 @mutant("CG-L4")
 class ASyncSaysNothing(Coordinator):
-    """Does not see by a SyncGroup that its answer has come: an echo of the JoinGroup counts for the next rebalance."""
+    """The coordinator does not treat a SyncGroup as proof that Joined arrived, so a duplicate JoinGroup counts as a
+    rejoin in the next rebalance.
+    """
 
     def on_sync_group(self, ask: SyncGroup, sender: Address) -> None:
         known = self.groups.get(ask.group, Group(ask.group)).members.get(ask.member)
@@ -149,7 +160,7 @@ class ASyncSaysNothing(Coordinator):
 
 @mutant("CG-S3")
 class JoinsWhileItLoads(Coordinator):
-    """Lets members join before it has read the log: it begins a generation that is long over."""
+    """The coordinator accepts JoinGroup before it has loaded the log, so it reuses an old generation number."""
 
     is_joining: bool = False
 
@@ -164,7 +175,9 @@ class JoinsWhileItLoads(Coordinator):
 
 @mutant("CG-L1")
 class TakesTheLateAlong(Coordinator):
-    """The time to join again is over, and who has not come is in the next generation all the same: it gets a share."""
+    """When the rebalance timeout expires, the coordinator keeps members that have not rejoined, so they are
+    assigned partitions.
+    """
 
     def on_rebalance_due(self, due: RebalanceDue) -> None:
         group = self.groups.get(due.group)
@@ -174,7 +187,9 @@ class TakesTheLateAlong(Coordinator):
 
 @mutant("CG-L2", kind="cost")
 class WaitsOnlyOnce(Coordinator):
-    """Waits for others in a new group, not in one that all have left: each who comes then costs a rebalance."""
+    """The coordinator applies ``initial_delay`` only to a new group, not to one that has become empty, so each
+    joining member causes a rebalance.
+    """
 
     def prepare(self, group: Group) -> None:
         if group.generation != NO_GENERATION and not group.leader:
@@ -184,7 +199,7 @@ class WaitsOnlyOnce(Coordinator):
 
 @mutant("CG-S1", kind="safety")
 class OnlyGroupsThatItKnows(Coordinator):
-    """Lets tools set the offsets of a group that has had members, not of one that is yet to come."""
+    """The coordinator rejects an admin tool's offset commit for a group that has never had members."""
 
     def may_not_commit(self, group: Group, ask: OffsetCommit) -> str:
         return super().may_not_commit(group, ask) if ask.group in self.groups else UNKNOWN_MEMBER
@@ -192,7 +207,9 @@ class OnlyGroupsThatItKnows(Coordinator):
 
 @mutant("CG-S3")
 class OvertakenByTheLogOnly(Coordinator):
-    """Knows a commit for overtaken when the newer one is in the log: one that is on its way there does not count."""
+    """The coordinator detects a stale commit only once the newer one is in the log, not while it is still being
+    written.
+    """
 
     def is_overtaken(self, group: Group, position: Position, ask: OffsetCommit) -> bool:
         member, number = group.accepted.get(position.partition, ("", -1))
@@ -202,7 +219,9 @@ class OvertakenByTheLogOnly(Coordinator):
 
 @mutant("CG-S1")
 class AcceptsAnyAssignor(Coordinator):
-    """Admits a member with another assignor. An eager leader then reassigns what a cooperative member still owns."""
+    """The coordinator admits a member with a different assignor, so an eager leader can reassign partitions that a
+    cooperative member still owns.
+    """
 
     def on_join_group(self, ask: JoinGroup, sender: Address) -> None:
         if (group := self.groups.get(ask.group)) is not None:

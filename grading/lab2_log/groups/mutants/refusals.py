@@ -29,7 +29,7 @@ _begin_at = places.begin_at
 
 @mutant("CG-L1")
 class StaysWhereItIsRefused(Member):
-    """Looks for another coordinator when its own is silent, not when that says that it is none."""
+    """The member looks for a new coordinator after timeouts, but not after NOT_COORDINATOR."""
 
     def cope(self, error: str) -> None:
         if error != NOT_COORDINATOR:
@@ -38,7 +38,7 @@ class StaysWhereItIsRefused(Member):
 
 @mutant("CG-L1")
 class StillJoining(Member):
-    """Gives up its coordinator and its JoinGroup, and waits for the answer all the same."""
+    """The member abandons its JoinGroup when it loses its coordinator, but keeps waiting for the reply."""
 
     def lose_coordinator(self) -> None:
         was_joining = self.phase == JOINING
@@ -49,7 +49,7 @@ class StillJoining(Member):
 
 @mutant("CG-L1")
 class CommitsOnlyEndWell(Member):
-    """Does not tell its program that a commit has failed: that never polls, and so the member never joins again."""
+    """The member never completes a failed CommitNow, so the application stops polling and the member never rejoins."""
 
     def answer_commit(self, outcome: Ok | Fail) -> None:
         if isinstance(outcome, Ok):
@@ -58,7 +58,9 @@ class CommitsOnlyEndWell(Member):
 
 @mutant("CG-L1")
 class CommitsWhenItIsBack(Member):
-    """Has left because its program was stuck, and lets its commit wait for a place: to join it needs a poll."""
+    """A member that has left the group holds CommitNow until it rejoins, but rejoining needs a poll, so the two
+    deadlock.
+    """
 
     def on_commit_now(self, op: CommitNow, ticket: Ticket) -> None:
         if self.phase == OUT:
@@ -69,7 +71,7 @@ class CommitsWhenItIsBack(Member):
 
 @mutant("CG-S3")
 class ARefusalIsAnAnswer(Member):
-    """Does not look at the error in the answer to a commit: the program is told that it is done."""
+    """The member ignores the error in a commit's reply and reports success to the application."""
 
     def on_offset_committed(self, answer: OffsetCommitted, sender: Address) -> None:
         super().on_offset_committed(OffsetCommitted(answer.id), sender)
@@ -77,7 +79,9 @@ class ARefusalIsAnAnswer(Member):
 
 @mutant("CG-S2")
 class ASyncPutsNobodyOut(Member):
-    """Is told in answer to its SyncGroup that it is out, and reads on until a heartbeat says so, too."""
+    """The member ignores a fencing error in reply to SyncGroup and keeps consuming until a heartbeat is rejected
+    too.
+    """
 
     def on_synced(self, answer: Synced, sender: Address) -> None:
         if answer.error not in (UNKNOWN_MEMBER, ILLEGAL_GENERATION):
@@ -86,7 +90,7 @@ class ASyncPutsNobodyOut(Member):
 
 @mutant("CG-S4")
 class KeepsItsNextShare(Member):
-    """Loses its place, and not the share that waited for the next poll: it takes that over when it is out."""
+    """A member that is removed from the group keeps its pending assignment and applies it at the next poll."""
 
     def lose_place(self) -> None:
         assigned = self.assigned
@@ -96,7 +100,7 @@ class KeepsItsNextShare(Member):
 
 @mutant("CG-S2")
 class CommitsAfterItsFarewell(Member):
-    """Owns its partitions until its LeaveGroup is answered, and commits them meanwhile."""
+    """The member keeps committing offsets after it has sent LeaveGroup."""
 
     def let_go(self, parts: Owned) -> None:
         if self.closing is None:
@@ -105,7 +109,9 @@ class CommitsAfterItsFarewell(Member):
 
 @mutant("CG-S3")
 class AnyOffsetsWillDo(Member):
-    """Takes the echo of an old answer for what is committed now: nothing, so it begins at the end."""
+    """The member accepts a stale OffsetsFetched that reports no committed offset, so it resets to the end and skips
+    records.
+    """
 
     def on_offsets_fetched(self, answer: OffsetsFetched, sender: Address) -> None:
         asked = (n for n, q in self.open.items() if isinstance(q.message, OffsetFetch))
@@ -114,7 +120,9 @@ class AnyOffsetsWillDo(Member):
 
 @mutant("CG-S3", replaces="places:begin_at")
 def an_old_commit_will_do(place: Place, offset: int, is_committed: bool) -> None:
-    """After retention, hands out from where a reset has put it before that is committed: something older is."""
+    """After retention has deleted its committed offset, the member delivers records before it has committed the
+    reset position.
+    """
     before = place.committed
     _begin_at(place, offset, is_committed)
     if not is_committed:
@@ -123,7 +131,7 @@ def an_old_commit_will_do(place: Place, offset: int, is_committed: bool) -> None
 
 @mutant("CG-L1")
 class LeavesWhenItIsWoken(Member):
-    """Notes that it is closed, and leaves when the next records come. It owns nothing, so none come."""
+    """A closed member leaves only when more records arrive, which never happens if it owns no partitions."""
 
     def on_close(self, op: Close, ticket: Ticket) -> None:
         places.all_processed(self.places)
@@ -132,7 +140,9 @@ class LeavesWhenItIsWoken(Member):
 
 @mutant("CG-L5", kind="cost")
 class WaitsForItsAutoCommit(Member):
-    """Waits a while for its next auto-commit before it joins, and does not commit by itself: that may be far off."""
+    """Before it rejoins, the member briefly waits for its next auto-commit instead of committing, so processed
+    records are delivered again.
+    """
 
     def is_done_talking(self) -> bool:
         coordinator, self.coordinator = self.coordinator, ""
@@ -143,7 +153,9 @@ class WaitsForItsAutoCommit(Member):
 
 @mutant("CG-L1")
 class KeepsItsSurplus(Member):
-    """Reads on what its new share lacks, and does not join again: a newcomer to a cooperative group gets nothing."""
+    """The member keeps consuming revoked partitions and does not rejoin, so a new member of a cooperative group
+    gets none.
+    """
 
     def take_over(self, assigned: Owned) -> None:
         super().take_over(tuple(sorted({*assigned, *self.places})))

@@ -21,7 +21,7 @@ send_entries = replication.send_entries
 
 @mutant("RF-S3", replaces="replication:on_append_entries")
 def takes_and_does_not_save(server: Raft, request: AppendEntries, sender: Address) -> None:
-    """Takes entries into its log, and forgets to have them saved: it acknowledges what a crash will take."""
+    """The follower appends entries without persisting them, so a crash loses entries that it has acknowledged."""
     log, prev = server.raft_log, request.prev_index
     if prev > log.last_index or (log.has(prev) and log.term_at(prev) != request.prev_term):
         hint = replication.earlier(log, prev)
@@ -38,7 +38,9 @@ def takes_and_does_not_save(server: Raft, request: AppendEntries, sender: Addres
 
 @mutant("RF-S3", replaces="replication:first_conflict")
 def what_is_gone_conflicts(log: RaftLog, prev_index: int, entries: tuple[Entry, ...]) -> int:
-    """Does not find an entry that it has given up for a snapshot, and takes it once more, in another place."""
+    """The follower treats entries that it has compacted into a snapshot as missing, and appends them again at the
+    wrong index.
+    """
     agreed = 0
     for index, entry in enumerate(entries, prev_index + 1):
         if not log.has(index) or log.term_at(index) != entry.term:
@@ -49,7 +51,9 @@ def what_is_gone_conflicts(log: RaftLog, prev_index: int, entries: tuple[Entry, 
 
 @mutant("RF-L3", replaces="replication:send_entries")
 def passes_over_what_is_gone(server: Raft, peer: Address) -> None:
-    """Entries that a follower needs are gone, and it gets those that are left: it can do nothing with them."""
+    """When a follower needs compacted entries, the leader sends the remaining entries instead of a snapshot, so the
+    follower never catches up.
+    """
     progress, base = server.progress_of(peer), server.raft_log.base_index
     progress.next = max(progress.next, base + 1)
     send_entries(server, peer)
@@ -57,46 +61,51 @@ def passes_over_what_is_gone(server: Raft, peer: Address) -> None:
 
 @mutant("RF-S7", replaces="replication:begin_leadership")
 def forgets_where_it_began(server: Raft) -> None:
-    """Does not note where its term began: it reads before it knows what its predecessors have committed."""
+    """The leader does not record the index of its no-op, so it serves reads before it knows which entries earlier
+    leaders committed.
+    """
     begin_leadership(server)
     server.began = 0
 
 
 @mutant("RF-L1", replaces="replication:send_away")
 def sends_nobody_away(server: Raft, session: str, seq: int, client: Address) -> None:
-    """Is no leader, knows who is, and lets clients find out by themselves."""
+    """A follower that knows the leader does not redirect clients to it."""
 
 
 @mutant("RF-S1", replaces="election:is_majority", part="D1")
 def half_of_four(server: Raft, voters: set[Address]) -> bool:
-    """Counts up to half, rounded up: of three and of five that is a majority. Of four it is not."""
+    """A candidate treats exactly half of the votes as a majority, which is wrong for a cluster of four."""
     return 2 * len(voters.intersection(server.members)) >= len(server.members)
 
 
 @mutant("RF-S4", replaces="replication:commit_of_majority")
 def half_of_four_logs(match: list[int], log: RaftLog, term: int, commit: int) -> int:
-    """Takes the one in the middle, and of four the upper one of the two: half of the logs have it."""
+    """The leader commits an entry once half of the servers have it, which is not a majority in a cluster of four."""
     index = sorted(match, reverse=True)[(len(match) - 1) // 2]
     return index if index > commit and log.term_at(index) == term else commit
 
 
 @mutant("RF-L1", replaces="election:is_majority", part="D1")
 def needs_company(server: Raft, voters: set[Address]) -> bool:
-    """Looks whether it has a majority when an answer comes. A server alone gets none, and never leads."""
+    """A candidate checks for a majority only when a reply arrives, so a single-server cluster never elects a
+    leader.
+    """
     return len(voters) > 1 and is_majority(server, voters)
 
 
 @mutant("RF-L1", replaces="election:become_follower", part="D1")
 def goes_without_a_word(server: Raft, leader: Address | None) -> None:
-    """Leads no more, and does not tell the part of it that talks to clients: it takes what they ask for again for
-    something that is under way."""
+    """A leader that steps down keeps its pending client requests, so it later ignores their retries as already in
+    progress.
+    """
     server.role = "follower"
     become_follower(server, leader)
 
 
 @mutant("RF-C3", replaces="replication:send_entries")
 def all_in_one_message(server: Raft, peer: Address) -> None:
-    """Sends a follower all that it lacks in one message, however much that is."""
+    """The leader sends a follower all missing entries in one AppendEntries, ignoring ``config.batch``."""
     config = server.config
     server.config = structs.replace(config, batch=len(server.raft_log.entries))
     send_entries(server, peer)

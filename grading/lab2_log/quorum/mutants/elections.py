@@ -32,7 +32,7 @@ on_vote_reply = election.on_vote_reply
 
 @mutant("RF-S6", replaces="election:enter", code="m2", source="raft-java #57")
 def votes_in_memory(server: Raft, term: int, voted_for: Address | None) -> None:
-    """Terms are saved, votes are not: after a crash a server votes once more in the same term."""
+    """The server persists its term but not its vote, so after a crash it can vote again in the same term."""
     if (term, voted_for) != (server.term, server.voted_for):
         if term != server.term:
             server.leader, server.heard_at = None, None
@@ -46,7 +46,7 @@ def votes_in_memory(server: Raft, term: int, voted_for: Address | None) -> None:
 
 @mutant("RF-S6", replaces="election:enter")
 def terms_in_memory(server: Raft, term: int, voted_for: Address | None) -> None:
-    """A vote is saved, with its term; a term that one merely hears of is not."""
+    """The server persists its term only when it votes, so a crash loses a term that it learned from another server."""
     if (term, voted_for) != (server.term, server.voted_for):
         if term != server.term:
             server.leader, server.heard_at = None, None
@@ -57,7 +57,7 @@ def terms_in_memory(server: Raft, term: int, voted_for: Address | None) -> None:
 
 @mutant("RF-S6", replaces="election:on_request_vote")
 def votes_for_everyone(server: Raft, request: RequestVote, sender: Address) -> None:
-    """Votes for every candidate of a term whose log is up to date, as often as it is asked."""
+    """The server votes for every up-to-date candidate, even if it has already voted in that term."""
     election.catch_up(server, request.term)
     granted = request.term == server.term and election.is_up_to_date(
         request.last_term, request.last_index, server.raft_log
@@ -70,7 +70,9 @@ def votes_for_everyone(server: Raft, request: RequestVote, sender: Address) -> N
 
 @mutant("RF-L1", replaces="election:on_request_vote")
 def refuses_repeats(server: Raft, request: RequestVote, sender: Address) -> None:
-    """Voted is voted: the candidate that has the vote is refused when it asks again: what if the answer is lost?"""
+    """The server denies a repeated RequestVote from the candidate that it voted for, so a lost reply costs that
+    candidate the vote.
+    """
     election.catch_up(server, request.term)
     granted = (
         request.term == server.term
@@ -85,25 +87,25 @@ def refuses_repeats(server: Raft, request: RequestVote, sender: Address) -> None
 
 @mutant("RF-S4", replaces="election:is_up_to_date", code="m8")
 def longer_log_wins(last_term: int, last_index: int, log: RaftLog) -> bool:
-    """Up to date is who has the longer log, whatever stands in it."""
+    """The voter compares logs by length only and ignores the terms of their last entries."""
     return last_index >= log.last_index
 
 
 @mutant("RF-S4", replaces="election:is_up_to_date")
 def any_log_will_do(last_term: int, last_index: int, log: RaftLog) -> bool:
-    """Votes for whoever asks first: a candidate without the committed entries wins, and overwrites them."""
+    """The voter does not compare logs, so a candidate that lacks committed entries can win and overwrite them."""
     return True
 
 
 @mutant("RF-S4", replaces="election:is_up_to_date")
 def later_term_wins(last_term: int, last_index: int, log: RaftLog) -> bool:
-    """Compares last terms, and not the lengths where they are equal."""
+    """The voter compares the terms of the last entries, but not the log lengths when those terms are equal."""
     return last_term >= log.last_term
 
 
 @mutant("RF-S1", replaces="election:on_vote_reply", code="m4", source="little-raft #44")
 def stale_votes(server: Raft, reply: VoteReply, sender: Address) -> None:
-    """Counts a vote that was given in an earlier term."""
+    """The candidate counts votes that were granted in an earlier term."""
     election.catch_up(server, reply.term)
     if server.role == "candidate" and reply.granted:
         server.votes.add(sender)
@@ -113,7 +115,7 @@ def stale_votes(server: Raft, reply: VoteReply, sender: Address) -> None:
 
 @mutant("RF-S1", replaces="election:on_vote_reply")
 def votes_not_voters(server: Raft, reply: VoteReply, sender: Address) -> None:
-    """Counts answers, not those who answered: a vote that arrives three times is three votes."""
+    """The candidate counts replies instead of distinct voters, so a duplicated vote counts several times."""
     election.catch_up(server, reply.term)
     if server.role == "candidate" and reply.granted and reply.term == server.term:
         server.votes.add(Address(f"{sender}, number {len(server.votes)}"))
@@ -123,7 +125,7 @@ def votes_not_voters(server: Raft, reply: VoteReply, sender: Address) -> None:
 
 @mutant("RF-S1", replaces="election:on_vote_reply")
 def refusals_count(server: Raft, reply: VoteReply, sender: Address) -> None:
-    """Counts everybody who answers."""
+    """The candidate counts every VoteReply, even one that denies the vote."""
     election.catch_up(server, reply.term)
     if server.role == "candidate" and reply.term == server.term:
         server.votes.add(sender)
@@ -133,13 +135,15 @@ def refusals_count(server: Raft, reply: VoteReply, sender: Address) -> None:
 
 @mutant("RF-S1", replaces="election:is_majority")
 def half_is_enough(server: Raft, voters: set[Address]) -> bool:
-    """Takes half of the servers for a majority."""
+    """The candidate becomes leader with fewer votes than a majority: half of the servers, rounded down."""
     return len(voters) >= max(1, len(server.config.members) // 2)
 
 
 @mutant("RF-S6", replaces="election:stand", code="m5", source="nebula #3415")
 def own_vote_not_noted(server: Raft) -> None:
-    """Counts its own vote, but does not note that it gave it: another candidate of the term gets it, too."""
+    """The candidate counts its own vote without recording it, so it can also vote for another candidate in the same
+    term.
+    """
     stand_once(server)
     if server.role == "candidate":
         election.enter(server, server.term, None)
@@ -147,7 +151,7 @@ def own_vote_not_noted(server: Raft) -> None:
 
 @mutant("RF-S1")
 class KeepsOldVotes(Raft):
-    """Stands again, and still counts those who voted for it in an earlier term."""
+    """A candidate that starts a new election keeps the votes from its earlier terms."""
 
     before: set[Address]
 
@@ -164,7 +168,9 @@ class KeepsOldVotes(Raft):
 
 @mutant("RF-L1", replaces="election:on_quorum_check")
 def answered_once(server: Raft) -> None:
-    """Whoever has ever answered this leader is taken to hear it for ever."""
+    """CheckQuorum never clears the set of followers that have replied, so a leader that loses its majority does not
+    step down.
+    """
     if election.is_majority(server, server.answered | {server.address}):
         server.set_timer(QuorumCheck(), server.config.election[1])
     else:
@@ -173,7 +179,9 @@ def answered_once(server: Raft) -> None:
 
 @mutant("RF-L1", replaces="election:on_quorum_check")
 def one_answer_is_a_quorum(server: Raft) -> None:
-    """Leads on as long as any follower answers. Of three servers that is a majority, of five it is not."""
+    """CheckQuorum keeps the leader in office as long as any follower replies, which is not a majority in a cluster
+    of five.
+    """
     if server.answered:
         server.answered = set(server.peers)
     on_quorum_check(server)
@@ -181,7 +189,7 @@ def one_answer_is_a_quorum(server: Raft) -> None:
 
 @mutant("RF-S6", replaces="election:stand")
 def own_vote_in_memory(server: Raft) -> None:
-    """Saves its term when it stands, and not that it voted for itself."""
+    """The candidate persists its new term but not its vote for itself."""
     election.enter(server, server.term + 1, None)
     server.voted_for = server.address
     server.role, server.leader = "candidate", None
@@ -194,7 +202,7 @@ def own_vote_in_memory(server: Raft) -> None:
 
 @mutant("RF-S6", replaces="election:become_follower", code="m7", source="xraft #29")
 def vote_lost_in_defeat(server: Raft, leader: Address | None) -> None:
-    """A candidate that meets the leader of its term follows it, and forgets whom it voted for: itself."""
+    """A candidate that steps down for the leader of its term clears its vote, so it can vote again in that term."""
     if server.role == "candidate":
         election.enter(server, server.term, None)
     become_follower(server, leader)
@@ -202,13 +210,15 @@ def vote_lost_in_defeat(server: Raft, leader: Address | None) -> None:
 
 @mutant("RF-L4", replaces="election:on_timeout", source="Ongaro 2014, section 9.6")
 def no_pre_vote(server: Raft) -> None:
-    """Stands at once: whoever was cut off comes back with a later term, and deposes a leader that did nothing wrong."""
+    """The server starts elections without PreVote, so after a partition it rejoins with a higher term and deposes a
+    healthy leader.
+    """
     election.stand(server)
 
 
 @mutant("RF-L4", replaces="election:on_pre_vote")
 def pre_votes_raise_terms(server: Raft, request: PreVote, sender: Address) -> None:
-    """Enters the term that it is asked about: the question does the harm that it was invented to prevent."""
+    """The server adopts the term of a PreVote, which causes the disruption that PreVote is meant to prevent."""
     granted = (
         request.term > server.term
         and election.is_up_to_date(request.last_term, request.last_index, server.raft_log)
@@ -220,7 +230,7 @@ def pre_votes_raise_terms(server: Raft, request: PreVote, sender: Address) -> No
 
 @mutant("RF-S1", replaces="election:stand")
 def pre_votes_are_votes(server: Raft) -> None:
-    """Whoever would vote for me has voted for me: the pre-votes are kept, and a majority of them leads."""
+    """The candidate counts pre-votes as votes, so it can become leader without a majority of real votes."""
     willing = set(server.pre_votes)
     stand_once(server)
     if server.role == "candidate":
@@ -231,13 +241,13 @@ def pre_votes_are_votes(server: Raft) -> None:
 
 @mutant("RF-L4", replaces="election:has_leader")
 def helps_rivals(server: Raft) -> bool:
-    """Would vote for anybody with a good log, also while it hears its leader."""
+    """The server grants pre-votes even while it is receiving heartbeats from a leader."""
     return False
 
 
 @mutant("RF-L4", replaces="election:on_pre_vote_reply")
 def old_pre_votes(server: Raft, reply: PreVoteReply, sender: Address) -> None:
-    """Counts an answer to any question that it ever asked."""
+    """The server counts a granted pre-vote from any earlier PreVote round."""
     election.catch_up(server, reply.term)
     if reply.granted and server.role != "leader":
         server.pre_votes |= {sender, server.address}
@@ -247,24 +257,32 @@ def old_pre_votes(server: Raft, reply: PreVoteReply, sender: Address) -> None:
 
 @mutant("RF-L1", replaces="election:on_quorum_check", source="Ongaro 2014, section 6.2")
 def never_checks(server: Raft) -> None:
-    """A leader leads until it hears of a later term. If nobody can answer it, nobody can tell it."""
+    """The leader has no CheckQuorum, so it stays leader when its followers' replies are lost, and blocks a new
+    election.
+    """
 
 
 @mutant("RF-L1", replaces="election:be_patient")
 def same_patience(server: Raft) -> None:
-    """All wait equally long, so all stand at once, vote for themselves, and wait equally long."""
+    """The election timeout is not randomized, so all servers become candidates together and split the vote
+    repeatedly.
+    """
     server.set_timer(Election(), server.config.election[0])
 
 
 @mutant("RF-L4", replaces="election:be_patient")
 def impatient(server: Raft) -> None:
-    """Waits for as long as a heartbeat, not for as long as an election time-out."""
+    """The election timeout is about as short as the heartbeat interval, so followers start elections against a
+    healthy leader.
+    """
     server.set_timer(Election(), server.random.randint(40_000, 75_000))
 
 
 @mutant("RF-L1", replaces="election:on_timeout")
 def asks_once(server: Raft) -> None:
-    """Does not set its timer again when it asks: if its question is lost, it waits for ever."""
+    """The server does not reset its election timer when it sends PreVote, so it waits forever if those messages are
+    lost.
+    """
     server.role, server.leader = "follower", None
     server.pre_votes, server.votes = {server.address}, set()
     log = server.raft_log
@@ -274,7 +292,7 @@ def asks_once(server: Raft) -> None:
 
 @mutant("RF-S1", replaces="election:start", code="m14", source="KAFKA-10527")
 def leads_again(server: Raft) -> None:
-    """Finds after a crash that it voted for itself, and goes on as the leader of that term."""
+    """A server that restarts and finds that it voted for itself resumes as the leader of that term."""
     start_again(server)
     if server.voted_for == server.address:
         server.commit = server.applied
@@ -283,7 +301,7 @@ def leads_again(server: Raft) -> None:
 
 @mutant("RF-S6", replaces="election:is_answer_to_leader")
 def will_not_go(server: Raft, term: int, sender: Address) -> bool:
-    """A leader takes no notice of later terms in the answers to it."""
+    """The leader ignores newer terms in replies and does not step down."""
     if server.role != "leader":
         return False
     server.answered.add(sender)
@@ -292,7 +310,9 @@ def will_not_go(server: Raft, term: int, sender: Address) -> bool:
 
 @mutant("RF-L1", replaces="election:on_pre_vote_reply", source="etcd #8501")
 def learns_nothing_from_refusals(server: Raft, reply: PreVoteReply, sender: Address) -> None:
-    """Does not look at the term of a refusal. With the longest log, in an old term, it asks in vain, and others too."""
+    """The server ignores the term in a denied pre-vote. If it has the longest log but an old term, no server can
+    win an election.
+    """
     is_open = bool(server.pre_votes) and reply.asked == server.term + 1
     if is_open and reply.granted:
         server.pre_votes.add(sender)
@@ -302,7 +322,9 @@ def learns_nothing_from_refusals(server: Raft, reply: PreVoteReply, sender: Addr
 
 @mutant("RF-L1", replaces="election:on_pre_vote")
 def patient_when_asked(server: Raft, request: PreVote, sender: Address) -> None:
-    """Waits anew whenever it would vote for somebody: one who asks, and never stands, holds up everybody."""
+    """The server resets its election timer when it grants a pre-vote, so repeated PreVotes from one peer prevent
+    any election.
+    """
     on_pre_vote(server, request, sender)
     if not election.has_leader(server):
         election.be_patient(server)
@@ -310,27 +332,33 @@ def patient_when_asked(server: Raft, request: PreVote, sender: Address) -> None:
 
 @mutant("RF-L4", replaces="election:has_leader")
 def helps_while_it_leads(server: Raft) -> bool:
-    """Looks when it has heard a leader last. One that leads has heard none, and would vote for another."""
+    """The server denies pre-votes only if it recently received a leader's message, so the leader itself grants
+    them.
+    """
     lately = server.monotonic() - server.config.election[0]
     return server.heard_at is not None and server.heard_at > lately
 
 
 @mutant("RF-L4", replaces="election:has_leader")
 def soon_forgets_its_leader(server: Raft) -> bool:
-    """Would vote for another one when it has heard its leader for no longer than a heartbeat takes."""
+    """The server grants pre-votes after one heartbeat interval without its leader, instead of a full election
+    timeout.
+    """
     lately = server.monotonic() - server.config.heartbeat
     return server.role == "leader" or (server.heard_at is not None and server.heard_at > lately)
 
 
 @mutant("RF-L4", replaces="election:on_pre_vote_reply")
 def old_answers_count(server: Raft, reply: PreVoteReply, sender: Address) -> None:
-    """Takes a late answer to the question for an earlier term for one to the question that is open."""
+    """The server counts a delayed pre-vote for an earlier term toward its current PreVote round."""
     on_pre_vote_reply(server, structs.replace(reply, asked=server.term + 1), sender)
 
 
 @mutant("RF-L4", replaces="election:on_quorum_check")
 def steps_down_at_once(server: Raft) -> None:
-    """Steps down when no majority has answered since the last heartbeat."""
+    """The leader steps down if a majority has not replied within one heartbeat interval, instead of an election
+    timeout.
+    """
     on_quorum_check(server)
     if server.role == "leader":
         server.set_timer(QuorumCheck(), server.config.heartbeat)
@@ -338,7 +366,9 @@ def steps_down_at_once(server: Raft) -> None:
 
 @mutant("RF-S4", replaces="election:is_answer_to_leader")
 def answers_of_old(server: Raft, term: int, sender: Address) -> bool:
-    """Counts an answer that was given in an earlier term: since then the follower's log may have been cut."""
+    """The leader counts an AppendReply from an earlier term, although the follower's log may have been truncated
+    since.
+    """
     election.catch_up(server, term)
     if server.role != "leader":
         return False
@@ -348,20 +378,24 @@ def answers_of_old(server: Raft, term: int, sender: Address) -> bool:
 
 @mutant("RF-S6", replaces="election:obeys")
 def obeys_everybody(server: Raft, term: int, sender: Address) -> bool:
-    """Takes entries from a leader of an earlier term, too."""
+    """The follower accepts entries from a leader of an earlier term."""
     return obeys(server, max(term, server.term), sender)
 
 
 @mutant("RF-S6", replaces="election:on_timeout")
 def time_out_frees_the_vote(server: Raft) -> None:
-    """Clears its vote at the time-out, as before there were pre-votes: but now the term stays the same."""
+    """The server clears its vote on an election timeout. With PreVote the term stays the same, so it can vote twice
+    in that term.
+    """
     server.voted_for = None
     on_timeout(server)
 
 
 @mutant("RF-L1")
 class HeardByTheWallClock(Raft):
-    """Asks the wall clock how long ago it heard a leader: once that is set back, it grants no pre-vote for long."""
+    """The server uses the wall clock to time its last contact with a leader, so it denies pre-votes for a long time
+    after the clock is set back.
+    """
 
     def monotonic(self) -> int:
         return self.now()
@@ -369,14 +403,16 @@ class HeardByTheWallClock(Raft):
 
 @mutant("RF-S6", replaces="election:on_vote_reply")
 def deaf_to_refusals(server: Raft, reply: VoteReply, sender: Address) -> None:
-    """Looks at the votes that it gets, and not at the term of a refusal: it stays in a term that is over."""
+    """The candidate ignores the term of a denied vote, so it stays in an outdated term."""
     if reply.granted:
         on_vote_reply(server, reply, sender)
 
 
 @mutant("RF-L4", replaces="election:on_timeout")
 def leader_counts_late_pre_votes(server: Raft) -> None:
-    """Stays a candidate while it asks for pre-votes. If it then wins, a late pre-vote starts another election."""
+    """The server remains a candidate while it requests pre-votes. If it then wins, a late pre-vote starts another
+    election.
+    """
     role, votes, term = server.role, server.votes, server.term
     on_timeout(server)
     if server.term == term:

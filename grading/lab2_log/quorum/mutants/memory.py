@@ -19,14 +19,14 @@ save_snapshot = persistence.save_snapshot
 
 @mutant("RF-S6", replaces="persistence:save_ballot", code="m2", source="raft-java #57")
 def ballots_not_synced(server: Raft) -> None:
-    """Writes term and vote down, and answers without waiting for the disk."""
+    """The server writes its term and vote to disk but replies without syncing them."""
     server.ballots += 1
     server.disk.append(FILE, Ballot(server.term, server.voted_for))
 
 
 @mutant("RF-S8", replaces="persistence:save_entries")
 def entries_not_synced(server: Raft, first: int) -> None:
-    """Writes entries down, and acknowledges them without waiting for the disk."""
+    """The follower writes entries to disk but acknowledges them without syncing."""
     log = server.raft_log
     server.disk.append(FILE, Placed(first, log.behind(first - 1, len(log.entries))))
     server.saved = log.last_index
@@ -34,13 +34,13 @@ def entries_not_synced(server: Raft, first: int) -> None:
 
 @mutant("RF-S8", replaces="persistence:make_durable")
 def name_not_synced(server: Raft) -> None:
-    """Syncs the file and never its name: after a power failure there is no such file."""
+    """The server syncs its file but never the directory, so the file is missing after a power failure."""
     server.disk.sync(FILE)
 
 
 @mutant("RF-S8", replaces="persistence:save_entries")
 def saves_the_last(server: Raft, first: int) -> None:
-    """Of several entries that came in one message, saves the last."""
+    """The follower persists only the last entry of each AppendEntries."""
     log = server.raft_log
     server.disk.append(FILE, Placed(log.last_index, (log.entry_at(log.last_index),)))
     server.disk.sync(FILE, "/")
@@ -49,7 +49,7 @@ def saves_the_last(server: Raft, first: int) -> None:
 
 @mutant("RF-S7", replaces="persistence:save_entries")
 def saves_no_commands(server: Raft, first: int) -> None:
-    """Saves of each entry its term, and not its command: after a restart of all, what was written cannot be read."""
+    """The server persists each entry's term but not its command, so writes are lost when all servers restart."""
     log = server.raft_log
     bare = tuple(Entry(log.entry_at(index).term) for index in range(first, log.last_index + 1))
     server.disk.append(FILE, Placed(first, bare))
@@ -59,7 +59,7 @@ def saves_no_commands(server: Raft, first: int) -> None:
 
 @mutant("RF-S8", replaces="persistence:save_entries")
 def saves_what_is_longer(server: Raft, first: int) -> None:
-    """Saves entries behind the end of what it has saved, and not those that took another one's place."""
+    """The server persists entries at new indices, but not entries that replace conflicting ones."""
     log = server.raft_log
     records = server.disk.recover(FILE, Record)
     saved = {r.index + n for r in records if isinstance(r, Placed) for n in range(len(r.entries))}
@@ -96,19 +96,19 @@ def _replay(server: Raft, *, cuts: bool = True, votes: bool = True, terms: bool 
 
 @mutant("RF-S8", replaces="persistence:load")
 def cut_comes_back(server: Raft) -> None:
-    """Reads entries back by index, and does not cut what stood behind one that took another one's place."""
+    """Recovery does not truncate the log after a replaced entry, so truncated entries reappear."""
     _replay(server, cuts=False)
 
 
 @mutant("RF-S6", replaces="persistence:load")
 def vote_not_read(server: Raft) -> None:
-    """Reads its term back, and not whom it voted for."""
+    """Recovery restores the term but not the vote."""
     _replay(server, votes=False)
 
 
 @mutant("RF-S5", replaces="persistence:load")
 def executes_all(server: Raft) -> None:
-    """Takes all that it finds on its disk for committed, and executes it."""
+    """After a restart, the server treats every entry on its disk as committed and applies it."""
     load(server)
     from labs.lab2_log import machine
 
@@ -120,7 +120,7 @@ def executes_all(server: Raft) -> None:
 
 @mutant("RF-L1", replaces="persistence:load")
 def refuses_torn_files(server: Raft) -> None:
-    """Finds that its last write is not whole, and gives up: a power failure is the end of it."""
+    """The server stops when recovery finds a torn last write, so it never comes back from a power failure."""
     size = server.disk.size(FILE) if server.disk.exists(FILE) else 0
     load(server)
     if size and server.disk.size(FILE) < size:
@@ -130,7 +130,7 @@ def refuses_torn_files(server: Raft) -> None:
 
 @mutant("RF-S8", source="fsyncgate, PostgreSQL 2018")
 class NeverMindsTheDisk(Raft):
-    """A sync failed; the next one will do (fsyncgate)."""
+    """The server keeps running after a failed sync and assumes that the next sync covers the data (fsyncgate)."""
 
     def on_sync_failed(self, path: str, error: str) -> None:
         self.log.warning("disk", "a sync failed", path=path)
@@ -138,7 +138,7 @@ class NeverMindsTheDisk(Raft):
 
 @mutant("RF-S6", replaces="persistence:load")
 def starts_afresh(server: Raft) -> None:
-    """Writes a new, empty file whenever it starts with one that has a vote and no entries: it looks unused."""
+    """On startup, the server deletes its file if it contains no entries, which discards the term and vote."""
     load(server)
     if not server.raft_log.entries and server.term:
         server.disk.delete(FILE)
@@ -147,16 +147,18 @@ def starts_afresh(server: Raft) -> None:
 
 @mutant("RF-L1", replaces="persistence:save_entries")
 def never_says_that_it_is_saved(server: Raft, first: int) -> None:
-    """Saves entries, and does not note that they are saved. A leader does not count its own log then: it needs one
-    follower more than others do."""
+    """The server persists entries but does not record that, so as leader it never counts its own log toward a
+    majority.
+    """
     save_entries(server, first)
     server.saved = first - 1
 
 
 @mutant("RF-S8", replaces="persistence:save_snapshot")
 def writes_behind_the_remains(server: Raft) -> None:
-    """Writes a snapshot into the new file, behind what is left there of one that the power cut short: nobody ever reads
-    so far."""
+    """The server appends a snapshot to the leftovers of an interrupted one, so recovery never reaches the new
+    snapshot.
+    """
     log, new = server.raft_log, FILE + ".new"
     if server.snapshot is not None:
         server.disk.append(
@@ -172,7 +174,7 @@ def writes_behind_the_remains(server: Raft) -> None:
 
 @mutant("RF-S8", replaces="persistence:save_entries")
 def drops_no_ops(server: Raft, first: int) -> None:
-    """Saves the commands of clients; a no-op holds nothing worth saving."""
+    """The server persists only entries with a client command and skips no-ops."""
     log = server.raft_log
     for index in range(first, log.last_index + 1):
         if log.entry_at(index).command is not None:
@@ -183,14 +185,16 @@ def drops_no_ops(server: Raft, first: int) -> None:
 
 @mutant("RF-S6", replaces="persistence:save_ballot")
 def room_for_a_hundred_ballots(server: Raft) -> None:
-    """Bounds its file by writing no more ballots when it has a hundred."""
+    """The server limits its file size by no longer persisting its term and vote after 100 updates."""
     if server.ballots < persistence.BALLOTS:
         save_ballot(server)
 
 
 @mutant("RF-S8", replaces="persistence:save_snapshot")
 def saved_as_before_the_snapshot(server: Raft) -> None:
-    """Does not note where its saved log ends after a snapshot: if it leads next, it takes new entries for saved."""
+    """The server does not reset its last persisted index when a snapshot replaces its log, so as leader it treats
+    new entries as already persisted.
+    """
     saved = server.saved
     save_snapshot(server)
     server.saved = max(saved, server.saved)

@@ -26,8 +26,7 @@ mutant = Mutants("E1")
 
 @mutant("SC-S7", kind="cost")
 class BeginsAnew(NodeManager):
-    """Kills all that runs when there is a new RM, as if it had been taken for dead: all work of the cluster is lost
-    each time that an RM restarts."""
+    """The NodeManager kills all its containers when a new RM takes over, so every failover loses all running work."""
 
     def follow(self, epoch: int) -> None:
         self.epoch = epoch
@@ -37,8 +36,9 @@ class BeginsAnew(NodeManager):
 
 @mutant("SC-S7")
 class ForgetsWhatHasEnded(NodeManager):
-    """Forgets with an RM which of its leases were used, unless they still are: a start that comes again turns a task
-    that is done into a container that was never used."""
+    """The NodeManager forgets its finished containers at a failover, so a repeated StartContainer makes it report a
+    completed task as unused.
+    """
 
     def follow(self, epoch: int) -> None:
         self.used = {number: self.used[number] for number in self.running}
@@ -47,8 +47,9 @@ class ForgetsWhatHasEnded(NodeManager):
 
 @mutant("SC-S7")
 class ObeysTwice(NodeManager):
-    """Obeys a Resync whatever it answers: the second one of a new RM, which has not heard yet that the node follows,
-    ends all that runs."""
+    """The NodeManager treats a repeated Resync from a new RM as the end of its incarnation, and kills all its
+    containers.
+    """
 
     def on_resync(self, resync: p.Resync, rm: Address) -> None:
         if resync.life == self.life and resync.epoch == self.epoch:
@@ -59,7 +60,9 @@ class ObeysTwice(NodeManager):
 
 @mutant("SC-S1")
 class SaysItIsEmpty(NodeManager):
-    """Registers with a new RM without a word of what runs: the RM fills a node that is full."""
+    """The NodeManager registers with a new RM without listing its running containers, so the RM overcommits the
+    node.
+    """
 
     def send(self, to: Address, message: object) -> None:
         if isinstance(message, p.RegisterNode):
@@ -71,8 +74,7 @@ class SaysItIsEmpty(NodeManager):
 
 @mutant("SC-S2", code="m16")
 class LeasesOfTheDead(NodeManager):
-    """Checks a lease against the epoch that the lease names itself: one of an RM that has been replaced is as good as
-    one of its successor, which does not know of it."""
+    """The NodeManager checks a lease against the lease's own epoch, so it accepts leases from a replaced RM."""
 
     def on_start_container(self, start: p.StartContainer, master: Address) -> None:
         epoch, self.epoch = self.epoch, start.lease.lease.epoch
@@ -82,8 +84,7 @@ class LeasesOfTheDead(NodeManager):
 
 @mutant("SC-S2", kind="liveness")
 class TimeOfTheOldOne(NodeManager):
-    """Goes on by the clock of the RM that was replaced. The new one's is behind it, and so all its leases have run
-    out."""
+    """The NodeManager keeps using the old RM's clock after a failover, so the new RM's leases appear expired."""
 
     def follow(self, epoch: int) -> None:
         ahead = self.ahead
@@ -93,7 +94,7 @@ class TimeOfTheOldOne(NodeManager):
 
 @mutant("SC-S2", kind="cost")
 class ObeysTheReplaced(NodeManager):
-    """Does what any RM says, also one that was replaced: it has killed what the new one has taken over."""
+    """The NodeManager obeys orders from a replaced RM, so it kills containers that the new RM has taken over."""
 
     def on_node_answer(self, answer: p.NodeAnswer, rm: Address) -> None:
         super().on_node_answer(structs.replace(answer, epoch=self.epoch), rm)
@@ -101,7 +102,7 @@ class ObeysTheReplaced(NodeManager):
 
 @mutant("SC-L1")
 class NodeKnowsOne(NodeManager):
-    """Speaks to one RM for ever, also when that is dead."""
+    """The NodeManager never switches to another RM, even when its RM has crashed."""
 
     def turn_to_the_next(self) -> None:
         """Nothing."""
@@ -112,7 +113,7 @@ class NodeKnowsOne(NodeManager):
 
 @mutant("SC-L1")
 class MasterKnowsOne(ApplicationMaster):
-    """Speaks to one RM for ever, also when that is dead."""
+    """The ApplicationMaster never switches to another RM, even when its RM has crashed."""
 
     def turn_to_the_next(self) -> None:
         """Nothing."""
@@ -120,7 +121,7 @@ class MasterKnowsOne(ApplicationMaster):
 
 @mutant("SC-S7", kind="cost", code="m12", source="TonY #361")
 class HoldsNothing(ApplicationMaster):
-    """Takes all that it was granted by the old RM for void, and begins again: what runs is killed and run again."""
+    """The ApplicationMaster abandons all its containers at a failover, so running tasks are killed and run again."""
 
     def on_master_unknown(self, unknown: MasterUnknown, rm: Address) -> None:
         super().on_master_unknown(unknown, rm)
@@ -132,7 +133,7 @@ class HoldsNothing(ApplicationMaster):
 
 @mutant("SC-L1")
 class NeverAsksAgain(ApplicationMaster):
-    """Does not hear that there is a new RM: speaks to it as to the old one."""
+    """The ApplicationMaster ignores MasterUnknown, so it never registers with a new RM."""
 
     def on_master_unknown(self, unknown: MasterUnknown, rm: Address) -> None:
         """Nothing."""
@@ -143,7 +144,9 @@ class NeverAsksAgain(ApplicationMaster):
 
 @mutant("SC-S1", code="m14", source="YARN-10760")
 class NotCounted(ResourceManager):
-    """Takes over what runs, and does not count it: its places are free, on paper, and given away again."""
+    """A new RM does not count recovered containers against their node's capacity, so it grants the same resources
+    again.
+    """
 
     def adopt(self, signed: p.SignedLease, node: str) -> None:
         super().adopt(signed, node)
@@ -153,7 +156,7 @@ class NotCounted(ResourceManager):
 
 @mutant("SC-S7", kind="cost")
 class KillsTheUnknown(ResourceManager):
-    """Has killed what it did not grant itself, unless the master has spoken already."""
+    """A new RM kills recovered containers whose ApplicationMaster has not registered yet."""
 
     def adopt(self, signed: p.SignedLease, node: str) -> None:
         super().adopt(signed, node)
@@ -164,8 +167,9 @@ class KillsTheUnknown(ResourceManager):
 
 @mutant("SC-S7", kind="cost")
 class LosesTheLate(ResourceManager):
-    """When its time to recover is over, it has killed what nobody has claimed yet: a master that is cut off for a
-    moment loses all."""
+    """When its recovery period ends, a new RM kills the containers of every ApplicationMaster that has not
+    registered yet.
+    """
 
     def on_recovered(self, timer: Recovered) -> None:
         super().on_recovered(timer)
@@ -176,7 +180,9 @@ class LosesTheLate(ResourceManager):
 
 @mutant("SC-S7", kind="cost")
 class InNoTime(ResourceManager):
-    """Waits for nobody: what a master holds is lost unless its node has been faster."""
+    """A new RM has no recovery period, so it reports containers as LOST if their ApplicationMaster registers before
+    their node.
+    """
 
     def take_over(self) -> None:
         super().take_over()
@@ -185,7 +191,7 @@ class InNoTime(ResourceManager):
 
 @mutant("SC-S7")
 class GrantsAtOnce(ResourceManager):
-    """Fills nodes as soon as they speak. Who uses how much it will know when all have spoken."""
+    """A new RM grants containers during its recovery period, before it knows each application's usage."""
 
     def on_node_heartbeat(self, beat: p.NodeHeartbeat, sender: Address) -> None:
         super().on_node_heartbeat(beat, sender)
@@ -196,8 +202,9 @@ class GrantsAtOnce(ResourceManager):
 
 @mutant("SC-S7", kind="cost")
 class SparesTheLate(ResourceManager):
-    """Lets a container run on when its node comes late, although its master was told that it is lost: its task is done
-    twice."""
+    """A new RM does not kill a container that it has reported as LOST when its node registers late, so the task
+    runs twice.
+    """
 
     def adopt(self, signed: p.SignedLease, node: str) -> None:
         super().adopt(signed, node)
@@ -208,7 +215,9 @@ class SparesTheLate(ResourceManager):
 
 @mutant("SC-S7", kind="cost")
 class HeldOrNot(ResourceManager):
-    """Hears a master say what it holds, and lets run on what it does not: its task was given up, and is done twice."""
+    """A new RM does not kill recovered containers that their ApplicationMaster no longer holds, so their tasks run
+    twice.
+    """
 
     def meet(self, app: Application, master: p.RegisterMaster) -> None:
         before = {id(c): c.is_unwanted for c in self.containers_of(master.app)}
@@ -219,7 +228,9 @@ class HeldOrNot(ResourceManager):
 
 @mutant("SC-L1")
 class LostAtOneMoment(ResourceManager):
-    """Looks once what is lost: when its time to recover is over. A master that comes later waits for ever."""
+    """A new RM checks for lost containers only when its recovery period ends, so an ApplicationMaster that
+    registers later waits forever.
+    """
 
     def meet(self, app: Application, master: p.RegisterMaster) -> None:
         recovered, self.is_recovered = self.is_recovered, False
@@ -229,8 +240,7 @@ class LostAtOneMoment(ResourceManager):
 
 @mutant("SC-S7", kind="cost")
 class WhoAreYouAgain(ResourceManager):
-    """Takes a node that says again who it is for one that it has given up. Its answer was lost, and now all that runs
-    there is."""
+    """The RM answers a retried RegisterNode with Resync, so one lost reply kills all containers on that node."""
 
     def on_register_node(self, node: p.RegisterNode, sender: Address) -> None:
         machine = self.machines.get(sender)
@@ -242,7 +252,9 @@ class WhoAreYouAgain(ResourceManager):
 
 @mutant("SC-S7", kind="cost")
 class AnybodyOfThatName(ResourceManager):
-    """Believes whoever comes first under an application's name: he holds nothing, so all that runs is killed."""
+    """A new RM gives a recovered application to the first ApplicationMaster that uses its name, and kills the
+    containers that this one does not hold.
+    """
 
     def on_register_master(self, master: p.RegisterMaster, sender: Address) -> None:
         app = self.apps.get(master.app)
@@ -253,7 +265,9 @@ class AnybodyOfThatName(ResourceManager):
 
 @mutant("SC-S7", kind="cost")
 class HoldsWhatItHeld(ResourceManager):
-    """Takes each registration of a master for news: what it has been granted since the first one is killed."""
+    """The RM processes a duplicate RegisterMaster again, and kills the containers that it has granted since the
+    original.
+    """
 
     def on_register_master(self, master: p.RegisterMaster, sender: Address) -> None:
         app = self.apps.get(master.app)
@@ -265,7 +279,7 @@ class HoldsWhatItHeld(ResourceManager):
 
 @mutant("SC-L1")
 class WhoeverSaysSoLeads(ResourceManager):
-    """Makes way for whoever says that it leads, also for one that has been replaced."""
+    """The RM steps down on any Leading message, even one from an older epoch."""
 
     def on_leading(self, leading: Leading, rm: Address) -> None:
         self.follow()
@@ -273,7 +287,9 @@ class WhoeverSaysSoLeads(ResourceManager):
 
 @mutant("SC-S7")
 class NotesAtOnce(ResourceManager):
-    """Confirms an end of which it knows nothing, since it is not of its time: the master will hear of a loss."""
+    """A new RM acknowledges the exit of a container that it does not know yet, so the ApplicationMaster is later
+    told that it was LOST.
+    """
 
     def note(self, completed: p.Completed) -> bool:
         super().note(completed)
@@ -282,7 +298,9 @@ class NotesAtOnce(ResourceManager):
 
 @mutant("SC-L1")
 class NothingIsLost(ResourceManager):
-    """Waits for ever for a node that runs what a master holds: it has died with the RM before."""
+    """A new RM never reports a held container as LOST, so the ApplicationMaster waits forever if its node crashed
+    during the failover.
+    """
 
     def settle(self, app: Application) -> None:
         """Nothing."""
@@ -290,7 +308,7 @@ class NothingIsLost(ResourceManager):
 
 @mutant("SC-S1")
 class AnyRegistration(ResourceManager):
-    """Takes every registration for one of today. An old one says that nothing runs on a node that is full."""
+    """The RM accepts node registrations from old epochs, so a stale one makes a full node appear empty."""
 
     def on_register_node(self, node: p.RegisterNode, sender: Address) -> None:
         today = p.RegisterNode(
@@ -301,7 +319,9 @@ class AnyRegistration(ResourceManager):
 
 @mutant("SC-S7")
 class AnyMaster(ResourceManager):
-    """Takes every registration of a master for one of today. An old one says that it holds nothing."""
+    """The RM accepts RegisterMaster from old epochs, so a stale one makes it kill containers that the
+    ApplicationMaster holds.
+    """
 
     def on_register_master(self, master: p.RegisterMaster, sender: Address) -> None:
         today = p.RegisterMaster(
@@ -312,7 +332,9 @@ class AnyMaster(ResourceManager):
 
 @mutant("SC-L1", code="m22")
 class NeverMakesWay(ResourceManager):
-    """Believes that it leads as long as it lives. It was paused, or cut off; who is left with it stays with it."""
+    """The RM never steps down, so the nodes and ApplicationMasters that still reach a replaced RM never switch to
+    the new one.
+    """
 
     def leads(self) -> bool:
         return bool(self.epoch)
@@ -324,7 +346,7 @@ class NeverMakesWay(ResourceManager):
 
 @mutant("SC-L1")
 class WaitsItsTurn(ResourceManager):
-    """Takes over only where nobody has ever led."""
+    """An RM takes over only if no RM has ever been active, so there is no failover."""
 
     def on_election(self) -> None:
         if newest(self.store):
@@ -335,7 +357,7 @@ class WaitsItsTurn(ResourceManager):
 
 @mutant("SC-L2", kind="safety")
 class ConfirmsTooSoon(ResourceManager):
-    """Confirms what a master says without a look whether it still leads: the one that does never hears of it."""
+    """The RM confirms requests without checking that it is still active, so the new RM never learns of them."""
 
     def leads(self) -> bool:
         return bool(self.epoch)
@@ -349,8 +371,9 @@ class ConfirmsTooSoon(ResourceManager):
 
 @mutant("SC-L2")
 class LooksBeforeItWrites(ResourceManager):
-    """Looks whether it leads, then writes that an application is over: a successor that came between keeps it for
-    ever."""
+    """The RM checks its epoch before it writes that an application has finished. An RM that takes over in between
+    keeps that application forever.
+    """
 
     def on_finish_master(self, finish: p.FinishMaster, sender: Address) -> None:
         if self.leads():
@@ -364,7 +387,9 @@ class LooksBeforeItWrites(ResourceManager):
 
 @mutant("SC-L1", replaces="leadership:claim", kind="safety")
 def counts_for_itself(store: Store, rm: Address) -> int:
-    """Each RM counts its own lives: two of them lead in one epoch, and grant the same containers."""
+    """Each RM derives its epoch from its own restart count, so two RMs can be active in one epoch and grant the
+    same container IDs.
+    """
     mine = store.keys(f"lives of {rm}/")
     store.put_if_absent(f"lives of {rm}/{len(mine):04}", b"")
     store.put_if_absent(f"{EPOCHS}{len(mine) + 1:08}", rm.encode())
@@ -373,24 +398,24 @@ def counts_for_itself(store: Store, rm: Address) -> int:
 
 @mutant("SC-S2", replaces="leadership:claim")
 def the_same_again(store: Store, rm: Address) -> int:
-    """An RM that is back goes on in the epoch in which it died: it counts containers from 1 again."""
+    """A restarted RM reuses its old epoch, so it grants the same container IDs again."""
     store.put_if_absent(f"{EPOCHS}{FIRST_EPOCH:08}", rm.encode())
     return FIRST_EPOCH
 
 
 @mutant("SC-L1", replaces="inheritance:let_in")
 def lets_in_silently(store: Store, record: AppRecord) -> None:
-    """Lets an application in, and leaves no word of it."""
+    """The RM does not record admitted applications in the store."""
 
 
 @mutant("SC-L2", replaces="inheritance:end", kind="cost")
 def ends_silently(store: Store, app: str) -> None:
-    """An application is over, and nobody is told: the next RM waits for it."""
+    """The RM does not record finished applications in the store, so the next RM keeps waiting for them."""
 
 
 @mutant("SC-L2", replaces="inheritance:ended", kind="cost")
 def nobody_is_over(store: Store) -> set[str]:
-    """A new RM takes all applications that ever were for alive."""
+    """A new RM treats every application in the store as running, including finished ones."""
     return set()
 
 
@@ -399,7 +424,9 @@ _RM, _NM, _AM = "manager:ResourceManager", "node_manager:NodeManager", "master:A
 
 @mutant("SC-S7")
 class GivesMastersASecond(ResourceManager):
-    """Has the containers of a master killed that has not registered within a second: it was only cut off."""
+    """A new RM kills the containers of an ApplicationMaster that has not registered within 1 s, although it may
+    only be partitioned.
+    """
 
     due: int
 

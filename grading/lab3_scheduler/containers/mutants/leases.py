@@ -35,7 +35,7 @@ def _without(code: str, *arguments: object) -> str:
 def trusts_the_bearer(
     signed: p.SignedLease, key: bytes, node: str, life: int, epoch: int, time: int
 ) -> str:
-    """A lease is taken as it comes: who can write has a machine as large as he likes."""
+    """The lease check skips the signature, so an ApplicationMaster can forge any lease."""
     return _without(p.BAD_SIGNATURE, signed, key, node, life, epoch, time)
 
 
@@ -43,7 +43,7 @@ def trusts_the_bearer(
 def a_prefix_will_do(
     signed: p.SignedLease, key: bytes, node: str, life: int, epoch: int, time: int
 ) -> str:
-    """Compares as many bytes of the signature as have come: none, if none have."""
+    """The lease check compares only as many signature bytes as the lease carries, so an empty signature passes."""
     mac = leases.sign(key, signed.lease).mac
     whole = structs.replace(signed, mac=mac) if mac.startswith(signed.mac) else signed
     return right(whole, key, node, life, epoch, time)
@@ -51,13 +51,15 @@ def a_prefix_will_do(
 
 @mutant("SC-S2", replaces="leases:fault")
 def any_node(signed: p.SignedLease, key: bytes, node: str, life: int, epoch: int, time: int) -> str:
-    """A lease for one node is good on all: what one of them has room for runs on the others as well."""
+    """The lease check ignores the node, so a lease can start a container on any node."""
     return _without(p.WRONG_NODE, signed, key, node, life, epoch, time)
 
 
 @mutant("SC-S2", replaces="leases:fault")
 def any_life(signed: p.SignedLease, key: bytes, node: str, life: int, epoch: int, time: int) -> str:
-    """A lease outlives the life of the node that it was granted for: its place has long been given to others."""
+    """The lease check ignores the node's incarnation, so an old lease can use resources that have been granted
+    again.
+    """
     return _without(p.OLD_LIFE, signed, key, node, life, epoch, time)
 
 
@@ -65,7 +67,7 @@ def any_life(signed: p.SignedLease, key: bytes, node: str, life: int, epoch: int
 def any_epoch(
     signed: p.SignedLease, key: bytes, node: str, life: int, epoch: int, time: int
 ) -> str:
-    """A lease of an RM that has been replaced is as good as one of its successor, which does not know of it."""
+    """The lease check ignores the epoch, so it accepts leases from a replaced RM."""
     return _without(p.OLD_EPOCH, signed, key, node, life, epoch, time)
 
 
@@ -73,20 +75,20 @@ def any_epoch(
 def only_while_fresh(
     signed: p.SignedLease, key: bytes, node: str, life: int, epoch: int, time: int
 ) -> str:
-    """Takes leases of an earlier life for expired, and those of a later one for good."""
+    """The lease check rejects leases for an earlier incarnation of the node but accepts those for a later one."""
     code = right(signed, key, node, life, epoch, time)
     return "" if code == p.OLD_LIFE and signed.lease.life > life else code
 
 
 @mutant("SC-S2", replaces="leases:sign")
 def signs_the_number(key: bytes, lease: p.Lease) -> p.SignedLease:
-    """Signs the container's number, and not what the lease says of it: size, node and expiry can be written anew."""
+    """The signature covers only the container ID, so the size, node and expiry of a lease can be forged."""
     return p.SignedLease(lease, hmac.digest(key, b"%d" % lease.container, "sha256"))
 
 
 @mutant("SC-S2", replaces="leases:sign")
 def signs_with_a_plain_hash(key: bytes, lease: p.Lease) -> p.SignedLease:
-    """The key only stands in front of the text that is hashed: whoever has one hash can go on with it."""
+    """The signature hashes the key followed by the lease, instead of using the key as the HMAC key."""
     return p.SignedLease(lease, hmac.new(b"", key + encode(lease), "sha256").digest())
 
 
@@ -99,13 +101,13 @@ def _best(able: list[p.Task], lease: p.Lease) -> p.Task | None:
 
 @mutant("SC-S4", replaces="binding:choose")
 def any_size(waiting: Iterable[p.Task], lease: p.Lease) -> p.Task | None:
-    """The most urgent task gets the lease, whether it fits in or not."""
+    """The ApplicationMaster gives a lease to the most urgent task, even if that task does not fit."""
     return _best([task for task in waiting if task.label == lease.label], lease)
 
 
 @mutant("SC-S4", replaces="binding:choose")
 def binds_by_memory(waiting: Iterable[p.Task], lease: p.Lease) -> p.Task | None:
-    """Looks at memory, and not at processors."""
+    """The ApplicationMaster matches tasks to leases by memory only and ignores vcores."""
     able = [
         task
         for task in waiting
@@ -116,13 +118,17 @@ def binds_by_memory(waiting: Iterable[p.Task], lease: p.Lease) -> p.Task | None:
 
 @mutant("SC-S4", replaces="binding:choose")
 def binds_any_label(waiting: Iterable[p.Task], lease: p.Lease) -> p.Task | None:
-    """A task that needs a GPU is bound to a place without one, because its size is right."""
+    """The ApplicationMaster ignores labels when it matches tasks to leases, so a GPU task can run on a node without
+    a GPU.
+    """
     return _best([task for task in waiting if task.capability == lease.resources], lease)
 
 
 @mutant("SC-C1", replaces="binding:choose")
 def larger_is_fine(waiting: Iterable[p.Task], lease: p.Lease) -> p.Task | None:
-    """A small task takes a large lease; the large task asks again, and the small lease that comes is of no use."""
+    """The ApplicationMaster runs a small task in a large container, so the large task must ask again and the small
+    container is wasted.
+    """
     able = [
         task
         for task in waiting
@@ -133,7 +139,7 @@ def larger_is_fine(waiting: Iterable[p.Task], lease: p.Lease) -> p.Task | None:
 
 @mutant("SC-C2", replaces="binding:choose")
 def binds_the_first(waiting: Iterable[p.Task], lease: p.Lease) -> p.Task | None:
-    """The first task that fits: the data of the next one was on this very node."""
+    """The ApplicationMaster gives a lease to the first matching task and ignores priority and data locality."""
     for task in waiting:
         if (task.label, task.capability) == (lease.label, lease.resources):
             return task
@@ -142,7 +148,9 @@ def binds_the_first(waiting: Iterable[p.Task], lease: p.Lease) -> p.Task | None:
 
 @mutant("SC-C1", replaces="binding:asks_for", kind="liveness")
 def one_ask_each(waiting: Collection[p.Task]) -> tuple[Ask, ...]:
-    """An ask of one for each task: equal asks replace each other, and one container comes where ten were wanted."""
+    """The ApplicationMaster sends a separate ask of count 1 for each task. Equal asks replace each other, so only
+    one container is requested.
+    """
     return tuple(
         Ask(task.capability, priority=task.priority, location=task.prefers, label=task.label)
         for task in waiting
@@ -151,7 +159,7 @@ def one_ask_each(waiting: Collection[p.Task]) -> tuple[Ask, ...]:
 
 @mutant("SC-L1", replaces="binding:asks_for")
 def forgets_the_label(waiting: Collection[p.Task]) -> tuple[Ask, ...]:
-    """Asks for room anywhere: nothing that comes is of use for a task that needs a label."""
+    """The ApplicationMaster omits labels from its asks, so a task that needs a label never gets a usable container."""
     right_ones: dict[Ask, int] = {}
     for task in waiting:
         ask = Ask(task.capability, priority=task.priority, location=task.prefers)

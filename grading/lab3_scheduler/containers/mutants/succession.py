@@ -26,7 +26,9 @@ mutant = Mutants("E1")
 
 @mutant("SC-S2", replaces="leadership:claim")
 def wins_every_claim(store: Store, rm: Address) -> int:
-    """Does not look whether its object was put: two RMs lead in one epoch, and grant the same containers."""
+    """The RM ignores the result of ``put_if_absent``, so two RMs can be active in one epoch and grant the same
+    container IDs.
+    """
     epoch = newest(store) + 1
     store.put_if_absent(epoch_key(epoch), rm.encode())
     return epoch
@@ -34,14 +36,16 @@ def wins_every_claim(store: Store, rm: Address) -> int:
 
 @mutant("SC-S2", replaces="leadership:newest", kind="liveness")
 def reads_one_digit(store: Store) -> int:
-    """Reads the last digit of the newest key: after the tenth epoch nobody can claim another one."""
+    """The RM parses only the last digit of the newest epoch, so no RM can take over after the tenth epoch."""
     keys = store.keys(EPOCHS)
     return int(keys[-1][-1]) if keys else 0
 
 
 @mutant("SC-L2", kind="safety")
 class ReadsBeforeItClaims(ResourceManager):
-    """Reads the store, then claims: what the RM before has confirmed in between, its successor does not know."""
+    """A new RM reads the store before it claims its epoch, so it misses anything that the old RM confirms in
+    between.
+    """
 
     def take_over(self) -> None:
         before = {record.app for record in inheritance.applications(self.store)}
@@ -53,7 +57,7 @@ class ReadsBeforeItClaims(ResourceManager):
 
 @mutant("SC-S2", kind="cost")
 class AnswersAsAStandby(ResourceManager):
-    """Tells nodes that it does not know them while another RM leads."""
+    """A standby RM answers heartbeats with Resync while another RM is active."""
 
     def on_node_heartbeat(self, beat: p.NodeHeartbeat, sender: Address) -> None:
         if not self.epoch:
@@ -63,7 +67,7 @@ class AnswersAsAStandby(ResourceManager):
 
 @mutant("SC-S2", kind="liveness")
 class ClaimsOnce(ResourceManager):
-    """Sets no timer when its claim has failed: if the winner dies before it says that it leads, nobody does."""
+    """The RM sets no election timer after a failed claim, so no RM takes over if the winner crashes right away."""
 
     def take_over(self) -> None:
         super().take_over()
@@ -72,7 +76,7 @@ class ClaimsOnce(ResourceManager):
 
 @mutant("SC-L1")
 class LeadsOnce(ResourceManager):
-    """Makes way for a newer RM, and waits for no election after that: when that one dies, nobody leads."""
+    """A replaced RM sets no election timer, so no RM takes over when its successor crashes."""
 
     has_led: bool = False
 
@@ -88,7 +92,7 @@ class LeadsOnce(ResourceManager):
 
 @mutant("SC-S7")
 class EndedIsLost(ResourceManager):
-    """Goes by what runs: a container that is held, and that its node reports as done, is lost like any other."""
+    """A new RM reports a container as LOST although its node has reported that it completed during the failover."""
 
     def note(self, completed: p.Completed) -> bool:
         return (
@@ -98,7 +102,9 @@ class EndedIsLost(ResourceManager):
 
 @mutant("SC-L1")
 class WatchesFromTheFirstBeat(ResourceManager):
-    """Counts a node's silence from its first heartbeat. One that registers what runs, and dies, is never missed."""
+    """The RM starts a node's timeout only at its first heartbeat, so it never notices a node that crashes right
+    after registering.
+    """
 
     def heard(self, node: str) -> None:
         if self.machines[node].beats or not self.machines[node].containers:
@@ -107,7 +113,7 @@ class WatchesFromTheFirstBeat(ResourceManager):
 
 @mutant("SC-S7")
 class ShortSecondRecovery(ResourceManager):
-    """Ends its recovery when any timer says so, also one of the epoch in which it led before."""
+    """The RM ends its recovery period on a timer from an earlier epoch, so its second recovery is too short."""
 
     def on_recovered(self, timer: Recovered) -> None:
         super().on_recovered(Recovered(self.epoch))
@@ -115,7 +121,9 @@ class ShortSecondRecovery(ResourceManager):
 
 @mutant("SC-S1")
 class CountsWhatIsHeld(ResourceManager):
-    """Counts a container from before when its master has registered: until then its place is given to others."""
+    """A new RM counts a recovered container only once its ApplicationMaster has registered, and grants its
+    resources again until then.
+    """
 
     uncounted: list[tuple[p.SignedLease, str]]
 
@@ -147,7 +155,7 @@ class CountsWhatIsHeld(ResourceManager):
 
 @mutant("SC-S7")
 class AnyEpochButNone(ResourceManager):
-    """Takes a registration for its own if it names any epoch: what was said to the second RM is false for the third."""
+    """The RM accepts registrations for any earlier epoch except 0, although their contents may be out of date."""
 
     def is_for_us(self, epoch: int) -> bool:
         return super().is_for_us(epoch) or 0 < epoch < self.epoch
@@ -158,7 +166,9 @@ class AnyEpochButNone(ResourceManager):
 
 @mutant("SC-S2")
 class BackToTheOldOne(NodeManager):
-    """Follows whichever RM says that it is registered: after a late word of the old one, old leases are good again."""
+    """The NodeManager adopts the epoch of a delayed NodeRegistered from the old RM, so it accepts that RM's leases
+    again.
+    """
 
     def on_node_registered(self, registered: p.NodeRegistered, rm: Address) -> None:
         if registered.life == self.life:
@@ -168,7 +178,7 @@ class BackToTheOldOne(NodeManager):
 
 @mutant("SC-S7", kind="cost")
 class GivesItselfUp(NodeManager):
-    """Begins a new life when no RM has answered for a second: what runs does not outlive a long election."""
+    """The NodeManager kills its containers when no RM has replied for 1 s, so they do not survive a slow failover."""
 
     answered: int = 0
 
@@ -185,7 +195,9 @@ class GivesItselfUp(NodeManager):
 
 @mutant("SC-L1")
 class NeverTurnsBack(NodeManager):
-    """Strikes an RM off once another one has answered in its place: after the second failover it knows none."""
+    """An RM is dropped from the list of RMs once another has replied in its place, so it cannot be found after a
+    second failover.
+    """
 
     def heard(self, rm: Address) -> None:
         super().heard(rm)
@@ -195,8 +207,9 @@ class NeverTurnsBack(NodeManager):
 
 @mutant("SC-L1")
 class PatienceGrows(ApplicationMaster):
-    """Puts an RM in front with each answer, and leaves it where it was, too: the longer it has led, the longer it is
-    waited for."""
+    """Each reply adds another copy of the RM to the list of RMs to try, so the longer it was active, the longer a
+    failover takes.
+    """
 
     def heard(self, rm: Address) -> None:
         self.unanswered = 0
@@ -205,7 +218,9 @@ class PatienceGrows(ApplicationMaster):
 
 @mutant("SC-S7", kind="liveness")
 class HoldsWhatHasStarted(ApplicationMaster):
-    """Names only the containers whose start was confirmed. If the node of another one has died, nobody says so."""
+    """The ApplicationMaster lists only confirmed containers in ``holding``, so it is never told when an unconfirmed
+    one is lost.
+    """
 
     def send(self, to: Address, message: object) -> None:
         if isinstance(message, p.RegisterMaster):
@@ -217,7 +232,9 @@ class HoldsWhatHasStarted(ApplicationMaster):
 
 @mutant("SC-S7", kind="liveness")
 class CountsOn(ApplicationMaster):
-    """Goes on with the numbers that it had under the old RM: one that waits for number 1 never answers."""
+    """The ApplicationMaster does not restart its Allocate numbers in a new epoch, so an RM that expects number 1
+    never replies.
+    """
 
     last: int = 0
 

@@ -20,8 +20,9 @@ _assign = gangs.assign
 
 @mutant("SC-L5", replaces="gangs:assign", code="m11", source="volcano #1297")
 def one_after_the_other(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
-    """Takes one member after the other, each the first node that holds it, and gives up at the first that finds none:
-    a gang that would fit waits for ever."""
+    """The scheduler places a gang's members greedily without backtracking, so a gang that would fit can wait
+    forever.
+    """
     free = dict(rooms)
     places = []
     for ask in members:
@@ -35,7 +36,7 @@ def one_after_the_other(members: Sequence[Ask], rooms: Mapping[str, Resources]) 
 
 @mutant("SC-S1", replaces="gangs:assign")
 def each_for_itself(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
-    """Looks for a node for each member, and forgets that the others need room there, too."""
+    """The scheduler finds a node for each gang member independently, so several members can overcommit one node."""
     places = [
         next((n for n, room in rooms.items() if ask.capability.fits(room)), None) for ask in members
     ]
@@ -44,14 +45,14 @@ def each_for_itself(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> l
 
 @mutant("SC-S1", replaces="gangs:assign")
 def processors_alone(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
-    """Counts the processors of a gang, and not its memory."""
+    """The scheduler checks a gang's vcores but not its memory."""
     flat = [structs.replace(a, capability=Resources(0, a.capability.vcores)) for a in members]
     return _assign(flat, rooms)
 
 
 @mutant("SC-L5", replaces="gangs:assign")
 def one_on_each(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
-    """Never puts two members of a gang on one node: a gang of three waits for three, with room for all on one."""
+    """The scheduler never places two members of a gang on the same node, even if they fit."""
     left = dict(rooms)
     places: list[str] = []
     for ask in sorted(members, key=lambda a: a.capability.vcores, reverse=True):
@@ -66,13 +67,15 @@ def one_on_each(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[
 
 @mutant("SC-L5", replaces="gangs:assign")
 def a_sample_only(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
-    """Looks at 64 nodes, or one for each member, and no further: a gang waits though there is room behind them."""
+    """The scheduler considers only the first 64 nodes for a small gang, so the gang waits although later nodes have
+    room.
+    """
     return _assign(members, dict(list(rooms.items())[: max(64, len(members))]))
 
 
 @mutant("SC-L4", replaces="gangs:assign")
 def every_way_there_is(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
-    """Looks for a place for a gang until it has tried every way there is. All others wait for the end of that."""
+    """The search for a gang's placement is unbounded, so a gang that cannot fit blocks the scheduler."""
     budget, gangs.BUDGET = gangs.BUDGET, 1 << 62
     try:
         return _assign(members, rooms)
@@ -82,7 +85,9 @@ def every_way_there_is(members: Sequence[Ask], rooms: Mapping[str, Resources]) -
 
 @mutant("SC-S6", kind="liveness", code="m10", source="volcano #3373")
 class HalfAGang(Packing):
-    """Starts what fits of a gang, and waits for the rest with it: two gangs that have a half each wait for ever."""
+    """The scheduler starts part of a gang and holds those resources while it waits for the rest, so two gangs can
+    deadlock.
+    """
 
     def into_free(self, job: Job, closed: set[str]) -> Placement | None:
         whole = super().into_free(job, closed)
@@ -94,7 +99,7 @@ class HalfAGang(Packing):
 
 @mutant("SC-S6")
 class MemberByMember(Packing):
-    """All members in one round, but each a placement of its own: if the next one fails, the first has begun."""
+    """The scheduler returns a separate placement for each gang member, so the gang does not start atomically."""
 
     def schedule(self, now: int) -> Round:
         result = super().schedule(now)
@@ -104,7 +109,7 @@ class MemberByMember(Packing):
 
 @mutant("SC-S8", kind="cost")
 class SweepsTheNode(Packing):
-    """Ends all backfill on a node, where a part of it would be enough."""
+    """The scheduler preempts all backfill on a node, even if part of it would be enough."""
 
     def least_kills(self, node: str, need: Resources) -> list[int]:
         return list(self.backfill[node])
@@ -112,7 +117,9 @@ class SweepsTheNode(Packing):
 
 @mutant("SC-S1")
 class SparesEachAlone(Packing):
-    """Ends backfill until there is room, then spares each that alone would leave enough: two of them do not."""
+    """The scheduler spares every victim that is unnecessary on its own, although sparing all of them leaves too
+    little room.
+    """
 
     def least_kills(self, node: str, need: Resources) -> list[int]:
         room, sizes, kills = self.free[node], self.backfill[node], list[int]()
@@ -125,7 +132,9 @@ class SparesEachAlone(Packing):
 
 @mutant("SC-S8", kind="cost")
 class TheYoungestUntilItFits(Packing):
-    """Ends one after the other until there is room, and does not look whether the first ones were in the way."""
+    """The scheduler preempts backfill until the job fits, but does not check whether the earlier victims are still
+    needed.
+    """
 
     def least_kills(self, node: str, need: Resources) -> list[int]:
         room, kills = self.free[node], list[int]()
@@ -139,7 +148,9 @@ class TheYoungestUntilItFits(Packing):
 
 @mutant("SC-L5", kind="liveness")
 class NoBetterThanItsMembers(Packing):
-    """Takes a gang of preemptible containers for backfill, for which nobody ends."""
+    """The scheduler treats a gang of preemptible containers as backfill, so it never preempts anything for that
+    gang.
+    """
 
     def over_backfill(self, job: Job, closed: set[str]) -> Placement | None:
         is_backfill = all(ask.preemptible for ask in job.members)
@@ -148,7 +159,7 @@ class NoBetterThanItsMembers(Packing):
 
 @mutant("SC-S8", kind="cost")
 class KillsFirst(Packing):
-    """Throws backfill out on the first node where that helps, and does not look for free room first."""
+    """The scheduler preempts backfill without first looking for a node with free resources."""
 
     def into_free(self, job: Job, closed: set[str]) -> Placement | None:
         return None if self.backfill_there() else super().into_free(job, closed)
@@ -159,7 +170,7 @@ class KillsFirst(Packing):
 
 @mutant("SC-L5")
 class HeadOfTheLine(Packing):
-    """While the oldest job waits, nothing lasting behind it is placed, wherever there is room."""
+    """While the oldest job waits, the scheduler places no other non-preemptible job (head-of-line blocking)."""
 
     def settle(self, job: Job) -> Placement | None:
         is_head = self.head is None or job.name == self.head
@@ -168,7 +179,7 @@ class HeadOfTheLine(Packing):
 
 @mutant("SC-L5", kind="cost")
 class OnceARound(Packing):
-    """Places one job in each round."""
+    """The scheduler places only one non-preemptible job per round."""
 
     def settle(self, job: Job) -> Placement | None:
         if getattr(self, "is_done", False):
@@ -184,8 +195,9 @@ class OnceARound(Packing):
 
 @mutant("SC-L3", kind="cost")
 class TheEmptiestNode(NodeOrder):
-    """Spreads: each container on the emptiest node. Soon every node has a little, and none has room for a large
-    one."""
+    """The scheduler puts each container on the emptiest node, which fragments the cluster and leaves no room for
+    large jobs.
+    """
 
     def first(self, need: Resources, from_the_end: bool = False) -> str:
         rooms = [
@@ -203,7 +215,7 @@ class TheEmptiestNode(NodeOrder):
 
 @mutant("SC-L4", kind="cost")
 class LooksAtAllNodes(NodeOrder):
-    """Sorts all nodes for each container, to find the best one."""
+    """The scheduler sorts all nodes for every container, which is too slow."""
 
     def first(self, need: Resources, from_the_end: bool = False) -> str:
         rooms = sorted((self.memory[self.width + n], n) for n in range(len(self.names)))
@@ -218,7 +230,7 @@ class LooksAtAllNodes(NodeOrder):
 
 @mutant("SC-L5")
 class LooksAtAFew(NodeOrder):
-    """Looks at the first two nodes, and takes what does not fit there for something that fits nowhere."""
+    """The scheduler tries only two nodes and concludes that a container fits nowhere."""
 
     def first(self, need: Resources, from_the_end: bool = False) -> str:
         row = range(len(self.names))
@@ -233,7 +245,7 @@ class LooksAtAFew(NodeOrder):
 
 @mutant("SC-L5")
 class OldOrder(Packing):
-    """Keeps the order of nodes, and does not hear when a container ends: what came free is found by nobody."""
+    """The scheduler does not update its node index when a container ends, so it never finds the freed resources."""
 
     def room_changed(self, node: str) -> None:
         known = node in self.order.places

@@ -14,7 +14,7 @@ mutant = Mutants("D")
 
 @mutant("SC-L1")
 class NeverReserves(Packing):
-    """Places what fits, whenever it fits. What needs a whole node never finds one: small ones are always quicker."""
+    """The scheduler never reserves nodes, so a stream of small jobs starves a job that needs a whole node."""
 
     def reserve(self, job: Job) -> bool:
         return True
@@ -22,7 +22,7 @@ class NeverReserves(Packing):
 
 @mutant("SC-S14", kind="liveness", source="YARN-10546, YARN-4270")
 class EverybodyReserves(Packing):
-    """Reserves for each job that waits: with a few large ones the whole cluster is reserved, and stands still."""
+    """The scheduler reserves nodes for every waiting job, so a few large jobs can block the whole cluster."""
 
     more: tuple[Reserved, ...] = ()
 
@@ -36,7 +36,7 @@ class EverybodyReserves(Packing):
 
 @mutant("SC-S14", kind="liveness")
 class ReservesForTheYoungest(Packing):
-    """The last one that came has the reservation, and loses it to the next: nobody has it for long enough."""
+    """The scheduler gives the reservation to the newest waiting job, so no job keeps it long enough."""
 
     def reserve(self, job: Job) -> bool:
         super().reserve(job)
@@ -45,7 +45,7 @@ class ReservesForTheYoungest(Packing):
 
 @mutant("SC-S14", kind="cost")
 class TheWholeRow(Packing):
-    """Reserves every node that is large enough, to be sure."""
+    """The scheduler reserves every node that is large enough, not only as many as the job needs."""
 
     def reserve(self, job: Job) -> bool:
         found = super().reserve(job)
@@ -61,7 +61,7 @@ class TheWholeRow(Packing):
 
 @mutant("SC-S14", kind="liveness")
 class ReservedForTheImpossible(Packing):
-    """The oldest job is larger than the cluster, and has it reserved."""
+    """The scheduler reserves nodes for a job that is too large for the whole cluster."""
 
     def reserve(self, job: Job) -> bool:
         if not super().reserve(job):
@@ -76,7 +76,7 @@ class ReservedForTheImpossible(Packing):
 
 @mutant("SC-L1")
 class WaitsForTheImpossible(Packing):
-    """The oldest job can never fit, and while it is the oldest nobody else has anything reserved."""
+    """When the oldest job can never fit, the scheduler makes no reservation for the next job either."""
 
     def reserve(self, job: Job) -> bool:
         return super().reserve(job) or True
@@ -84,7 +84,7 @@ class WaitsForTheImpossible(Packing):
 
 @mutant("SC-S14", kind="cost")
 class KeepsWhatNobodyWants(Packing):
-    """A job is withdrawn, and its reservation stays."""
+    """The scheduler keeps a reservation after its job is canceled."""
 
     def keep(self, lasting: list[Job]) -> None:
         if self.head is not None and all(node in self.nodes for node in self.kept):
@@ -94,7 +94,7 @@ class KeepsWhatNobodyWants(Packing):
 
 @mutant("SC-S14")
 class OpenToAll(Packing):
-    """Writes a reservation down, and places small ones there all the same."""
+    """The scheduler reports a reservation but still places other non-preemptible jobs on the reserved nodes."""
 
     def settle(self, job: Job) -> Placement | None:
         kept, self.kept = self.kept, []
@@ -106,7 +106,7 @@ class OpenToAll(Packing):
 
 @mutant("SC-L1")
 class KnowsAJobByItsAsk(Packing):
-    """Takes a job of another application for the one that has the reservation, if it asks for the same."""
+    """The scheduler lets another application's job use a reservation if its ask is identical."""
 
     def settle(self, job: Job) -> Placement | None:
         if self.head is None or job.members[0] != self.head[1]:
@@ -119,7 +119,7 @@ class KnowsAJobByItsAsk(Packing):
 
 @mutant("SC-L1")
 class AnotherEachTime(Packing):
-    """Each round chooses anew which node is reserved: the one with the least work now, which is another one soon."""
+    """The scheduler chooses the reserved nodes again in every round, so no node is reserved long enough to drain."""
 
     def keep(self, lasting: list[Job]) -> None:
         self.head, self.kept = None, []
@@ -127,7 +127,7 @@ class AnotherEachTime(Packing):
 
 @mutant("SC-L5", kind="cost")
 class IdleReservations(Packing):
-    """Keeps backfill away from what is reserved: it stands idle until the large one comes."""
+    """The scheduler does not place backfill on reserved nodes, so they sit idle."""
 
     def schedule(self, now: int) -> Round:
         backfill = {
@@ -153,7 +153,7 @@ class IdleReservations(Packing):
 
 @mutant("SC-L5")
 class BackfillStays(Packing):
-    """Backfill is never ended: what is reserved never comes free."""
+    """The scheduler never preempts backfill, so reserved nodes never become free."""
 
     def over_backfill(self, job: Job, closed: set[str]) -> Placement | None:
         return None
@@ -161,8 +161,9 @@ class BackfillStays(Packing):
 
 @mutant("SC-L1")
 class FewerWouldDo(Packing):
-    """Gives the nodes back that it has reserved when it finds that fewer would do, and reserves others: never are all
-    of them empty at once."""
+    """The scheduler moves a reservation whenever fewer nodes would be enough, so the reserved nodes are never all
+    empty together.
+    """
 
     def keep(self, lasting: list[Job]) -> None:
         super().keep(lasting)
@@ -175,7 +176,7 @@ class FewerWouldDo(Packing):
 
 @mutant("SC-S14", kind="cost")
 class ReservedForMore(Packing):
-    """A gang wants fewer members than before, and keeps what was reserved for all of them."""
+    """The scheduler keeps a gang's full reservation after the gang has shrunk."""
 
     def keep(self, lasting: list[Job]) -> None:
         job = next((job for job in lasting if job.name == self.head), None)
@@ -185,7 +186,9 @@ class ReservedForMore(Packing):
 
 @mutant("SC-S14", kind="liveness")
 class ReservedForLess(Packing):
-    """A gang wants more members than before, and waits for the nodes that were enough for those: they never are."""
+    """The scheduler does not extend a gang's reservation after the gang has grown, so the reserved nodes are never
+    enough.
+    """
 
     def keep(self, lasting: list[Job]) -> None:
         job = next((job for job in lasting if job.name == self.head), None)

@@ -15,8 +15,7 @@ mutant = Mutants("E2")
 
 @mutant("SC-S9")
 class DeclaresItDead(AppKeeper):
-    """Starts the next master as soon as three heartbeats of the last one are missing: it is alive, and has a
-    lease."""
+    """The RM starts a new attempt after three missed heartbeats, while the old attempt's lease is still valid."""
 
     def has_expired(self) -> bool:
         return self.monotonic() - self.renewed >= 3 * self.config.heartbeat
@@ -24,7 +23,7 @@ class DeclaresItDead(AppKeeper):
 
 @mutant("SC-S9")
 class AnswersAnybody(AppKeeper):
-    """Tells every master that speaks to go on, also the one that was replaced."""
+    """The RM renews the lease of any attempt that sends Alive, even one that it has replaced."""
 
     def on_alive(self, alive: p.Alive, master: Address) -> None:
         if self.ticket is not None and alive.attempt < self.attempt and not alive.is_through:
@@ -35,7 +34,7 @@ class AnswersAnybody(AppKeeper):
 
 @mutant("SC-S16", code="m17", source="YARN-2074")
 class CountsThePreempted(AppKeeper):
-    """Counts an attempt that was ended for somebody else's sake: after a busy day an application is given up."""
+    """The RM counts preempted attempts as failures, so a busy cluster can fail a healthy application."""
 
     def on_preempt_master(self, op: p.PreemptMaster, ticket: Ticket) -> None:
         before = self.is_preempted
@@ -45,7 +44,7 @@ class CountsThePreempted(AppKeeper):
 
 @mutant("SC-S16", kind="liveness")
 class ForEverAnother(AppKeeper):
-    """Does not count. What kills its master each time is tried for ever."""
+    """The RM does not count failed attempts, so it restarts a crashing ApplicationMaster forever."""
 
     def start_another(self) -> None:
         super().start_another()
@@ -54,7 +53,7 @@ class ForEverAnother(AppKeeper):
 
 @mutant("SC-S16", kind="liveness")
 class PreemptionForgives(AppKeeper):
-    """Begins to count anew when an attempt is preempted: on a busy cluster no application is ever given up."""
+    """The RM resets its failure count when an attempt is preempted, so the limit may never be reached."""
 
     def start_another(self) -> None:
         if self.is_preempted:
@@ -64,7 +63,7 @@ class PreemptionForgives(AppKeeper):
 
 @mutant("SC-S16", kind="liveness")
 class LongLifeForgives(AppKeeper):
-    """Counts deaths in a row: an attempt that has lived for three leases clears the count."""
+    """The RM resets its failure count when an attempt survives for three lease periods."""
 
     began: int
 
@@ -77,7 +76,7 @@ class LongLifeForgives(AppKeeper):
 
 @mutant("SC-L1")
 class TheSameHostAgain(AppKeeper):
-    """Starts each attempt where the last one was: on a machine that is down."""
+    """The RM starts every attempt on the same host, even if that host is down."""
 
     def host(self) -> Address:
         return Address(self.config.hosts[0])
@@ -85,8 +84,9 @@ class TheSameHostAgain(AppKeeper):
 
 @mutant("SC-S9")
 class TriesElsewhere(AppKeeper):
-    """Has not heard of the attempt that it has started, and starts the same one on another host. Both are the
-    master."""
+    """The RM retries StartAttempt on another host with the same attempt number, so two ApplicationMasters act at
+    once.
+    """
 
     tries: int
 
@@ -101,8 +101,7 @@ class TriesElsewhere(AppKeeper):
 
 @mutant("SC-S9")
 class ThrowsAway(AppKeeper):
-    """Gives up after the last attempt, and does not look what it has left: all is decided, and the user hears that it
-    has failed."""
+    """The RM fails the application after the last attempt without checking the store for a commit decision."""
 
     def on_watch(self) -> None:
         is_last = self.died + 1 >= self.config.most and not self.is_preempted
@@ -114,7 +113,9 @@ class ThrowsAway(AppKeeper):
 
 @mutant("SC-S9")
 class PreemptsOnPaper(AppKeeper):
-    """Starts the next master at once when one is preempted: it was told to stop, and may not have heard it."""
+    """The RM starts a new attempt immediately after a preemption, while the preempted attempt's lease is still
+    valid.
+    """
 
     def on_preempt_master(self, op: p.PreemptMaster, ticket: Ticket) -> None:
         super().on_preempt_master(op, ticket)
@@ -124,8 +125,7 @@ class PreemptsOnPaper(AppKeeper):
 
 @mutant("SC-S16")
 class GoesOnAboutThePreempted(AppKeeper):
-    """Says once to a preempted master that it is over. If that is lost it is told to go on, and its place is not
-    given back."""
+    """The RM sends StopAttempt only once. If that is lost, it keeps renewing the preempted attempt's lease."""
 
     def on_alive(self, alive: p.Alive, master: Address) -> None:
         was_preempted, self.is_preempted = self.is_preempted, False
@@ -135,8 +135,7 @@ class GoesOnAboutThePreempted(AppKeeper):
 
 @mutant("SC-L1", kind="cost")
 class MastersForWhatIsOver(AppKeeper):
-    """The application is over, and its watch goes on where a master had died: the last one is silent now, so there has
-    to be another one."""
+    """The RM keeps its watch timer running after the application has finished, so it starts another attempt."""
 
     first: Ticket
 
@@ -153,7 +152,7 @@ class MastersForWhatIsOver(AppKeeper):
 
 @mutant("SC-S16")
 class PreemptsWhatIsOver(AppKeeper):
-    """Says Ok to whoever wants the container back, whether there is one or not: he counts on room that is nowhere."""
+    """PreemptMaster returns Ok even when no attempt is running."""
 
     def on_preempt_master(self, op: p.PreemptMaster, ticket: Ticket) -> None:
         if self.ticket is None:
@@ -164,7 +163,7 @@ class PreemptsWhatIsOver(AppKeeper):
 
 @mutant("SC-L1", kind="cost")
 class LeavesThemSpeaking(AppKeeper):
-    """Has no answer for a master whose application is over: it speaks for ever."""
+    """The RM ignores Alive once the application has finished, so the ApplicationMaster sends it forever."""
 
     def on_alive(self, alive: p.Alive, master: Address) -> None:
         if self.ticket is not None:
@@ -173,7 +172,9 @@ class LeavesThemSpeaking(AppKeeper):
 
 @mutant("SC-S16")
 class BeginsWithAttemptZero(AppKeeper):
-    """Starts attempt 0, which no host takes, and counts it as dead: the application has one attempt less."""
+    """The RM starts with attempt 0, which hosts ignore, and counts it as failed, so the application gets one
+    attempt fewer.
+    """
 
     def on_run_tasks(self, op: p.RunTasks, ticket: Ticket) -> None:
         self.attempt = -1
@@ -182,7 +183,7 @@ class BeginsWithAttemptZero(AppKeeper):
 
 @mutant("SC-L1")
 class DeafBeforeItsApplication(AppKeeper):
-    """Does not answer who wants the master's container back before there is an application."""
+    """The RM never completes a PreemptMaster that arrives before the application is submitted."""
 
     def on_preempt_master(self, op: p.PreemptMaster, ticket: Ticket) -> None:
         if self.attempt:
@@ -191,7 +192,9 @@ class DeafBeforeItsApplication(AppKeeper):
 
 @mutant("SC-S9")
 class OneMoreForADecision(AppKeeper):
-    """Grants one more attempt where the last one has decided. If that dies too, the user hears that all has failed."""
+    """The RM allows only one extra attempt to carry out a commit decision, and fails the application if that one
+    crashes too.
+    """
 
     def on_watch(self) -> None:
         if self.ticket is not None and self.has_expired() and self.died >= self.config.most:
@@ -202,7 +205,7 @@ class OneMoreForADecision(AppKeeper):
 
 @mutant("SC-S16")
 class TwelveInAll(AppKeeper):
-    """Does not count preempted attempts, up to a point: after the twelfth attempt the application is given up."""
+    """The RM fails the application after 12 attempts, even if they were all preempted."""
 
     def on_watch(self) -> None:
         if self.attempt >= 12 and self.has_expired():

@@ -19,7 +19,7 @@ mutant = Mutants("E2")
 
 @mutant("SC-S9", code="m19", source="MAPREDUCE-4832")
 class BelievesInItself(AppAttempt):
-    """Is the master until somebody tells it that it is not."""
+    """The ApplicationMaster ignores the expiry of its lease and keeps acting until it is told to stop."""
 
     def may_act(self) -> bool:
         return self.lease > 0
@@ -27,7 +27,9 @@ class BelievesInItself(AppAttempt):
 
 @mutant("SC-S9")
 class FromTheAnswer(AppAttempt):
-    """Counts its lease from the moment at which the answer arrives. It was under way for as long as a lease lasts."""
+    """The ApplicationMaster counts its lease from the arrival of Continue instead of from when it sent Alive, so a
+    delayed reply extends the lease.
+    """
 
     def on_continue(self, word: p.Continue, rm: Address) -> None:
         super().on_continue(structs.replace(word, said=self.monotonic()), rm)
@@ -35,7 +37,7 @@ class FromTheAnswer(AppAttempt):
 
 @mutant("SC-S15", kind="cost")
 class BeginsAtTheBeginning(AppAttempt):
-    """Has all tasks started when it begins, as the first master did: what runs is run again."""
+    """A new attempt starts tasks without waiting for the workers' reports, so running tasks are started again."""
 
     def next_for(self, view: View) -> tuple[Task, ...]:
         before = {name: other.heard for name, other in self.workers.items()}
@@ -50,7 +52,7 @@ class BeginsAtTheBeginning(AppAttempt):
 
 @mutant("SC-S15", kind="cost")
 class OnlyItsOwn(AppAttempt):
-    """Asks what there is, and counts only what it has had started itself."""
+    """A new attempt ignores reported tasks that it did not start itself, so it runs them again."""
 
     mine: set[str]
 
@@ -70,7 +72,9 @@ class OnlyItsOwn(AppAttempt):
 
 @mutant("SC-S9")
 class DecidesForItself(AppAttempt):
-    """Decides, and does not look whether somebody else has: it writes the outputs that it knows beside his."""
+    """The ApplicationMaster copies its own outputs without checking whether another attempt has already written a
+    commit decision.
+    """
 
     def commit(self) -> None:
         if self.outputs.keys() >= self.tasks.keys() and not self.is_through:
@@ -83,7 +87,9 @@ class DecidesForItself(AppAttempt):
 
 @mutant("SC-S9")
 class DecidedIsDone(AppAttempt):
-    """Finds that somebody has committed, and is through. He died while he did."""
+    """The ApplicationMaster reports completion when it finds a commit decision, although the attempt that wrote it
+    may have crashed before copying the results.
+    """
 
     def commit(self) -> None:
         if self.store.exists(p.DECISION):
@@ -93,7 +99,7 @@ class DecidedIsDone(AppAttempt):
 
 @mutant("SC-L1")
 class WaitsForTheDead(AppAttempt):
-    """Waits for an answer of each worker, however long it takes."""
+    """The ApplicationMaster never times out a worker, so it waits forever for one that has crashed."""
 
     def is_silent(self, view: View) -> bool:
         return False
@@ -101,7 +107,9 @@ class WaitsForTheDead(AppAttempt):
 
 @mutant("SC-L1")
 class WaitsForTheSilent(AppAttempt):
-    """Has nothing started before each worker has spoken: one that is down from the beginning never does."""
+    """The ApplicationMaster starts no task until every worker has replied, so one worker that is down blocks the
+    application.
+    """
 
     def next_for(self, view: View) -> tuple[Task, ...]:
         if all(other.has_spoken for other in self.workers.values()):
@@ -111,8 +119,9 @@ class WaitsForTheSilent(AppAttempt):
 
 @mutant("SC-S15", kind="cost")
 class AnyAnswerOfItsOwn(AppAttempt):
-    """Takes each answer of a worker for the newest: a late one does not know of what was asked for since, and that
-    is asked for elsewhere."""
+    """The ApplicationMaster treats a delayed Seen as current, so it starts a task that it has just assigned on a
+    second worker.
+    """
 
     def on_seen(self, seen: p.Seen, worker: Address) -> None:
         if seen.attempt == self.attempt:
@@ -121,7 +130,7 @@ class AnyAnswerOfItsOwn(AppAttempt):
 
 @mutant("SC-S15", kind="cost")
 class TheSameForAll(AppAttempt):
-    """Looks at what runs, and not at what was asked for a moment ago: all workers are given the same tasks."""
+    """The ApplicationMaster ignores starts that are still in flight, so it gives every worker the same tasks."""
 
     def next_for(self, view: View) -> tuple[Task, ...]:
         asked = {name: other.asked for name, other in self.workers.items()}
@@ -135,7 +144,7 @@ class TheSameForAll(AppAttempt):
 
 @mutant("SC-S15", name="counts-no-slots", kind="cost")
 class AllAtOnce(AppAttempt):
-    """Has everything started that waits, and does not count its slots."""
+    """The ApplicationMaster ignores the workers' slot limit."""
 
     def next_for(self, view: View) -> tuple[Task, ...]:
         slots, self.config = self.config, structs.replace(self.config, slots=len(self.tasks) + 9)
@@ -146,7 +155,7 @@ class AllAtOnce(AppAttempt):
 
 @mutant("SC-S15", kind="cost")
 class CountsItsOwnTasks(AppAttempt):
-    """Counts against a worker's slots only the tasks that it has started itself, not those of the master before."""
+    """The ApplicationMaster does not count the previous attempt's tasks against a worker's slots."""
 
     mine: set[str]
 
@@ -164,7 +173,7 @@ class CountsItsOwnTasks(AppAttempt):
 
 @mutant("SC-S16")
 class BackInTime(AppAttempt):
-    """Becomes what it was last told to be: an old StartAttempt, come late, makes the third master the first one."""
+    """The ApplicationMaster obeys a delayed StartAttempt for an older attempt, which replaces the current one."""
 
     def on_start_attempt(self, start: p.StartAttempt, rm: Address) -> None:
         if start.attempt != self.attempt:
@@ -174,7 +183,7 @@ class BackInTime(AppAttempt):
 
 @mutant("SC-S16")
 class StopsForAnother(AppAttempt):
-    """Stops when it is told that a master is over, and does not look which one."""
+    """The ApplicationMaster stops on any StopAttempt, even one for another attempt."""
 
     def on_stop_attempt(self, word: p.StopAttempt, rm: Address) -> None:
         super().on_stop_attempt(p.StopAttempt(self.attempt), rm)
@@ -182,7 +191,7 @@ class StopsForAnother(AppAttempt):
 
 @mutant("SC-L1")
 class AsksOnce(AppAttempt):
-    """Asks a worker once, and waits for the answer: one of the two was lost."""
+    """The ApplicationMaster never retries a Look, so it waits forever if the request or the reply is lost."""
 
     last: dict[Address, int]
 
@@ -200,7 +209,9 @@ class AsksOnce(AppAttempt):
 
 @mutant("SC-S15", kind="cost", source="FLINK-7805")
 class TakesNothingOver(AppAttempt):
-    """Counts the tasks of the master before against the slots, and starts them again where a slot is free."""
+    """The ApplicationMaster counts the previous attempt's tasks against the slots, but still starts them again
+    where a slot is free.
+    """
 
     mine: set[str]
 
@@ -223,7 +234,9 @@ class TakesNothingOver(AppAttempt):
 
 @mutant("SC-S9")
 class WinsEveryDecision(AppAttempt):
-    """Finds no decision, writes one, and carries that out. It stood still in between, and another one's counts."""
+    """The ApplicationMaster ignores whether its write of the commit decision succeeded, so it copies its own
+    outputs although another decision won.
+    """
 
     def commit(self) -> None:
         if not self.store.exists(p.DECISION) and self.outputs.keys() >= self.tasks.keys():
@@ -236,7 +249,7 @@ class WinsEveryDecision(AppAttempt):
 
 @mutant("SC-S9")
 class SixteenResults(AppAttempt):
-    """Copies 16 results with each heartbeat, and takes itself for through after the first."""
+    """The ApplicationMaster copies only 16 results per heartbeat, but reports completion after the first batch."""
 
     def commit(self) -> None:
         if not self.store.exists(p.DECISION) and self.outputs.keys() >= self.tasks.keys():
@@ -251,7 +264,9 @@ class SixteenResults(AppAttempt):
 
 @mutant("SC-L1")
 class StrikesOffTheSilent(AppAttempt):
-    """Asks a worker no more that has been silent for a second. It comes back, and is the only one."""
+    """The ApplicationMaster stops polling a worker after 1 s without a reply, so it never notices that the worker
+    is back.
+    """
 
     def send(self, to: Address, message: object) -> None:
         if to not in self.workers or self.monotonic() - self.workers[to].heard < 1_000 * MS:
@@ -260,7 +275,7 @@ class StrikesOffTheSilent(AppAttempt):
 
 @mutant("SC-S15", kind="cost")
 class AlwaysTwoSlots(AppAttempt):
-    """Takes each worker to have two slots, whatever its config says."""
+    """The ApplicationMaster assumes two slots per worker, regardless of its config."""
 
     def next_for(self, view: View) -> tuple[Task, ...]:
         self.config = structs.replace(self.config, slots=2)
@@ -269,7 +284,7 @@ class AlwaysTwoSlots(AppAttempt):
 
 @mutant("SC-S15", kind="cost")
 class BacksUpTheSlow(AppAttempt):
-    """Starts a task once more, on a worker with a free slot, when it has been running for long."""
+    """The ApplicationMaster starts a second copy of a long-running task on a worker with a free slot."""
 
     began: dict[str, int]
 

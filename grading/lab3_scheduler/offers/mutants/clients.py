@@ -26,7 +26,7 @@ mutant = Mutants("F")
 
 @mutant("ME-S4", code="m8")
 class TellsItOnce(Agent):
-    """Says once how an attempt ended, and forgets it. Nobody has heard it."""
+    """The agent reports an attempt's end only once and forgets it without waiting for the acknowledgement."""
 
     def on_beat(self) -> None:
         super().on_beat()
@@ -38,8 +38,7 @@ class TellsItOnce(Agent):
 
 @mutant("ME-S4")
 class LatestNewsFirst(Agent):
-    """Reports how things are, not what has happened: that an attempt ended is told before it was told that it runs,
-    and then that it runs."""
+    """The agent sends status updates newest first, so an attempt's end is reported before RUNNING."""
 
     def on_beat(self) -> None:
         for attempt in self.attempts.values():
@@ -52,7 +51,7 @@ class LatestNewsFirst(Agent):
 
 @mutant("ME-S2")
 class ObeysAnyMaster(Agent):
-    """Obeys whoever speaks: also a master that was replaced, and that nobody has told what it ordered."""
+    """The agent obeys orders from a replaced master, so it launches tasks that the new master does not know about."""
 
     def on_orders(self, orders: p.Orders, master: Address) -> None:
         epoch = self.epoch
@@ -61,7 +60,7 @@ class ObeysAnyMaster(Agent):
 
 @mutant("ME-S3", kind="cost")
 class EndsWithItsMaster(Agent):
-    """Ends all that runs when there is a new master: that one has not ordered it."""
+    """The agent kills all its tasks when a new master takes over."""
 
     def on_orders(self, orders: p.Orders, master: Address) -> None:
         if orders.life == self.life and orders.epoch > self.epoch:
@@ -73,7 +72,7 @@ class EndsWithItsMaster(Agent):
 
 @mutant("ME-S2")
 class RunsItAgain(Agent):
-    """Forgets an attempt when its framework knows how it ended. An order that comes late is a new one."""
+    """The agent forgets an attempt once its end is acknowledged, so a delayed order launches it again."""
 
     def on_acknowledge(self, known: p.Acknowledge, framework: Address) -> None:
         super().on_acknowledge(known, framework)
@@ -82,7 +81,9 @@ class RunsItAgain(Agent):
 
 @mutant("ME-S2")
 class AShortMemory(Agent):
-    """Forgets which attempts it has run whenever they are more than 64. An order that comes late is a new one."""
+    """The agent forgets its finished attempts whenever there are more than 64, so a delayed order launches one
+    again.
+    """
 
     def on_acknowledge(self, known: p.Acknowledge, framework: Address) -> None:
         if len(self.forgotten) > 64:
@@ -92,7 +93,7 @@ class AShortMemory(Agent):
 
 @mutant("ME-S2")
 class TheSameLife(Agent):
-    """Keeps no count of its lives. It has died, and the master waits for the reports of the one before."""
+    """The agent does not count its incarnations, so the master cannot tell that it has restarted."""
 
     def on_start(self) -> None:
         super().on_start()
@@ -101,8 +102,9 @@ class TheSameLife(Agent):
 
 @mutant("ME-S2")
 class OnlyOneMoreLife(Agent):
-    """Knows that it has lived before, and not how often: its third life is its second one, and gets what was ordered
-    for that."""
+    """The agent's incarnation number never exceeds 2, so after a second restart it accepts orders for its previous
+    incarnation.
+    """
 
     def on_start(self) -> None:
         super().on_start()
@@ -111,7 +113,7 @@ class OnlyOneMoreLife(Agent):
 
 @mutant("ME-S3")
 class OrdersForTheDead(Agent):
-    """Does what it is told, for whichever of its lives it was meant: that one's tasks are known to be lost."""
+    """The agent obeys orders for an earlier incarnation, so it launches tasks that have been reported as LOST."""
 
     def on_orders(self, orders: p.Orders, master: Address) -> None:
         super().on_orders(structs.replace(orders, life=self.life), master)
@@ -119,7 +121,7 @@ class OrdersForTheDead(Agent):
 
 @mutant("ME-S5")
 class RevokedOnPaper(Agent):
-    """Reports that an attempt was revoked, and lets it run."""
+    """The agent reports an attempt as revoked without killing its process."""
 
     def cancel_job(self, job) -> None:
         """Nothing."""
@@ -130,7 +132,7 @@ class RevokedOnPaper(Agent):
 
 @mutant("ME-L1")
 class AcceptsOnce(Framework):
-    """Accepts an offer once, and waits. If that was lost, it waits for ever."""
+    """The framework sends each Accept only once, so it waits forever if that message is lost."""
 
     def speak(self) -> None:
         before = self.attempts
@@ -141,7 +143,7 @@ class AcceptsOnce(Framework):
 
 @mutant("ME-C1")
 class AcceptsForEver(Framework):
-    """Once something of it was lost, it accepts its offers again with each heartbeat, as long as their tasks run."""
+    """After any task has failed, the framework keeps resending Accept for tasks that are already running."""
 
     is_worried: bool
 
@@ -163,7 +165,7 @@ class AcceptsForEver(Framework):
 
 @mutant("ME-L1")
 class BelievesInSilence(Framework):
-    """Does not say what it takes for running, and so nobody can tell it that it is lost."""
+    """The framework does not list its running attempts in Subscribe, so the master can never report them as LOST."""
 
     def send(self, to: Address, message: object) -> None:
         if isinstance(message, p.Subscribe):
@@ -173,7 +175,7 @@ class BelievesInSilence(Framework):
 
 @mutant("ME-L1")
 class SubscribesOnce(Framework):
-    """Says what has changed, and nothing that it has said before. The master it has said that to is dead."""
+    """The framework sends Subscribe only when its contents change, so a new master never learns of it."""
 
     last: p.Subscribe | None
 
@@ -191,7 +193,7 @@ class SubscribesOnce(Framework):
 
 @mutant("ME-C1")
 class KeepsOffers(Framework):
-    """Says nothing to an offer that is of no use now: it may be later."""
+    """The framework holds on to an offer that it cannot use instead of declining it."""
 
     def send(self, to: Address, message: object) -> None:
         if not isinstance(message, p.Decline) or self.job is None or not self.job.wants():
@@ -200,7 +202,7 @@ class KeepsOffers(Framework):
 
 @mutant("ME-L1", kind="safety")
 class LostIsDone(Framework):
-    """An attempt is over, so its task is done."""
+    """The framework treats a failed or lost attempt as a completed task."""
 
     def on_update(self, update: p.Update, master: Address) -> None:
         is_over = update.state not in (p.State.RUNNING, p.State.DONE)
@@ -211,7 +213,9 @@ class LostIsDone(Framework):
 
 @mutant("ME-S4", kind="cost")
 class KnowsItAlready(Framework):
-    """Acknowledges what is news, and nothing that it knows already: the acknowledgement before was lost."""
+    """The framework does not acknowledge duplicate updates, so the agent repeats one forever if the first
+    acknowledgement is lost.
+    """
 
     def on_update(self, update: p.Update, master: Address) -> None:
         attempt = self.attempts.get(update.id)
@@ -225,7 +229,7 @@ class KnowsItAlready(Framework):
 
 @mutant("ME-C2", kind="safety")
 class MemoryAlone(JobScheduler):
-    """Takes tasks as long as there is memory. Processors are shared, it thinks, and the master refuses it all."""
+    """The job scheduler checks memory but not vcores, so it chooses more tasks than the offer can hold."""
 
     def place(self, node: str, room: Resources, label: str, most: int = MANY) -> list[Task]:
         return super().place(node, structs.replace(room, vcores=1 << 20), label, most)
@@ -233,7 +237,7 @@ class MemoryAlone(JobScheduler):
 
 @mutant("ME-C2", kind="safety")
 class SaysItInTheAsk(JobScheduler):
-    """Leaves it to the cluster to keep its tasks apart. No ask says that."""
+    """The job scheduler ignores ``apart``, so it puts several of the job's tasks on one machine."""
 
     def __init__(self, tasks: Sequence[Task], apart: bool = False) -> None:
         super().__init__(tasks, False)
@@ -241,7 +245,7 @@ class SaysItInTheAsk(JobScheduler):
 
 @mutant("ME-L1", kind="safety")
 class ForgetsTheLost(JobScheduler):
-    """Strikes a task off when its attempt is over, however it ended."""
+    """The job scheduler treats a task as done whenever its attempt ends, even if the attempt failed."""
 
     def ended(self, name: str, is_done: bool) -> None:
         super().ended(name, True)
@@ -249,7 +253,7 @@ class ForgetsTheLost(JobScheduler):
 
 @mutant("ME-C2")
 class FirstThatFits(JobScheduler):
-    """Takes tasks as they stand: neither the urgent nor the large have a place when their turn comes."""
+    """The job scheduler takes tasks in list order and ignores priority, data locality and size."""
 
     def place(self, node: str, room: Resources, label: str, most: int = MANY) -> list[Task]:
         before = dict(self.waiting)
