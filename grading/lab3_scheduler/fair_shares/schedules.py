@@ -68,8 +68,8 @@ ALIKE: list[dict[str, Any]] = [
 
 SCHEDULES = (
     schedule(
-        "all is well",
-        "one node, two applications of one kind",
+        "two applications fit on one node",
+        "both applications request containers of the same size",
         TWO,
         node("n1", 8, 8),
         enter("a1", "red"),
@@ -81,7 +81,7 @@ SCHEDULES = (
     ),
     schedule(
         "many small nodes",
-        "a share is one of the whole cluster, not of the node that reports",
+        "shares are fractions of the whole cluster, not of the reporting node",
         TWO,
         node("n1", 20, 4),
         node("n2", 4, 20),
@@ -96,7 +96,7 @@ SCHEDULES = (
     ),
     schedule(
         "two labels",
-        "a share is one of the label's nodes, not of the whole cluster",
+        "shares are fractions of the label's nodes, not of the whole cluster",
         LABELLED,
         node("n1", 30, 6),
         node("n2", 6, 30, label="gpu"),
@@ -108,8 +108,8 @@ SCHEDULES = (
         beat("n2"),
     ),
     schedule(
-        "a node comes late",
-        "with it, all shares are others",
+        "a node joins later",
+        "the new node changes every share",
         TWO,
         node("n1", 9, 18),
         enter("a1", "red"),
@@ -123,8 +123,8 @@ SCHEDULES = (
         beat("n2"),
     ),
     schedule(
-        "a max above the leaf",
-        "what two leaves use together is what the queue above them uses",
+        "a parent queue has a max",
+        "the usage of both leaf queues counts toward their parent's max",
         DEEP,
         node("n1", 20, 20),
         enter("a1", "one"),
@@ -134,8 +134,8 @@ SCHEDULES = (
         beat("n1"),
     ),
     schedule(
-        "somebody is owed",
-        "who has less than its min comes before who has a smaller share",
+        "a queue is below its min",
+        "it must go before a queue with a lower share",
         [queue("root", ""), queue("red", min=size(8, 8)), queue("blue")],
         node("n1", 10, 10),
         enter("a1", "red"),
@@ -145,8 +145,8 @@ SCHEDULES = (
         beat("n1"),
     ),
     schedule(
-        "weights",
-        "a queue of weight 3 is owed three times the share",
+        "queues have different weights",
+        "a queue of weight 3 must get three times the share",
         [queue("root", ""), queue("red", weight=3), queue("blue")],
         node("n1", 12, 12),
         enter("a1", "red"),
@@ -156,8 +156,8 @@ SCHEDULES = (
         beat("n1"),
     ),
     schedule(
-        "given back",
-        "what has ended counts no more: not on the node, not for its queue, not for those above",
+        "containers are released",
+        "they must no longer count against their node, their queue or its ancestors",
         [queue("root", ""), queue("red", max=size(4, 4)), queue("blue")],
         node("n1", 8, 8),
         enter("a1", "red"),
@@ -171,8 +171,8 @@ SCHEDULES = (
         beat("n1"),
     ),
     schedule(
-        "the node is gone",
-        "and what ran there uses nothing any more",
+        "a node is removed",
+        "its containers must no longer count as usage",
         [queue("root", ""), queue("red", max=size(5, 5)), queue("blue")],
         node("n1", 8, 8),
         node("n2", 8, 8),
@@ -183,8 +183,8 @@ SCHEDULES = (
         beat("n2"),
     ),
     schedule(
-        "the first in turn does not fit",
-        "then it is the next one's turn; and the first one's again, where it fits",
+        "the next application's container does not fit",
+        "it must be skipped on this node and considered again on the next",
         TWO,
         node("n1", 4, 4),
         node("n2", 9, 9),
@@ -196,8 +196,8 @@ SCHEDULES = (
         beat("n2"),
     ),
     schedule(
-        "as it was before",
-        "a container that a node reports counts like one that was granted",
+        "a node reports a running container",
+        "a recovered container must count like a granted one",
         [queue("root", ""), queue("red", max=size(4, 4)), queue("blue")],
         node("n1", 8, 8),
         enter("a1", "red"),
@@ -211,8 +211,8 @@ SCHEDULES = (
         beat("n1"),
     ),
     schedule(
-        "the large node leaves",
-        "who waited for it wants nothing any more, and can say so",
+        "the only large node is removed",
+        "an application must be able to cancel an ask that is now too large",
         TWO,
         node("n1", 8, 8),
         node("n2", 2, 2),
@@ -224,8 +224,8 @@ SCHEDULES = (
         beat("n1"),
     ),
     schedule(
-        "one has the memory, another one the processors",
-        "a container has to fit into one node; and of two equal nodes one is enough",
+        "no node has both enough memory and enough vcores",
+        "a container must fit on a single node, and one of two equal nodes is enough",
         TWO,
         node("n1", 8, 2),
         node("n2", 2, 8),
@@ -237,8 +237,8 @@ SCHEDULES = (
         beat("n2"),
     ),
     schedule(
-        "closed, too large, and anywhere at all",
-        "a label is a cluster of its own: with its own queues, and its own largest node",
+        "asks use forbidden labels and oversized containers",
+        "each label has its own permitted queues and its own largest node",
         CLOSED_ABOVE,
         node("n1", 20, 20),
         node("n2", 4, 4, label="gpu"),
@@ -254,8 +254,8 @@ SCHEDULES = (
         beat("n2"),
     ),
     schedule(
-        "machines that are none",
-        "one has nothing, one has a label that no queue may use, one is gone: nothing counts that is not there",
+        "nodes are invalid, unusable or removed",
+        "one has no resources, one has a label that no queue may use, and one leaves",
         TWO,
         node("n1", 0, 0),
         node("n1", 8, -1),
@@ -271,8 +271,8 @@ SCHEDULES = (
         ("n3", "Leave"),
     ),
     schedule(
-        "quota",
-        "what can be preempted is not charged, what cannot is",
+        "a queue has a quota",
+        "only non-preemptible containers count against it",
         [queue("root", ""), queue("red", quota=size(2, 2)), queue("blue")],
         node("n1", 8, 8),
         enter("a1", "red"),
@@ -282,8 +282,8 @@ SCHEDULES = (
         beat("n1"),
     ),
     schedule(
-        "some asks are taken back, and others stand",
-        "0 takes back that ask alone, however like it the others are; a smaller count replaces a larger one",
+        "some asks are canceled or reduced",
+        "a count of 0 cancels only that exact ask, and a smaller count replaces a larger one",
         TWO,
         node("n1", 20, 20),
         enter("a1", "red"),
@@ -296,8 +296,8 @@ SCHEDULES = (
         beat("n1"),
     ),
     schedule(
-        "a quota, and what runs already",
-        "what can be preempted is not charged either if its node reports it",
+        "a queue with a quota has a recovered container",
+        "a recovered preemptible container must not count against the quota",
         [queue("root", ""), queue("red", quota=size(2, 2)), queue("blue")],
         node("n1", 8, 8),
         enter("a1", "red"),

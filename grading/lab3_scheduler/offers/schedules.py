@@ -33,15 +33,15 @@ def running(node: str, n: int = 1) -> Doing:
 SCHEDULES = (
     schedule(
         "two machines, two frameworks",
-        "nothing fails; what one leaves is offered to the other",
+        "there are no faults; resources that one framework leaves are offered to the other",
         run_job(tasks(6)),
         run_job(tasks(4), "fw-2"),
         nodes=TWO,
         frameworks=2,
     ),
     schedule(
-        "the same, on requests",
-        "the same schedulers, on a cluster that wants to be asked",
+        "two machines, two frameworks, on requests",
+        "the same job schedulers run on the request-based cluster",
         run_job(tasks(6)),
         run_job(tasks(4), "fw-2"),
         nodes=TWO,
@@ -49,21 +49,21 @@ SCHEDULES = (
         on="requests",
     ),
     schedule(
-        "apart",
-        "one task on each machine at a time: easily done by who sees the machine",
+        "tasks need separate machines",
+        "at most one of the job's tasks may run on each machine at a time",
         run_job(tasks(8, 100), apart=True),
         nodes=TWO * 2,
     ),
     schedule(
-        "apart, on requests",
-        "no ask can say that; leases come where they like, and some are given back",
+        "tasks need separate machines, on requests",
+        "an ask cannot express that constraint, so some leases must be released",
         run_job(tasks(8, 100), apart=True),
         nodes=TWO * 2,
         on="requests",
     ),
     schedule(
-        "a large one and many small ones",
-        "it declines what is too small for it, and is asked again when there is more",
+        "one large task competes with many small ones",
+        "its framework declines small offers and must get a new one when more is free",
         run_job([task(f"t{n + 1}", 20 + 5 * n) for n in range(12)]),
         run_job([task("large", 20, (4096, 4))], "fw-2", at=20 * MS),
         nodes=ONE,
@@ -71,16 +71,16 @@ SCHEDULES = (
         refuse=5_000,
     ),
     schedule(
-        "eight that can use nothing here",
-        "they want offers, and decline this machine in turn; the ninth could use it",
+        "eight frameworks decline a machine that the ninth needs",
+        "the ninth framework must still get an offer",
         *(run_job(tasks(1, 300, (4096, 4), label=GPU), f"fw-{n}") for n in range(1, 9)),
         run_job(tasks(3, 20), "fw-9", at=40 * MS),
         nodes=[[4096, 4, GPU], [4096, 4, ""]],
         frameworks=9,
     ),
     schedule(
-        "the wrong machine for a long time",
-        "it declines one machine for seconds, and waits for the other one, which is busy",
+        "a framework declines one machine and waits for another",
+        "a long refusal of one machine must not apply to the other",
         run_job(tasks(1, 100, (4096, 4), label=GPU)),
         run_job(tasks(2, 20, label=GPU), "fw-2", at=40 * MS),
         nodes=[[4096, 4, ""], [4096, 4, GPU]],
@@ -88,32 +88,32 @@ SCHEDULES = (
         refuse=5_000,
     ),
     schedule(
-        "what is left",
-        "a part of an offer is taken; the rest is no refusal",
+        "an offer is partly accepted",
+        "the unused part must not count as declined",
         run_job([task(f"t{n + 1}", 20 + 10 * n, SMALL) for n in range(4)]),
         run_job(tasks(2, 200, LARGE), "fw-2", at=10 * MS),
         nodes=ONE,
         frameworks=2,
     ),
     schedule(
-        "the rest of a long day",
-        "one small task runs for long; what it left of its offer is free",
+        "a long task uses part of an offer",
+        "the rest of the offer must become free while the task runs",
         run_job(tasks(1, 900)),
         run_job(tasks(2, 20), "fw-2", at=60 * MS),
         nodes=ONE,
         frameworks=2,
     ),
     schedule(
-        "declined once",
-        "it has a task there, and wants no second one beside it; when the first is done, it does",
+        "a framework declines a machine and needs it later",
+        "it can use the machine again once its first task there has finished",
         run_job(tasks(2, 100), apart=True),
         run_job(tasks(1, 1200), "fw-2", at=50 * MS),
         nodes=ONE,
         frameworks=2,
     ),
     schedule(
-        "an offer that nobody answers",
-        "the framework stands still, and has the only machine in its hands",
+        "an offer is not answered",
+        "the framework is paused while it holds an offer for the only machine",
         run_job(tasks(2), at=100 * MS),
         run_job(tasks(4), "fw-2", at=110 * MS),
         faults=[(Doing("master", "send", "Offer"), Pause("fw-1", 700 * MS))],
@@ -122,8 +122,8 @@ SCHEDULES = (
         frameworks=2,
     ),
     schedule(
-        "taken too late",
-        "the offer was rescinded, and somebody else runs there",
+        "an offer is accepted after it was rescinded",
+        "another framework is already using those resources",
         run_job(tasks(4, 100)),
         run_job(tasks(4, 100), "fw-2"),
         faults=[
@@ -136,8 +136,8 @@ SCHEDULES = (
         frameworks=2,
     ),
     schedule(
-        "taken twice",
-        "the same answer comes again, and the offer is gone",
+        "an Accept and launch orders are duplicated",
+        "the duplicates arrive after the offer has been used",
         run_job(tasks(3, 8)),
         faults=[
             (nth("fw-1", "master", "Accept"), Duplicate(70 * MS)),
@@ -149,8 +149,8 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "ordered, and not heard",
-        "the machine has not heard what it is to run; its next report does not mention it",
+        "launch orders are lost",
+        "the agent's next report does not list the ordered tasks",
         run_job(tasks(4, 60)),
         run_job(tasks(4, 60), "fw-2"),
         faults=[(Doing("fw-1", "send", "Accept"), Cut("master", "node-1", 60 * MS))],
@@ -159,8 +159,8 @@ SCHEDULES = (
         frameworks=2,
     ),
     schedule(
-        "the master dies while tasks run",
-        "it is back at once, and knows nothing; what runs is in nobody's way, and goes on",
+        "the master crashes while tasks run",
+        "it restarts immediately with no state, and the tasks must keep running",
         run_job(tasks(4, 300)),
         run_job(tasks(4, 40), "fw-2", at=20 * MS),
         faults=[(running("node-1", 3), Crash("master", 5 * MS))],
@@ -169,8 +169,8 @@ SCHEDULES = (
         frameworks=2,
     ),
     schedule(
-        "a machine comes late to the new master",
-        "who asks after its tasks meanwhile is not told that they are lost",
+        "an agent reaches the new master late",
+        "its tasks must not be reported as LOST in the meantime",
         run_job(tasks(6, 300)),
         faults=[
             (running("node-1", 2), Crash("master", 5 * MS)),
@@ -180,8 +180,8 @@ SCHEDULES = (
         nodes=TWO,
     ),
     schedule(
-        "orders of the master before",
-        "they are under way while the new one hears that nothing runs",
+        "the old master's orders arrive late",
+        "they are in flight while the agent reports to the new master that nothing runs",
         run_job(tasks(4, 100)),
         run_job(tasks(4, 100), "fw-2"),
         faults=[
@@ -193,8 +193,8 @@ SCHEDULES = (
         frameworks=2,
     ),
     schedule(
-        "a report for the master before",
-        "it says that nothing runs; what that one has ordered arrives a moment later",
+        "a report for the old master reaches the new one",
+        "it lists no tasks, but the old master's orders arrive just afterward",
         run_job(tasks(4, 100)),
         run_job(tasks(4, 100), "fw-2"),
         faults=[
@@ -206,8 +206,8 @@ SCHEDULES = (
         frameworks=2,
     ),
     schedule(
-        "an offer of the master before",
-        "it is taken, and the new master has another one of that machine out",
+        "the old master's offer is accepted late",
+        "the new master has already made another offer for that machine",
         run_job(tasks(4, 100)),
         run_job(tasks(4, 100), "fw-2", at=30 * MS),
         faults=[
@@ -219,8 +219,8 @@ SCHEDULES = (
         frameworks=2,
     ),
     schedule(
-        "an old report",
-        "it says that nothing runs, and was true once",
+        "a stale agent report arrives",
+        "it lists no tasks, although the machine is now in use",
         run_job(tasks(8, 80)),
         faults=[
             (nth("node-1", "master", "AgentReport", 2), Duplicate(70 * MS)),
@@ -230,16 +230,16 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "a machine dies before it has said what runs",
-        "it is back at once; the master has orders for it, and they are for the life before",
+        "an agent crashes before it reports its tasks",
+        "it restarts immediately, while the master still has orders for its previous incarnation",
         run_job(tasks(4, 100)),
         faults=[(running("node-1", 4), Crash("node-1", 3 * MS))],
         heal_at=300 * MS,
         nodes=ONE,
     ),
     schedule(
-        "a machine dies twice, and loses what it had not synced",
-        "its third life is not its second one, whatever the master has for that",
+        "an agent crashes twice and loses unsynced data",
+        "its third incarnation must not accept orders for the second",
         run_job(tasks(4, 100), at=40 * MS),
         faults=[
             (At(10 * MS), Crash("node-1", 5 * MS, Survival.NOTHING)),
@@ -249,8 +249,8 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "orders for a life before",
-        "they come when their tasks are known to be lost, and run elsewhere",
+        "orders for an agent's previous incarnation arrive late",
+        "their tasks have already been reported as LOST and launched again",
         run_job(tasks(4, 200)),
         faults=[
             (nth("master", "node-1", "Orders", 3), Duplicate(70 * MS)),
@@ -260,16 +260,16 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "a machine dies",
-        "what ran there is lost, and only its framework remembers",
+        "an agent crashes",
+        "its tasks are lost, and only their framework remembers them",
         run_job(tasks(6, 100)),
         faults=[(At(90 * MS), Crash("node-1", 40 * MS))],
         heal_at=300 * MS,
         nodes=TWO,
     ),
     schedule(
-        "the master and a machine die",
-        "the new master has never heard of what was lost",
+        "the master and an agent crash",
+        "the new master has no record of the lost tasks",
         run_job(tasks(6, 100)),
         faults=[
             (running("node-1", 3), Crash("node-1", 40 * MS)),
@@ -279,7 +279,7 @@ SCHEDULES = (
         nodes=TWO,
     ),
     schedule(
-        "nobody hears how it ended",
+        "status updates are lost",
         "updates and acknowledgements are lost for a while, in both directions",
         run_job(tasks(6, 20)),
         faults=[
@@ -291,8 +291,8 @@ SCHEDULES = (
         nodes=TINY,
     ),
     schedule(
-        "processes die",
-        "a task that failed is tried again",
+        "task processes are killed",
+        "a failed task must be run again",
         run_job(tasks(3, 60)),
         faults=[
             (running("node-1", 2), KillJob("node-1")),
@@ -301,8 +301,8 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "guaranteed, and late",
-        "others have everything; two of their tasks go, and no more",
+        "a framework with a guarantee arrives late",
+        "the machine is full, and exactly two tasks must be revoked",
         run_job(tasks(4, 900)),
         run_job(tasks(4, 40), "fw-2", at=50 * MS),
         nodes=ONE,
@@ -310,8 +310,8 @@ SCHEDULES = (
         guarantees={"fw-2": [2048, 2]},
     ),
     schedule(
-        "one has more than it is owed",
-        "the youngest tasks are of somebody who has no more than its own",
+        "only one framework is above its guarantee",
+        "the newest tasks belong to a framework that has only its guaranteed share",
         run_job(tasks(2, 700)),
         run_job(tasks(2, 700), "fw-2", at=60 * MS),
         run_job(tasks(2, 40), "fw-3", at=150 * MS),
@@ -320,8 +320,8 @@ SCHEDULES = (
         guarantees={"fw-2": [2048, 2], "fw-3": [2048, 2]},
     ),
     schedule(
-        "each can spare one",
-        "and one of them is enough",
+        "a framework can spare one task",
+        "revoking that one task is enough",
         run_job(tasks(4, 700)),
         run_job(tasks(1, 40), "fw-2", at=150 * MS),
         nodes=ONE,

@@ -38,8 +38,8 @@ def alone(node: str, *others: str, duration: int) -> Partition:
 
 def comes_and_goes(assignor: str) -> Schedule:
     return schedule(
-        f"one comes, one goes, {assignor}",
-        "a member joins later, another closes; nothing goes wrong",
+        f"one member joins and one leaves, {assignor}",
+        "one member joins late and another closes, without faults",
         members=[{}, {}, {"at": 300}, {"stop": 700}],
         config={"assignor": assignor},
         end=1_800,

@@ -30,8 +30,8 @@ CONSUMING = (
     *FAIL_OVERS,
     *(
         schedule(
-            f"one comes, one goes, {assignor}, slow programs",
-            "nothing is taken away under a program's hands",
+            f"one member joins and one leaves, {assignor}, slow applications",
+            "a partition must not be released while its records are being processed",
             members=[{}, {}, {"at": 300}, {"stop": 650}],
             config={"assignor": assignor, "work": 45 * MS},
             feed=20,
@@ -40,28 +40,28 @@ CONSUMING = (
         for assignor in ("range", "cooperative-sticky")
     ),
     schedule(
-        "the log was cleaned",
-        "offsets have gaps, and the next one to read is behind the last that came",
+        "the log is compacted",
+        "offsets have gaps, so the next position follows the last record received",
         members=[{}, {"at": 400}],
         records=20,
         cleaned=16,
     ),
     schedule(
-        "the program commits",
-        "after each piece of work",
+        "the application commits manually",
+        "it commits after each batch of records",
         members=[{}, {}, {"at": 300}],
         config=COMMITS,
     ),
     schedule(
-        "the program commits while the group rebalances",
-        "a cooperative member reads on meanwhile, and does not keep all of it",
+        "the application commits during a rebalance",
+        "a cooperative member keeps consuming while some of its partitions are revoked",
         members=[{}, {}, {"at": 300}],
         config={**COMMITS, "assignor": "cooperative-sticky", "work": 4 * MS},
         feed=5,
     ),
     schedule(
-        "answers to heartbeats come twice",
-        "the echo speaks of a rebalance that is over",
+        "heartbeat replies are duplicated",
+        "a duplicate reports a rebalance that has already finished",
         faults=tuple(
             nth("k1", "m1", "HeartbeatAnswer", n, Duplicate(60 * MS)) for n in range(3, 10)
         ),
@@ -69,14 +69,14 @@ CONSUMING = (
         fine=True,
     ),
     schedule(
-        "each reads another topic",
-        "the leader assigns also what it does not read itself",
+        "members subscribe to different topics",
+        "the leader must also assign topics that it does not subscribe to",
         members=[{"topics": ["orders"]}, {"topics": ["visits"]}],
         topics={"orders": 2, "visits": 2},
     ),
     schedule(
-        "a commit is under way when the program commits",
-        "the answer to the first is none to the second",
+        "the application commits while another commit is in flight",
+        "the reply to the first commit must not complete the second",
         add_partitions(300, 2),
         produce(310, 1, 3),
         *(produce(400 + 6 * n, 0) for n in range(12)),
@@ -90,16 +90,16 @@ CONSUMING = (
         end=1_750,
     ),
     schedule(
-        "closed before it has joined",
-        "a program changes its mind while its member waits for a place",
+        "a member is closed before it has joined",
+        "the application calls Close while the member waits for Joined",
         faults=(nth("k1", "m2", "Joined", 1, Delay(100 * MS)),),
         members=[{}, {"at": 300, "stop": 310}],
         config={"max_poll_interval": 1_200 * MS},
         end=1_500,
     ),
     schedule(
-        "programs that lag behind",
-        "what is fetched waits for a while until it is processed",
+        "applications lag behind",
+        "fetched records wait for a while before they are processed",
         members=[{}, {}, {"at": 400}],
         config={"work": 70 * MS, "auto_commit_every": 30 * MS},
         records=10,
@@ -109,8 +109,8 @@ CONSUMING = (
     ),
     *(
         schedule(
-            f"a member dies at work, {time}",
-            "what it had not processed is handed out again",
+            f"a member crashes while processing, {time}",
+            "its unprocessed records must be delivered again",
             faults=(at(time, Crash("m1", None, Survival.ALL)),),
             config={"work": 50 * MS, "auto_commit_every": 20 * MS},
             feed=25,
@@ -122,8 +122,8 @@ CONSUMING = (
     *ZOMBIES,
     *(
         schedule(
-            f"a program is stuck, {assignor}",
-            "its member leaves, and joins again when it is done",
+            f"an application stops polling, {assignor}",
+            "its member must leave the group and rejoin at the next poll",
             stall(300, "m1", 800),
             config={"assignor": assignor, **more},
             feed=15,
@@ -132,8 +132,8 @@ CONSUMING = (
         for assignor, more in (("range", {}), ("cooperative-sticky", COMMITS))
     ),
     schedule(
-        "the only program is stuck, and commits",
-        "its member has left, and nobody else has processed what it had",
+        "the only application stops polling and then commits",
+        "its member has left the group, and no other member has processed its records",
         stall(300, "m1", 800),
         members=[{}],
         config=COMMITS,
@@ -141,16 +141,16 @@ CONSUMING = (
         end=2_200,
     ),
     schedule(
-        "a topic grows",
-        "somebody has to look",
+        "a topic gains partitions",
+        "the leader must discover the new partitions",
         add_partitions(400, 6),
         produce(500, 5, 7),
         members=[{}, {}],
         config={"assignor": "sticky"},
     ),
     schedule(
-        "a topic grows, cooperative",
-        "somebody has to look",
+        "a topic gains partitions, cooperative",
+        "the leader must discover the new partitions",
         add_partitions(400, 7),
         produce(500, 5, 7),
         members=[{}, {}, {}],
@@ -158,8 +158,8 @@ CONSUMING = (
     ),
     exact(
         schedule(
-            "a topic grows that the leader does not read",
-            "it looks for all members",
+            "a topic that the leader does not consume gains partitions",
+            "the leader must watch the topics of all members",
             add_partitions(400, 3, "visits"),
             produce(500, 2, 3, "visits"),
             members=[{"topics": ["orders"]}, {"topics": ["visits"], "at": 150}],
@@ -170,8 +170,8 @@ CONSUMING = (
     ),
     exact(
         schedule(
-            "a group begins at the end of an empty partition, and its member dies at work",
-            "0 is committed, and is an offset like any other",
+            "a member crashes after it commits offset 0",
+            "0 is a valid committed offset, so the next owner must not reset",
             produce(250, 0, 3),
             produce(800, 0, 2),
             faults=(at(300, Crash("m1", None, Survival.ALL)),),
@@ -186,8 +186,8 @@ CONSUMING = (
     ),
     *(
         schedule(
-            f"a new group begins at the end, {time}",
-            "what comes after that is read, whoever dies",
+            f"a new group starts at the latest offset, {time}",
+            "all later records must be consumed, even if a member crashes",
             *(produce(time - 40 + 9 * n, n % 3, 2) for n in range(18)),
             *(produce(900, number, 2) for number in range(3)),
             faults=(at(time, Crash("m1", None, Survival.ALL)),),
@@ -201,15 +201,15 @@ CONSUMING = (
         for time in (180, 230, 260)
     ),
     schedule(
-        "nothing is committed, and nobody says where to begin",
-        "the program is told",
+        "there is no committed offset and no reset policy",
+        "the poll must fail",
         config={"reset": "none"},
         members=[{}],
         end=500,
     ),
     schedule(
-        "its coordinator dies before the beginning is committed",
-        "the next one has never heard of it, and the program waits",
+        "the coordinator crashes before the reset position is committed",
+        "the member must commit that position to the next coordinator",
         faults=((Doing("m1", "send", "OffsetCommit", 1), Crash("k1", None, Survival.ALL)),),
         members=[{}],
         config=COMMITS,
@@ -217,14 +217,14 @@ CONSUMING = (
         end=1_700,
     ),
     schedule(
-        "the group has another assignor",
-        "who cannot join tells its program so, or gets in when the others are gone",
+        "a member joins with a different assignor",
+        "it must report the error or join once the other members have left",
         members=[{"stop": 500}, {"at": 300, "assignor": "roundrobin"}],
         end=1_600,
     ),
     schedule(
-        "what was committed is gone",
-        "retention was faster than the group",
+        "retention deletes the committed offset",
+        "records are deleted before the group consumes them",
         *(trim(505, number, 9) for number in range(4)),
         *(produce(500, number, 12) for number in range(4)),
         members=[{"stop": 300}, {"at": 520}],
@@ -234,8 +234,8 @@ CONSUMING = (
     *(
         exact(
             schedule(
-                f"what was committed is gone, reset {reset}",
-                "`reset` decides, as if nothing were committed",
+                f"retention deletes the committed offset, reset {reset}",
+                "`reset` must apply as if no offset were committed",
                 produce(500, 0, 12),
                 trim(505, 0, 9),
                 produce(900, 0, 2),
@@ -250,16 +250,16 @@ CONSUMING = (
         for first, reset in (("latest", "latest"), ("earliest", "none"))
     ),
     schedule(
-        "another coordinates, while members join",
-        "they find out, and begin anew",
+        "the coordinator fails over while members join",
+        "the members must find the new coordinator and join again",
         elect(345, "k2"),
         elect(700, "k1"),
         members=[{}, {}, {"at": 310}],
         end=1_800,
     ),
     schedule(
-        "the coordinator is gone",
-        "members look for another one",
+        "the coordinator crashes permanently",
+        "the members must find the new coordinator",
         faults=(at(300, Crash("k1", None, Survival.ALL)),),
         heal_at=1_000 * MS,
         end=2_100,
@@ -267,7 +267,7 @@ CONSUMING = (
     *(
         schedule(
             f"{message} {n} for {member} is lost",
-            "every question is asked again",
+            "every request must be retried",
             faults=(nth(source, member, message, n, Drop()),),
             members=[{}, {}, {"at": 300}],
         )
@@ -284,8 +284,8 @@ CONSUMING = (
     ),
     *(
         schedule(
-            f"two come, one after the other, {gap}",
-            "the group rebalances again before everybody knows its share: what is owned, is owned",
+            f"two members join in quick succession, {gap}",
+            "a second rebalance starts before every member has received its assignment",
             faults=(nth("m1", "k1", "SyncGroup", 2, Delay(60 * MS)),),
             members=[{}, {}, {"at": 300}, {"at": 340 + gap}],
             config={"assignor": "cooperative-sticky"},
@@ -294,8 +294,8 @@ CONSUMING = (
         for gap in (0, 20, 40)
     ),
     schedule(
-        "a member is away for a while, cooperative",
-        "it wakes up, and claims what others own by now",
+        "a member is paused past its session timeout, cooperative",
+        "it resumes and claims partitions that other members now own",
         faults=(at(330, Pause("m1", 400 * MS)),),
         members=[{"work": 25 * MS}, {}, {"at": 310}],
         config={"assignor": "cooperative-sticky"},

@@ -26,7 +26,7 @@ from grading.lab2_log.groups.schedules.common import (
 CALM = (
     schedule(
         "one member",
-        "it owns everything, and has little to do",
+        "a single member owns all partitions under a light load",
         members=[{}],
         config={"auto_commit": False},
         records=0,
@@ -42,7 +42,7 @@ COMMITS = {"auto_commit": False, "commits": True}
 ZOMBIES = tuple(
     schedule(
         f"a zombie commits late, {assignor}, {pause}",
-        "a member stands still in the midst of its work, is thrown out, wakes up, and commits",
+        "a member is paused while processing, is removed from the group, resumes, and commits",
         faults=(at(pause, Pause("m1", duration * MS)),),
         members=[{"work": 30 * MS}, {}],
         config={"assignor": assignor, **COMMITS},
@@ -57,14 +57,14 @@ ZOMBIES = tuple(
 TWO_GROUPS = (
     schedule(
         "two groups, one topic",
-        "each has members, generations and offsets of its own",
+        "each group has its own members, generations and offsets",
         elect(700, "k2"),
         members=[{}, {}, {"group": "h", "at": 300}, {"group": "h", "at": 400}],
         end=1_900,
     ),
     schedule(
         "two groups, two topics",
-        "what happens in one group is nothing to the other",
+        "a change in one group must not affect the other",
         members=[{}, {"at": 300}, {"group": "h", "topics": ["visits"]}, {"stop": 650}],
         topics={"orders": 3, "visits": 2},
         end=1_800,
@@ -73,8 +73,8 @@ TWO_GROUPS = (
 
 FAIL_OVERS = tuple(
     schedule(
-        f"another coordinates, {assignor}",
-        "a fail-over, and nothing else: nobody has to join again",
+        f"the coordinator fails over, {assignor}",
+        "a failover alone must not cause a rebalance",
         elect(500, "k2"),
         config={"assignor": assignor},
         end=1_700,
@@ -88,14 +88,14 @@ COORDINATING = (
     *FAIL_OVERS,
     schedule(
         "the coordinator crashes",
-        "another one takes over, from the log",
+        "another coordinator loads the group from the log",
         faults=(at(400, Crash("k1", 300 * MS, Survival.ALL)),),
         heal_at=700 * MS,
         end=1_750,
     ),
     schedule(
-        "the coordinator crashes and is back at once",
-        "it reads the log before it says anything",
+        "the coordinator restarts immediately",
+        "it must load the log before it serves requests",
         faults=(at(400, Crash("k1", 10 * MS, Survival.ALL)), at(600, Crash("k1", 5 * MS))),
         members=[{}, {}, {"at": 402}, {"at": 603}],
         heal_at=610 * MS,
@@ -103,8 +103,8 @@ COORDINATING = (
     ),
     *(
         schedule(
-            f"a commit is not in the log yet, {n}",
-            "the answer of the log is lost, and another takes over",
+            f"the coordinator fails over before a commit is logged, {n}",
+            "the log's reply is delayed while another coordinator takes over",
             elect(406 + n, "k2"),
             faults=(
                 at(300, Clog("k1", "log", 200 * MS)),
@@ -119,8 +119,8 @@ COORDINATING = (
         for n in (0, 13)
     ),
     schedule(
-        "an assignment is not in the log yet",
-        "the log does not hear of it, and another takes over",
+        "the coordinator fails over before an assignment is logged",
+        "the write never reaches the log, and another coordinator takes over",
         elect(396, "k2"),
         faults=(at(340, Cut("k1", "log", 70 * MS)),),
         members=[{}, {}, {"at": 330}],
@@ -130,8 +130,8 @@ COORDINATING = (
     *ZOMBIES,
     *(
         schedule(
-            f"the leader dies before it has synced ({n})",
-            "the others wait for its assignment",
+            f"the leader crashes before its SyncGroup ({n})",
+            "the other members are waiting for its assignment",
             faults=((Doing("m1", "send", "SyncGroup", n), Crash("m1", None, Survival.ALL)),),
             members=[{}, {}, {"at": 300}],
             heal_at=1_300 * MS,
@@ -140,15 +140,15 @@ COORDINATING = (
         for n in (1, 2)
     ),
     schedule(
-        "a member dies",
-        "the others share what it had",
+        "a member crashes",
+        "the other members must take over its partitions",
         faults=(at(300, Crash("m2", None, Survival.ALL)),),
         heal_at=1_000 * MS,
         end=2_100,
     ),
     schedule(
-        "members die and come back",
-        "each life is another member",
+        "members crash and restart",
+        "each incarnation joins as a new member",
         faults=(
             at(250, Crash("m1", 40 * MS)),
             at(420, Crash("m2", 150 * MS)),
@@ -159,8 +159,8 @@ COORDINATING = (
     ),
     *(
         schedule(
-            f"OffsetCommit {n} comes again after {late} ms",
-            "an echo puts nothing back",
+            f"OffsetCommit {n} is duplicated after {late} ms",
+            "a duplicate commit must not move the offset back",
             elect(430, "k2"),
             faults=(nth("m1", "k1", "OffsetCommit", n, Duplicate(late * MS)),),
             members=[{}, {}, {"at": 400 + n}],
@@ -173,7 +173,7 @@ COORDINATING = (
     *(
         schedule(
             f"{message} {n} from {source} to {to} is lost",
-            "whoever asks, asks again, in the same words",
+            "the sender retries the same request",
             faults=(nth(source, to, message, n, Drop()),),
             members=[{}, {}, {"at": 300}],
         )
@@ -187,39 +187,39 @@ COORDINATING = (
         )
     ),
     schedule(
-        "JoinGroup comes again",
-        "an echo is no reason to rebalance",
+        "a JoinGroup is duplicated",
+        "a duplicate must not trigger a rebalance",
         faults=tuple(
             nth(m, "k1", "JoinGroup", 1, Duplicate(late * MS))
             for m, late in (("m1", 200), ("m2", 320))
         ),
     ),
     schedule(
-        "a coordinator stands still",
-        "it wakes up, and has not heard that another coordinates",
+        "a coordinator is paused",
+        "it resumes without knowing that it has been replaced",
         faults=(at(300, Pause("k1", 450 * MS)),),
         members=[{}, {}, {"at": 500}],
         heal_at=750 * MS,
         end=1_850,
     ),
     schedule(
-        "a coordinator is cut off from its log",
-        "members still reach it, and it can promise nothing",
+        "a coordinator is partitioned from its log",
+        "members can still reach it, but it cannot make any write durable",
         faults=(at(300, alone("k1", "log", "k2", duration=400)),),
         members=[{}, {}, {"at": 350}],
         heal_at=700 * MS,
         end=1_800,
     ),
     schedule(
-        "all leave, others come",
-        "the group remembers its offsets and goes on counting generations",
+        "all members leave and others join",
+        "the group must keep its offsets and its generation counter",
         members=[{"stop": 300}, {"stop": 350}, {"at": 550}, {"at": 570}],
         end=1_700,
     ),
     *(
         schedule(
-            f"a program takes its time, {assignor}",
-            "a rebalance waits for those who are late, and not for those who are gone",
+            f"an application is slow during a rebalance, {assignor}",
+            "the rebalance must wait for a slow member until its rebalance timeout",
             stall(260, "m1", 330),
             members=[{}, {}, {"at": 300}],
             config={"assignor": assignor},

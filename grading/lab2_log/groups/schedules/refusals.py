@@ -14,7 +14,7 @@ COOPERATIVE = {"assignor": "cooperative-sticky"}
 _REFUSALS = (
     schedule(
         "the only member's coordinator is replaced",
-        "the old one lives and refuses: nothing is committed there, and the next one must be found",
+        "the old coordinator rejects commits, so the member must find the new one",
         elect(250, "k2"),
         add_partitions(260, 3),
         produce(260, 2, 3),
@@ -26,7 +26,8 @@ _REFUSALS = (
     ),
     schedule(
         "the coordinator is replaced while the only member joins",
-        "the refusal is the answer to its JoinGroup, and it begins anew; another is closed before its first poll",
+        "the member's JoinGroup is rejected and it must start over; another member closes before its "
+        "first poll",
         elect(80, "k2"),
         members=[{}, {"stop": 60}],
         records=3,
@@ -34,8 +35,8 @@ _REFUSALS = (
         end=1_100,
     ),
     schedule(
-        "the coordinator dies while a member joins and its program commits",
-        "the program must go on, or the member never joins again",
+        "the coordinator crashes while a member joins and its application commits",
+        "the commit must complete or fail, or the member never rejoins",
         add_partitions(150, 2),
         faults=((Doing("m1", "send", "JoinGroup", 2), Crash("k1", 100 * MS, Survival.ALL)),),
         members=[{}],
@@ -46,8 +47,8 @@ _REFUSALS = (
         end=1_420,
     ),
     schedule(
-        "a SyncGroup is refused while the program commits",
-        "the program must go on, or the member never joins again",
+        "a SyncGroup is rejected while the application commits",
+        "the commit must complete or fail, or the member never rejoins",
         faults=(nth("m1", "k1", "SyncGroup", 2, Delay(45 * MS)),),
         members=[{}, {"at": 200}, {"at": 250}],
         config={**COMMITS, **COOPERATIVE},
@@ -58,8 +59,8 @@ _REFUSALS = (
         end=1_320,
     ),
     schedule(
-        "the only member is a zombie, and its program commits",
-        "the commit is refused: the program is told so, and the member joins again",
+        "the only member is a zombie and its application commits",
+        "the member must report the rejected commit and rejoin",
         faults=(at(150, Pause("m1", 250 * MS)),),
         members=[{}],
         config={**COMMITS, "work": 60 * MS},
@@ -69,8 +70,8 @@ _REFUSALS = (
         end=1_420,
     ),
     schedule(
-        "only the answer to a commit says that a member is out",
-        "it counts like that to a heartbeat",
+        "only a commit's reply shows that a member was removed",
+        "the member must treat it like a rejected heartbeat",
         faults=(
             at(170, Pause("m1", 250 * MS)),
             *(nth("k1", "m1", "HeartbeatAnswer", n, Drop()) for n in (3, 4)),
@@ -83,8 +84,8 @@ _REFUSALS = (
         end=500,
     ),
     schedule(
-        "only the answer to a SyncGroup says that a member is out",
-        "it counts like that to a heartbeat",
+        "only a SyncGroup's reply shows that a member was removed",
+        "the member must treat it like a rejected heartbeat",
         add_partitions(150, 2),
         faults=(
             (Doing("m1", "send", "SyncGroup", 2), Crash("k1", 5 * MS, Survival.ALL)),
@@ -98,8 +99,8 @@ _REFUSALS = (
         end=450,
     ),
     schedule(
-        "a share comes while the program is stuck",
-        "the member leaves, and that share is not its own when the program is back",
+        "an assignment arrives while the application is stuck",
+        "the member leaves the group and must not apply that assignment later",
         stall(180, "m2", 150),
         stall(280, "m1", 480),
         members=[{}, {}, {"at": 200}],
@@ -111,8 +112,8 @@ _REFUSALS = (
         end=850,
     ),
     schedule(
-        "a member is closed, and hears nothing",
-        "once it has said that it leaves it commits nothing more",
+        "a member is closed and receives no replies",
+        "it must not commit after it has sent LeaveGroup",
         faults=(at(195, Clog("k1", "m1", 200 * MS)),),
         members=[{"stop": 215}],
         config={"auto_commit_every": 20 * MS},
@@ -122,8 +123,8 @@ _REFUSALS = (
         end=420,
     ),
     schedule(
-        "the word that nothing is committed comes again",
-        "by then the member has read, let go, and asked anew",
+        "a stale reply reports no committed offset",
+        "the member has since consumed, released and regained the partition",
         produce(280, 0, 3),
         faults=(
             nth("k1", "m1", "OffsetsFetched", 1, Duplicate(175 * MS)),
@@ -137,8 +138,8 @@ _REFUSALS = (
         end=450,
     ),
     schedule(
-        "the beginning is not committed, and its member dies",
-        "what it had handed out from there the next one would skip",
+        "a member crashes before its reset position is committed",
+        "the next owner would skip any records that were delivered from that position",
         produce(150, 0, 3),
         faults=(
             *(nth("m1", "k1", "OffsetCommit", n, Drop()) for n in range(1, 5)),
@@ -153,8 +154,8 @@ _REFUSALS = (
         end=600,
     ),
     schedule(
-        "the new beginning is not committed, and its member dies",
-        "a reset after retention is like the first one",
+        "a member crashes before its reset after retention is committed",
+        "a reset after retention must be committed like the first one",
         produce(220, 0, 6),
         trim(225, 0, 5),
         produce(330, 0, 3),
@@ -171,8 +172,8 @@ _REFUSALS = (
         end=750,
     ),
     schedule(
-        "one comes, gets nothing, and goes",
-        "nothing wakes it but its program; the other does not wait for its next auto-commit",
+        "a member joins, gets no partitions and leaves",
+        "it must leave without receiving records, and the other member must not wait for its auto-commit",
         members=[{}, {"at": 280, "stop": 500}],
         config={"auto_commit_every": 500 * MS},
         topics={"orders": 1},

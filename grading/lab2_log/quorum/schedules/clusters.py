@@ -91,34 +91,48 @@ def _followers_to_leader(servers: int) -> list[tuple[Trigger, AnyAction]]:
 
 
 PART_D1 = (
-    cluster("all is well", "a leader is elected, and stays", BOTH, steady=SECOND, until=1_600 * MS),
+    cluster(
+        "no faults", "a leader is elected and remains leader", BOTH, steady=SECOND, until=1_600 * MS
+    ),
     *scripts("D1"),
     cluster(
-        "answers to a leader are lost for 120 ms",
-        "it steps down when it was not answered for an election time-out, not for less",
+        "replies to the leader are lost for 120 ms",
+        "the leader may step down only after a full election timeout without replies",
         BOTH,
         *((At(SECOND), Cut(f"@follower:{n}", "@leader", 120 * MS)) for n in range(2)),
         steady=SECOND,
         until=1_800 * MS,
     ),
-    *scripts("D2", "an overwritten command is asked for again", "an answer comes terms late"),
-    cluster("a server alone", "it is a majority of one", BOTH, servers=1, well_from=0, brief=True),
+    *scripts(
+        "D2", "a client retries an overwritten command", "an acknowledgement arrives two terms late"
+    ),
+    cluster(
+        "a single-server cluster",
+        "one server is its own majority",
+        BOTH,
+        servers=1,
+        well_from=0,
+        brief=True,
+    ),
     *(
         cluster(
             f"{what} ({servers} servers)",
-            "a leader that too few answer keeps the others from electing one that works",
+            "a leader without a majority must step down so that the others can elect a new one",
             (*BOTH, append(900 * MS, "l1", "a1")),
             *_followers_to_leader(servers),
             servers=servers,
             well_from=700 * MS,
             brief=True,
         )
-        for what, servers in (("nobody hears the followers", 3), ("one follower is heard", 5))
+        for what, servers in (
+            ("the leader receives no replies", 3),
+            ("the leader receives replies from only one follower", 5),
+        )
     ),
     *(
         cluster(
-            f"{what} comes back ({servers} servers)",
-            "whoever was away must not depose a leader that a majority hears",
+            f"{what} rejoins ({servers} servers)",
+            "a rejoining follower must not depose a leader that has a majority",
             (*BOTH, put(3_300 * MS, "r1", "v3")),
             (At(1_100 * MS), action),
             servers=servers,
@@ -128,7 +142,7 @@ PART_D1 = (
         for servers in (3, 5)
         for what, action in (
             (
-                "a follower that was cut off",
+                "a partitioned follower",
                 Partition(
                     (
                         ("@follower:0",),
@@ -137,15 +151,15 @@ PART_D1 = (
                     2_000 * MS,
                 ),
             ),
-            ("a follower that heard nobody", Cut("@leader", "@follower:0", 2_000 * MS)),
-            ("a follower that stood still", Pause("@follower:0", 2_000 * MS)),
-            ("a follower that crashed", Crash("@follower:0", 800 * MS, Survival.NOTHING)),
+            ("a follower that missed all heartbeats", Cut("@leader", "@follower:0", 2_000 * MS)),
+            ("a paused follower", Pause("@follower:0", 2_000 * MS)),
+            ("a crashed follower", Crash("@follower:0", 800 * MS, Survival.NOTHING)),
         )
     ),
     *(
         cluster(
-            f"the leader dies ({servers} servers, {delay // MS} ms apart)",
-            "there is another one soon, though all wait equally long on average",
+            f"the leader crashes ({servers} servers, {delay // MS} ms latency)",
+            "randomized timeouts must elect a new leader quickly",
             (*BOTH, put(800 * MS, "r1", "v3"), append(1_200 * MS, "l1", "a1")),
             (At(700 * MS), Crash("@leader")),
             servers=servers,
@@ -158,8 +172,8 @@ PART_D1 = (
     ),
     exact(
         cluster(
-            "the leader dies, and clocks are set back",
-            "how long ago a leader was heard, no wall clock can tell",
+            "the leader crashes and clocks are set back",
+            "the time since the last heartbeat must not be measured on the wall clock",
             (*BOTH, put(800 * MS, "r1", "v3")),
             (At(700 * MS), Crash("@leader")),
             *((At(720 * MS), JumpClock(f"@follower:{n}", -10 * SECOND)) for n in range(2)),
@@ -168,16 +182,16 @@ PART_D1 = (
         )
     ),
     cluster(
-        "one leader after the other dies",
-        "and comes back as a follower of the next one",
+        "three leaders crash in turn",
+        "each one restarts as a follower of the next",
         (*BOTH, append(2_600 * MS, "l1", "a1"), get(2_900 * MS, "l1")),
         *((At(at * MS), Crash("@leader", 300 * MS, Survival.NOTHING)) for at in (700, 1300, 1900)),
         servers=5,
         heal_at=2_500 * MS,
     ),
     cluster(
-        "the leader restarts at once",
-        "in its next life it is a follower, and leads no more in that term",
+        "the leader restarts immediately",
+        "it must restart as a follower and not lead the same term again",
         (*BOTH, append(1_600 * MS, "l1", "a1")),
         *((At(at * MS), Crash("@leader", 1 * MS, Survival.ALL)) for at in (700, 1000, 1300)),
         heal_at=1_500 * MS,
@@ -202,7 +216,7 @@ def paced(name: str, seed: int, loss: float, servers: int) -> Schedule:
     calls = (put(600 * MS, "r1", "first"), burst(1_000 * MS, "p", 200, 5 * MS))
     return cluster(
         name,
-        "with commands enough under way, one is committed per round trip",
+        "under load, one command must be committed per round trip",
         calls,
         noise=Noise(seed=seed, delay=(5 * MS, 5 * MS), loss=loss),
         servers=servers,
@@ -222,8 +236,8 @@ MANY = tuple(
 
 def away_for_long(after: int, batch: int) -> Schedule:
     return cluster(
-        f"away for long (a snapshot after {after}, {batch} at a time)",
-        "what a follower missed is no longer in any log",
+        f"a follower is partitioned for a long time (snapshot after {after}, batch {batch})",
+        "the entries that it missed have been compacted on all other servers",
         (*MANY, *LAST),
         (
             At(450 * MS),
@@ -237,15 +251,23 @@ def away_for_long(after: int, batch: int) -> Schedule:
 
 
 PART_D2 = (
-    cluster("all is well", "writes and reads, one after the other", BOTH, clients=2),
+    cluster("no faults", "a client writes and reads sequentially", BOTH, clients=2),
     *scripts("D2"),
-    *scripts("D4", "a read comes too early", "a lagging follower confirms a read"),
-    *scripts("D5", "a leader that goes does not count"),
-    cluster("work for two clients", "at the same time", (*WORK, *LAST), clients=2, servers=5),
+    *scripts(
+        "D4", "a read arrives before the no-op is committed", "a lagging follower confirms a read"
+    ),
+    *scripts("D5", "a client writes while the leader is being removed"),
+    cluster(
+        "two concurrent clients",
+        "both clients write and read at the same time",
+        (*WORK, *LAST),
+        clients=2,
+        servers=5,
+    ),
     *(
         cluster(
-            f"the leader is cut off with a client ({len(order)})",
-            "it takes writes that will never be committed, and must not say that they were",
+            f"the leader is partitioned with a client ({len(order)})",
+            "it accepts writes that will never be committed, and must not acknowledge them",
             (*WORK, *order, *LAST),
             (At(450 * MS), SIDES),
             clients=2,
@@ -262,8 +284,8 @@ PART_D2 = (
     ),
     *(
         cluster(
-            f"the {which} answer is lost",
-            "the client asks again: the command is executed once",
+            f"reply {which} to a client is lost",
+            "the client retries, and the command must be applied once",
             (*WORK, *LAST),
             *((Nth(server, "c1", which, "Reply"), Drop()) for server in ("s1", "s2", "s3")),
             clients=2,
@@ -272,8 +294,8 @@ PART_D2 = (
     ),
     *(
         cluster(
-            f"answers are lost, and the leader dies ({n})",
-            "the next leader has the command in its log, and is asked for it again",
+            f"the leader crashes before it replies ({n})",
+            "the client retries a command that is already in the new leader's log",
             (*WORK, *LAST),
             (Doing("@leader", "send", "Reply", n), Crash("@leader", 400 * MS, Survival.ALL)),
             clients=2,
@@ -282,23 +304,23 @@ PART_D2 = (
         for n in (2, 4, 9)
     ),
     cluster(
-        "everything comes twice, and in another order",
-        "a follower takes nothing back",
+        "messages are duplicated and reordered",
+        "a stale message must not undo a follower's progress",
         (*WORK, *LAST),
         noise=Noise(seed=3, delay=(1 * MS, 40 * MS), duplicate=0.5),
         clients=2,
     ),
     cluster(
-        "answers come twice while followers lag",
-        "who answers each answer with another message has twice as many under way after each round trip",
+        "replies are duplicated while followers lag",
+        "a leader that responds to every reply doubles its traffic with each round trip",
         (burst(400 * MS, "b", 40, 5 * MS), *LAST),
         noise=Noise(seed=3, delay=(1 * MS, 20 * MS), duplicate=0.5, sync=(1 * MS, 20 * MS)),
         clients=2,
         idle=(400 * MS, 1_400 * MS, 400),
     ),
     cluster(
-        "late copies",
-        "an AppendEntries of long ago comes when its entries are committed",
+        "duplicates of AppendEntries arrive late",
+        "an old AppendEntries arrives after its entries are committed",
         (*WORK, *LAST),
         *(
             (Nth(a, b, n, "AppendEntries"), Duplicate(after=n * 30 * MS))
@@ -310,8 +332,8 @@ PART_D2 = (
         clients=2,
     ),
     cluster(
-        "far behind",
-        "a follower that missed a hundred entries gets them from a new leader, though a round trip takes long",
+        "a follower falls far behind",
+        "a new leader must send it more than 100 entries over a slow network",
         (put(600 * MS, "r1", "v1"), burst(1_000 * MS, "p", 120, 5 * MS), get(2_000 * MS, "p5")),
         (At(800 * MS), Partition((("@follower:0",), ("@leader", "@follower:1", "c1")), 1_200 * MS)),
         (At(1_950 * MS), Crash("@leader", 400 * MS, Survival.ALL)),
@@ -320,8 +342,8 @@ PART_D2 = (
         clients=1,
     ),
     cluster(
-        "a long tail to cut",
-        "a leader that was alone has ninety entries that nobody else has: they are gone soon",
+        "a deposed leader has a long uncommitted tail",
+        "its 90 conflicting entries must be replaced quickly",
         (
             put(600 * MS, "r1", "v1"),
             burst(820 * MS, "q", 90, 1 * MS),
@@ -337,12 +359,14 @@ PART_D2 = (
         clients=2,
     ),
     *(
-        paced(f"pace, {servers} servers, {loss:.0%} lost, seed {seed}", seed, loss, servers)
+        paced(
+            f"sustained load ({servers} servers, {loss:.0%} loss, seed {seed})", seed, loss, servers
+        )
         for servers, loss, seed in ((3, 0.2, 1), (5, 0.2, 2), (3, 0.0, 0))
     ),
     cluster(
-        "one after the other",
-        "a command alone takes two round trips and two syncs, not a heartbeat",
+        "commands arrive one at a time",
+        "a single command must take two round trips and two syncs, without waiting for a heartbeat",
         (
             put(600 * MS, "r1", "v0"),
             *(put((1_000 + 83 * n) * MS, "r1", f"v{n + 1}") for n in range(12)),
@@ -351,8 +375,8 @@ PART_D2 = (
         pace={"alone": 40 * MS},
     ),
     cluster(
-        "nothing to do",
-        "a leader is heard, and says no more than that",
+        "the cluster is idle",
+        "the leader should send only heartbeats",
         BOTH,
         idle=(1_500 * MS, 2_500 * MS, 45),
         until=2_600 * MS,
@@ -368,7 +392,7 @@ def a_minority_is_down(calls: Iterable[Call]) -> tuple[Schedule, ...]:
     return tuple(
         cluster(
             f"a minority is down ({servers} servers)",
-            "reads and writes go on",
+            "reads and writes must still complete",
             work,
             *((At(700 * MS), Crash(f"@follower:{n}")) for n in range(servers // 2)),
             servers=servers,
@@ -383,8 +407,8 @@ def a_minority_is_down(calls: Iterable[Call]) -> tuple[Schedule, ...]:
 def snapshots_and_power(*when: tuple[Survival, int]) -> tuple[Schedule, ...]:
     return tuple(
         cluster(
-            f"snapshots, and power fails ({kept.value} kept, {at} ms)",
-            "the old snapshot is there or the new one, never half of either",
+            f"power fails while servers take snapshots ({kept.value} kept, {at} ms)",
+            "recovery must find either the old snapshot or the new one, complete",
             (*MANY, *LAST),
             *((At(at * MS), Crash(f"s{n}", 25 * n * MS, kept)) for n in (1, 2, 3)),
             clients=2,
@@ -397,14 +421,20 @@ def snapshots_and_power(*when: tuple[Survival, int]) -> tuple[Schedule, ...]:
 
 
 PART_D3 = (
-    cluster("all is well", "writes and reads, one after the other", BOTH, clients=2),
+    cluster("no faults", "a client writes and reads sequentially", BOTH, clients=2),
     *scripts("D3"),
-    *scripts("D4", "a snapshot comes", "a snapshot of a part", "snapshots of its own", "the power"),
-    *scripts("D4", "members in a snapshot"),
+    *scripts(
+        "D4",
+        "a follower installs a snapshot",
+        "a snapshot covers a prefix",
+        "a server restarts from its own snapshots",
+        "the power",
+    ),
+    *scripts("D4", "a snapshot with members"),
     *(
         cluster(
             f"power fails everywhere ({kept.value} kept, {at} ms)",
-            "what was answered is on disks, and comes back from them",
+            "acknowledged writes must be recovered from disk",
             (*HARD, get(1_900 * MS, "l1")),
             *((At(at * MS), Crash(f"s{n}", (30 + 10 * n) * MS, kept)) for n in (1, 2, 3)),
             clients=2,
@@ -421,8 +451,8 @@ PART_D3 = (
     ),
     *(
         cluster(
-            f"a follower loses power before it says {what} ({n})",
-            "it had not answered: nobody counts on it",
+            f"a follower loses power before it {'sends ' + what if what else 'syncs'} ({n})",
+            "it has not replied yet, so no server may count on its state",
             (*HARD,),
             (Doing("@follower", verb, what, n), Crash("@follower:0", 20 * MS, Survival.NOTHING)),
             clients=2,
@@ -433,7 +463,7 @@ PART_D3 = (
     *(
         cluster(
             f"the leader loses power before it syncs ({n})",
-            "its own log counts when it is on disk",
+            "the leader may count its own log only once it is on disk",
             (*HARD,),
             (Doing("@leader", "sync", "", n), Crash("@leader", 30 * MS, Survival.NOTHING)),
             clients=2,
@@ -442,8 +472,8 @@ PART_D3 = (
         for n in (2, 5)
     ),
     cluster(
-        "again and again",
-        "each server loses power three times, one after the other",
+        "servers lose power repeatedly",
+        "each server loses power three times, in turn",
         (*HARD, append(2_300 * MS, "l1", "z"), get(2_600 * MS, "l1")),
         *(
             (At((420 + 90 * n) * MS), Crash(f"s{n % 3 + 1}", 40 * MS, Survival.NOTHING))
@@ -490,8 +520,8 @@ def old_round(partition_at: int) -> Schedule:
 
 PART_D4 = (
     cluster(
-        "all is well",
-        "writes, and a snapshot now and then",
+        "no faults",
+        "a client writes, with snapshots enabled",
         (*BOTH[:2], append(600 * MS, "l1", "a1")),
         clients=2,
         snapshot_after=5,
@@ -501,8 +531,8 @@ PART_D4 = (
     *snapshots_and_power((Survival.NOTHING, 470), (Survival.SOME, 602), (Survival.TORN, 733)),
     *(
         cluster(
-            f"power fails in the midst of a snapshot ({n})",
-            "a file that takes another one's place is whole before it does",
+            f"power fails during a snapshot ({n})",
+            "the new file must be complete before it replaces the old one",
             (*MANY, *LAST),
             (Doing("@leader", "sync", "", n), Crash("@leader", 20 * MS, Survival.NOTHING)),
             clients=2,
@@ -513,8 +543,8 @@ PART_D4 = (
     ),
     *(
         cluster(
-            f"reads on both sides ({at} ms)",
-            "a leader that is cut off must not answer from memory",
+            f"a partitioned leader receives reads ({at} ms)",
+            "it must not serve them from its stale state",
             (
                 *MANY[:8],
                 *(put((at + 5 + 40 * n) * MS, "r1", f"w{n}", "c2") for n in range(12)),
@@ -531,8 +561,8 @@ PART_D4 = (
     *a_minority_is_down(get((1_000 + 20 * n) * MS, "l1") for n in range(5)),
     *(
         cluster(
-            f"reads on both sides, and a clock jumps back ({at} ms)",
-            "how long ago something was, no wall clock can tell",
+            f"a partitioned leader receives reads and its clock jumps back ({at} ms)",
+            "a lease that is measured on the wall clock is unsafe",
             (
                 *MANY[:8],
                 *(put((at + 5 + 40 * n) * MS, "r1", f"w{n}", "c2") for n in range(12)),
@@ -548,7 +578,7 @@ PART_D4 = (
     ),
     cluster(
         "the first snapshots are lost",
-        "what was sent need not have arrived",
+        "the leader must resend a snapshot until it is acknowledged",
         (*MANY, *LAST),
         (
             At(450 * MS),
@@ -565,16 +595,16 @@ PART_D4 = (
         heal_at=1_500 * MS,
     ),
     cluster(
-        "a server alone",
-        "it is a majority of one: no answer to a round will come",
+        "a single-server cluster",
+        "it must serve reads without any heartbeat replies",
         BOTH,
         servers=1,
         well_from=0,
         brief=True,
     ),
     cluster(
-        "only reads",
-        "a read leaves no trace in the log",
+        "a read-only workload",
+        "reads must not add log entries",
         (
             put(400 * MS, "r1", "v1"),
             *(get((500 + 10 * n) * MS, "r1", f"c{n % 2 + 1}") for n in range(30)),
@@ -582,15 +612,15 @@ PART_D4 = (
         clients=2,
     ),
     cluster(
-        "the answer to a read is lost",
-        "it is read again",
+        "the reply to a read is lost",
+        "the client retries the read",
         (put(400 * MS, "r1", "v1"), *(get((500 + 10 * n) * MS, "r1") for n in range(5))),
         *((Nth(server, "c1", n, "Reply"), Drop()) for server in ("s1", "s2", "s3") for n in (2, 3)),
     ),
     *(old_round(partition_at) for partition_at in (1_550, 1_630, 1_710)),
     cluster(
-        "a slow round",
-        "answers to heartbeats come late, and read rounds overlap",
+        "heartbeat replies are delayed",
+        "the heartbeat rounds of several reads overlap",
         (*MANY, *(get((420 + 20 * n) * MS, "l1", "c2") for n in range(20)), *LAST),
         *(
             (Nth(a, b, n, "AppendReply"), Delay(45 * MS))
@@ -618,8 +648,8 @@ MOVING = (
 ELSEWHERE = Partition((("@leader", "c1"), ("@follower:0", "@follower:1", "c2")), 900 * MS)
 PART_D5 = (
     cluster(
-        "all is well",
-        "one server more",
+        "no faults",
+        "one server is added",
         (*BOTH, add(700 * MS, "s4"), append(900 * MS, "l1", "a1")),
         servers=4,
         members=3,
@@ -628,8 +658,8 @@ PART_D5 = (
     *scripts("D5"),
     *(
         cluster(
-            f"three, five, three{told}",
-            "servers come and go while clients write",
+            f"the cluster grows to five and shrinks to three{told}",
+            "servers are added and removed while clients write",
             MOVING,
             servers=5,
             members=3,
@@ -640,8 +670,8 @@ PART_D5 = (
     ),
     *(
         cluster(
-            f"{server} goes",
-            "the leader, when it is its turn: there is another one soon",
+            f"{server} is removed",
+            "if the removed server is the leader, a new one must be elected quickly",
             (
                 *BOTH,
                 remove(800 * MS, server),
@@ -655,8 +685,8 @@ PART_D5 = (
         for server in ("s1", "s2", "s3", "s4")
     ),
     cluster(
-        "a server is removed, and does not know",
-        "it stands again and again, and disturbs nobody",
+        "a server never learns that it was removed",
+        "its repeated attempts to start an election must not disrupt the cluster",
         (*BOTH, remove(800 * MS, "s4"), put(2_500 * MS, "r1", "v3")),
         (At(780 * MS), Partition((("s4",), ("s1", "s2", "s3", "c1")), 400 * MS)),
         servers=4,
@@ -664,8 +694,8 @@ PART_D5 = (
         heal_at=1_200 * MS,
     ),
     cluster(
-        "a leader that is alone is asked for a server more",
-        "it must not say that there is one: the others know nothing of it",
+        "a partitioned leader is asked to add a server",
+        "it must not acknowledge a change that it cannot commit",
         (
             put(400 * MS, "r1", "v1"),
             add(600 * MS, "s4", "c1"),
@@ -681,8 +711,8 @@ PART_D5 = (
     ),
     *(
         cluster(
-            f"leaders die while servers come and go ({at} ms)",
-            "what was begun is finished, or begun again",
+            f"leaders crash during membership changes ({at} ms)",
+            "an interrupted change must be completed or retried",
             MOVING,
             (At(at * MS), Crash("@leader", 200 * MS, Survival.NOTHING)),
             (At((at + 300) * MS), Crash("@leader", 200 * MS, Survival.NOTHING)),
@@ -695,8 +725,8 @@ PART_D5 = (
     ),
     *(
         cluster(
-            f"the {which} is cut off while servers come and go",
-            "a change that was begun may be cut",
+            f"the {which} is partitioned during membership changes",
+            "an uncommitted change may be truncated",
             MOVING,
             (At(640 * MS), Partition(((who, "c1"), tuple(rest)), 500 * MS)),
             servers=5,
@@ -718,8 +748,8 @@ PART_D5 = (
         )
     ),
     cluster(
-        "two of the first three restart, and are cut off",
-        "they were a majority once: of five they are none, and must not answer a read",
+        "two of the original three servers restart in a partition",
+        "they are no longer a majority of five and must not serve a read",
         (*MOVING[:5], put(1_050 * MS, "r1", "v2", "c2"), get(1_800 * MS, "r1")),
         (At(SECOND), Partition((("s1", "s2", "c1"), ("s3", "s4", "s5", "c2")), 1_200 * MS)),
         *((At(SECOND), Crash(server, 20 * MS, Survival.NOTHING)) for server in ("s1", "s2")),
@@ -731,8 +761,8 @@ PART_D5 = (
     ),
     *(
         cluster(
-            f"all others are replaced while one is away{told}",
-            "it must follow a leader of which it has never heard",
+            f"all other servers are replaced while one is partitioned{told}",
+            "it must follow a leader that it does not know as a member",
             (*MOVING[:6], remove(1_200 * MS, "s1", "c2")),
             (At(0), Partition((("s3",), ("s1", "s2", "s4", "s5", "c1", "c2")), 1_800 * MS)),
             servers=5,

@@ -30,15 +30,15 @@ def dies(after: int = 5 * MS) -> Crash:
 
 SCHEDULES = (
     schedule(
-        "two managers, six tasks",
-        "nothing fails; one leads, the other one waits",
+        "two RMs, six tasks",
+        "there are no faults; one RM is active and the other is on standby",
         run_app(tasks(6)),
         nodes=TWO,
         rms=2,
     ),
     schedule(
-        "the manager dies while tasks run",
-        "it is back at once, and knows nothing; what runs goes on",
+        "the RM crashes while tasks run",
+        "it restarts immediately with no state, and the containers must keep running",
         run_app(tasks(4, LONG)),
         faults=[(running("node-1", 2), dies())],
         heal_at=300 * MS,
@@ -46,8 +46,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "asked twice who it is",
-        "two heartbeats are on their way to the new manager; it asks the node twice to register",
+        "a node receives two Resyncs from a new RM",
+        "two heartbeats are in flight to the new RM, which asks the node to register twice",
         run_app(tasks(4, LONG)),
         faults=[
             (running("node-1", 2), Clog("node-1", "rm", 90 * MS)),
@@ -58,16 +58,16 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "the manager dies, and stays dead",
-        "the other one takes over; nodes and masters find it by themselves",
+        "the RM crashes permanently",
+        "the standby takes over, and nodes and AMs must find it",
         run_app(tasks(8, LONG)),
         faults=[(running("node-1", 2), Crash("rm"))],
         nodes=TWO,
         rms=2,
     ),
     schedule(
-        "old words of a dead manager",
-        "it says that it leads, again and again, and has been dead for long",
+        "a crashed RM's Leading messages arrive late",
+        "delayed duplicates keep announcing an RM that crashed long ago",
         run_app(tasks(4), at=320 * MS),
         faults=[
             *((nth("rm", "rm-2", "Leading", n), Duplicate(230 * n * MS)) for n in range(1, 16)),
@@ -77,8 +77,8 @@ SCHEDULES = (
         rms=2,
     ),
     schedule(
-        "the manager stands still, and wakes",
-        "it believes that it leads, and has answers under way",
+        "the RM is paused and resumes",
+        "it resumes with replies in flight, unaware that it has been replaced",
         run_app(tasks(8, LONG)),
         faults=[(running("node-1", 2), Pause("rm", 500 * MS))],
         heal_at=900 * MS,
@@ -86,8 +86,8 @@ SCHEDULES = (
         rms=2,
     ),
     schedule(
-        "a node is left with the old manager",
-        "it hears nothing of the new one, and its master does; the old one has to see that it is replaced",
+        "a node is partitioned with the old RM",
+        "only the AM reaches the new RM, so the old RM must notice that it has been replaced",
         run_app(tasks(4, 120)),
         faults=[(running("node-1", 2), Partition((("rm", "node-1"), ("rm-2", "am-1")), 300 * MS))],
         heal_at=700 * MS,
@@ -95,8 +95,8 @@ SCHEDULES = (
         rms=2,
     ),
     schedule(
-        "granted, and not told",
-        "the manager dies before the master hears of its leases: nobody will ever use them",
+        "the RM crashes before its grants are delivered",
+        "the AM never receives those leases",
         run_app(tasks(6, 30)),
         faults=[
             (nth("rm", "am-1", "Allocated", 2), Delay(1)),
@@ -107,8 +107,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "told, and not used",
-        "a lease of the old manager arrives at a node that knows the new one",
+        "the RM crashes before its leases are used",
+        "a lease from the old RM reaches a node that has registered with the new one",
         run_app(tasks(4, 60)),
         faults=[
             (nth("am-1", "node-1", "StartContainer", 1), Delay(120 * MS)),
@@ -121,8 +121,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "it ends while nobody leads",
-        "the end of a container is told to the next manager, and by it to the master",
+        "a container exits while no RM is active",
+        "the node reports the exit to the new RM, which must pass it on to the AM",
         run_app([*tasks(2, 60), task("long", LONG)]),
         faults=[(running("node-1", 3), dies(150 * MS))],
         heal_at=400 * MS,
@@ -130,8 +130,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "it ends while nobody leads, and its master comes late",
-        "the next manager hears of the end before it hears whose container it was",
+        "a container exits while no RM is active, and its AM registers late",
+        "the new RM learns of the exit before it knows which AM holds the container",
         run_app([*tasks(2, 60), task("long", LONG)]),
         faults=[
             (running("node-1", 3), dies(150 * MS)),
@@ -142,8 +142,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "a node is slower than its master",
-        "the next manager hears what the master holds, and from no node yet that it runs",
+        "an AM registers before its node",
+        "the new RM learns of held containers that no node has reported yet",
         run_app(tasks(3, LONG)),
         faults=[
             (running("node-1", 3), dies()),
@@ -154,8 +154,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "the end is told to the old manager",
-        "it leads no more, and does not know that yet; the new one has begun without that word",
+        "FinishMaster reaches a replaced RM",
+        "the old RM has not noticed the failover, and the new one has already read the store",
         run_app(tasks(3, 1500)),
         kill_app("app-1", 345 * MS),
         faults=[
@@ -167,8 +167,8 @@ SCHEDULES = (
         rms=2,
     ),
     schedule(
-        "noted, and not told",
-        "the old manager has noted the end of a container, and dies with it: its task is done anew",
+        "the RM acknowledges an exit and crashes",
+        "the AM never learns of the exit, so the task runs again",
         run_app(tasks(1, 30)),
         faults=[
             (running("node-1"), Cut("am-1", "rm", 120 * MS)),
@@ -179,8 +179,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "a node comes late",
-        "it is cut off while the new manager waits for it; when it comes, its containers were given up",
+        "a node registers after the recovery period",
+        "its containers have already been reported as LOST",
         run_app(tasks(4, 2 * LONG)),
         faults=[
             (running("node-1", 2), dies()),
@@ -191,8 +191,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "a master comes late",
-        "it is cut off while the new manager waits for it, and for a second more; what it holds runs on",
+        "an AM registers after the recovery period",
+        "it is partitioned for more than a second, and its containers must keep running",
         run_app(tasks(2, 3 * LONG + 200)),
         faults=[
             (running("node-1", 2), dies()),
@@ -203,8 +203,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "an old registration of a node",
-        "it says that nothing runs there, and was true once",
+        "a node's stale registration reaches the new RM",
+        "it lists no containers, although the node is now full",
         run_app(tasks(8, LONG)),
         faults=[
             (nth("node-1", "rm", "RegisterNode"), Duplicate(140 * MS)),
@@ -216,8 +216,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "an old registration of a master",
-        "it says that nothing is held, and was true once",
+        "an AM's stale registration reaches the new RM",
+        "it lists no containers, although the AM now holds some",
         run_app(tasks(3, LONG)),
         faults=[
             (nth("am-1", "rm", "RegisterMaster"), Duplicate(130 * MS)),
@@ -229,8 +229,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "killed while nobody leads",
-        "an application is over before the new manager has met its master",
+        "an application is killed while no RM is active",
+        "the application finishes before its AM has registered with the new RM",
         run_app(tasks(3, 1500)),
         kill_app("app-1", 120 * MS),
         faults=[(running("node-1", 3), dies(150 * MS))],
@@ -239,8 +239,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "over, and its containers run",
-        "the manager has confirmed the end of an application, and dies before its containers are killed",
+        "the RM crashes before a finished application's containers are killed",
+        "the new RM must kill those containers",
         run_app(tasks(3, 1500)),
         kill_app("app-1", 120 * MS),
         run_app(tasks(4, 40), name="app-2", at=200 * MS),
@@ -254,8 +254,8 @@ SCHEDULES = (
     ),
     exact(  # with one more fault it may not be over when its name is asked for again
         schedule(
-            "the name of an application that is over",
-            "the next manager knows that it was used",
+            "a finished application's name is reused after a failover",
+            "the new RM must know that the name is taken",
             run_app(tasks(1, 10), name="same"),
             run_app(tasks(1, 10), name="same", at=250 * MS, master="am-2"),
             run_app(tasks(1, 10), name="other", at=300 * MS, master="am-2"),
@@ -267,8 +267,8 @@ SCHEDULES = (
         )
     ),
     schedule(
-        "given up long ago",
-        "a node was taken for dead by the old manager, and speaks to the new one before its master does",
+        "a node that the old RM declared dead reaches the new one",
+        "the node registers before the AM, which no longer holds its containers",
         run_app(tasks(4, 3 * LONG)),
         faults=[
             (running("node-1", 2), Partition((("node-1",), ("rm",)), 200 * MS)),
@@ -280,8 +280,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "a node dies with the manager, and a master comes late",
-        "when it says what it holds, all nodes have spoken, and none runs that",
+        "a node crashes with the RM, and an AM registers late",
+        "the AM holds containers that none of the registered nodes runs",
         run_app(tasks(4, 100)),
         faults=[
             (running("node-1", 2), dies(20 * MS)),
@@ -293,8 +293,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "the new manager is not heard",
-        "its answer to a node is lost; the node says once more what runs",
+        "the new RM's NodeRegistered is lost",
+        "the node retries its registration",
         run_app(tasks(8, LONG)),
         faults=[(running("node-1", 4), dies()), (nth("rm", "node-1", "NodeRegistered", 2), Drop())],
         heal_at=300 * MS,
@@ -302,8 +302,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "another one of that name",
-        "it comes to the new manager before the master that has the name, and holds nothing",
+        "another AM registers the same name after a failover",
+        "it reaches the new RM before the application's own AM, and holds no containers",
         run_app(tasks(3, LONG), name="same"),
         run_app(tasks(1), name="same", at=80 * MS, master="am-2"),
         faults=[(At(70 * MS), dies()), (At(70 * MS), Partition((("am-1",), ("rm",)), 150 * MS))],
@@ -313,8 +313,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "what a master held comes again",
-        "its registration with the new manager is repeated, when it has been granted more",
+        "an AM's registration with the new RM is duplicated",
+        "the duplicate arrives after the AM has been granted more containers",
         run_app(tasks(8, 200)),
         faults=[
             (At(150 * MS), dies()),
@@ -325,8 +325,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "three lives in a row",
-        "each is too short for the recovery of the one before to end",
+        "the RM crashes three times in a row",
+        "each crash comes before the previous recovery has finished",
         run_app(tasks(6, LONG)),
         faults=[
             (running("node-1", 2), dies()),
@@ -338,8 +338,8 @@ SCHEDULES = (
         rms=1,
     ),
     schedule(
-        "a node dies with the manager",
-        "what ran on it is lost, and only its master knows that it was there",
+        "a node crashes with the RM",
+        "its containers are lost, and only their AM knows that they existed",
         run_app(tasks(4, 100)),
         faults=[
             (running("node-1", 2), dies(20 * MS)),
@@ -351,8 +351,8 @@ SCHEDULES = (
     ),
     exact(  # too long to be run again and again
         schedule(
-            "there and back again",
-            "the manager that has made way takes over once more, and nodes and masters return to it",
+            "the first RM takes over again",
+            "nodes and AMs must return to an RM that was replaced earlier",
             run_app(tasks(1), at=200 * MS),
             run_app(tasks(1), name="app-2", at=710 * MS),
             faults=[(At(150 * MS), Pause("rm", 350 * MS)), (At(700 * MS), Crash("rm-2"))],

@@ -44,14 +44,20 @@ def running(node: str, n: int = 1) -> Doing:
 
 SCHEDULES = (
     schedule(
-        "two nodes, six tasks", "nothing fails; there is room for all", run_app(tasks(6)), nodes=TWO
+        "two nodes, six tasks",
+        "there are no faults, and all tasks fit",
+        run_app(tasks(6)),
+        nodes=TWO,
     ),
     schedule(
-        "more than fits", "tasks wait until others are done", run_app(tasks(9, 15)), nodes=ONE
+        "there are more tasks than fit",
+        "tasks wait until others have finished",
+        run_app(tasks(9, 15)),
+        nodes=ONE,
     ),
     schedule(
         "two applications, one node",
-        "the second one gets what the first leaves",
+        "the second application gets the resources that the first leaves free",
         run_app(tasks(3, 30), name="app-1"),
         run_app(tasks(3, 10, LARGE), name="app-2", at=15 * MS, master="am-2"),
         nodes=ONE,
@@ -59,7 +65,7 @@ SCHEDULES = (
     ),
     schedule(
         "labels and sizes",
-        "tasks of two labels and three sizes share an application",
+        "one application has tasks of two labels and three sizes",
         run_app(
             [
                 task("g1", 20, (512, 1), label=GPU),
@@ -74,21 +80,21 @@ SCHEDULES = (
     ),
     schedule(
         "data on two nodes",
-        "tasks prefer nodes; leases come in another order than they were asked for",
+        "tasks prefer nodes, and leases arrive in a different order than they were requested",
         run_app([task(f"t{n + 1}", 10, prefers=f"node-{2 - n % 2}") for n in range(8)]),
         nodes=[[2048, 2, ""]] * 2,
     ),
     exact(  # its many contexts would use up the runs with one more fault
         schedule(
-            "a full house",
-            "a large node with many small containers speaks as often as an empty one; dozens of them end at once",
+            "a large node runs 48 containers",
+            "dozens of containers exit together, but the node must not send extra heartbeats",
             run_app(tasks(48, 60, (512, 1))),
             nodes=[[24576, 48, ""]],
         )
     ),
     schedule(
-        "used for others",
-        "urgent tasks take what was asked for those that can wait; what is asked for changes with it",
+        "urgent tasks use leases that were requested for others",
+        "the AM's asks must change accordingly",
         run_app(
             [
                 *(
@@ -101,8 +107,8 @@ SCHEDULES = (
         nodes=[[4096, 4, ""], [4096, 2, ""]],
     ),
     schedule(
-        "every size has its container",
-        "a small lease is no use for the large task that stands first",
+        "small leases arrive while a large task is first in line",
+        "the large task must not use a small lease",
         run_app(
             [
                 task("big", 10, (4096, 4)),
@@ -115,23 +121,23 @@ SCHEDULES = (
     ),
     schedule(
         "a queue that does not exist",
-        "refused, and the others go on",
+        "that application is rejected, and the other one must still run",
         run_app(tasks(1), name="app-1", queue="nowhere"),
         run_app(tasks(2), name="app-2"),
         nodes=ONE,
         refused={"app-1": "UNKNOWN_QUEUE"},
     ),
     schedule(
-        "a label that the queue may not use, and nothing at all",
-        "refused for good, and what was granted by then is given back",
+        "asks have a forbidden label or a size of zero",
+        "both applications must fail and release their containers",
         run_app([*tasks(3, 100), task("gpu", 10, label=GPU)], name="app-1", queue="plain"),
         run_app([task("empty", 10, (0, 0))], name="app-2", at=50 * MS),
         nodes=[[4096, 4, ""], [4096, 4, GPU]],
         refused={"app-1": "UNKNOWN_LABEL", "app-2": "BAD_RESOURCES"},
     ),
     schedule(
-        "one name twice",
-        "an application's name is its own for ever",
+        "two AMs use the same application name",
+        "the name belongs to the first application forever",
         run_app(tasks(2, 30), name="same"),
         run_app(tasks(2, 30), name="same", at=30 * MS, master="am-2"),
         run_app(tasks(2), name="other", at=60 * MS),
@@ -139,16 +145,16 @@ SCHEDULES = (
         masters=2,
     ),
     schedule(
-        "a larger node comes later",
-        "what is too large for every node today may fit tomorrow",
+        "a larger node joins later",
+        "a task that is too large for all current nodes must keep waiting",
         run_app(tasks(1, 10, (8192, 8))),
         faults=[(At(0), Cut("node-2", "rm", 200 * MS))],
         heal_at=250 * MS,
         nodes=[[4096, 4, ""], [8192, 8, ""]],
     ),
     schedule(
-        "an answer is lost",
-        "the same wish gets the same answer: the leases in it are told again",
+        "Allocated replies are lost",
+        "a retried Allocate must get the same reply, with the same leases",
         run_app(tasks(4)),
         faults=[
             (nth("rm", "am-1", "Allocated", 2), Drop()),
@@ -158,30 +164,30 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "an answer comes twice, and late",
-        "its leases are not new the second time",
+        "Allocated replies are duplicated and delayed",
+        "the AM must not use the same leases twice",
         run_app(tasks(8, 15)),
         faults=[*((nth("rm", "am-1", "Allocated", n), Duplicate(25 * MS)) for n in range(1, 9))],
         nodes=ONE,
     ),
     schedule(
-        "old wishes come again",
-        "a wish that was overtaken asks for what the application has by now",
+        "old Allocate requests are duplicated",
+        "a stale Allocate asks for containers that the application already has",
         run_app(tasks(4, 60)),
         faults=[*((nth("am-1", "rm", "Allocate", n), Duplicate(50 * MS)) for n in range(1, 5))],
         nodes=TWO,
     ),
     schedule(
-        "the start is repeated",
-        "its confirmation is lost, again and again",
+        "StartContainer is retried",
+        "the node's replies are lost for a while",
         run_app(tasks(2, 50)),
         faults=[(running("node-1"), Cut("node-1", "am-1", 80 * MS))],
         heal_at=200 * MS,
         nodes=ONE,
     ),
     schedule(
-        "the start comes again when all is over",
-        "what was started once is not started again, although nobody remembers it but the node",
+        "StartContainer is duplicated after the container has exited",
+        "the node must remember the container and not start it again",
         run_app([*tasks(1, 5), task("long", 150)]),
         faults=[
             *((nth("am-1", "node-1", "StartContainer", n), Duplicate(120 * MS)) for n in (1, 2))
@@ -189,24 +195,24 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "the node is cut off for a moment",
-        "shorter than its lease: nothing is lost",
+        "a node is briefly partitioned",
+        "the partition is shorter than the node's lease, so no container is lost",
         run_app(tasks(4, 40)),
         faults=[(running("node-1", 4), Partition((("node-1",), ("rm",)), 70 * MS))],
         heal_at=250 * MS,
         nodes=ONE,
     ),
     schedule(
-        "taken for dead, and alive",
-        "a node is cut off for longer than its lease, and what runs there runs on",
+        "a running node is declared dead",
+        "it is partitioned for longer than its lease while its containers keep running",
         run_app(tasks(4, 300)),
         faults=[(running("node-1", 2), Partition((("node-1",), ("rm",)), 250 * MS))],
         heal_at=500 * MS,
         nodes=[[2048, 2, ""]] * 2,
     ),
     schedule(
-        "the registration of a dead life comes late",
-        "a node was taken for dead; an old message must not bring that life back, with room that it has not got",
+        "a dead incarnation's registration arrives late",
+        "the RM must not revive that incarnation as an empty node",
         run_app(tasks(2, 700)),
         faults=[
             (nth("node-1", "rm", "RegisterNode"), Duplicate(400 * MS)),
@@ -217,8 +223,8 @@ SCHEDULES = (
         nodes=[[2048, 2, ""]],
     ),
     schedule(
-        "registered, and taken for dead at once",
-        "the node never heard that it was registered: it has to hear that this life of it is over",
+        "a node is declared dead right after it registers",
+        "it never received NodeRegistered, so its retry must get a Resync",
         run_app(tasks(2, 20)),
         faults=[
             (Doing("rm", "send", "NodeRegistered"), Partition((("node-1",), ("rm",)), 250 * MS))
@@ -227,23 +233,23 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "a registration comes twice",
-        "the second time when the node is full: nothing is new",
+        "a registration is duplicated",
+        "the duplicate arrives when the node is full and must change nothing",
         run_app(tasks(8, 100)),
         faults=[(nth("node-1", "rm", "RegisterNode"), Duplicate(70 * MS))],
         nodes=ONE,
     ),
     schedule(
-        "a node dies and is back at once",
-        "sooner than anybody has missed it: its new life has nothing of the old one",
+        "a node crashes and restarts immediately",
+        "its lease has not expired, but its containers are gone",
         run_app(tasks(4, 60)),
         faults=[(running("node-1", 4), Crash("node-1", 5 * MS, Survival.NOTHING))],
         heal_at=200 * MS,
         nodes=ONE,
     ),
     schedule(
-        "a node dies twice",
-        "a start for the first life arrives in the third",
+        "a node crashes twice",
+        "a StartContainer for an earlier incarnation arrives late",
         run_app(tasks(2, 60)),
         faults=[
             (nth("am-1", "node-1", "StartContainer", 1), Delay(60 * MS)),
@@ -254,31 +260,31 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "a node dies for good",
-        "its tasks are done elsewhere",
+        "a node crashes permanently",
+        "its tasks must run on another node",
         run_app(tasks(6, 60)),
         faults=[(running("node-1", 3), Crash("node-1"))],
         nodes=TWO,
     ),
     schedule(
         "a container is killed",
-        "its process dies; its task is done again, and its place was free in between",
+        "its process dies, so its resources must be freed and its task run again",
         run_app(tasks(3, 60)),
         faults=[*((running("node-1", n), KillJob("node-1")) for n in (2, 3, 5))],
         heal_at=300 * MS,
         nodes=ONE,
     ),
     schedule(
-        "no start arrives",
-        "a node hears nothing of a master: all that was granted there is taken back, and granted anew",
+        "all StartContainer messages are lost for a while",
+        "the unused leases must be voided and granted again",
         run_app(tasks(4)),
         faults=[(At(0), Cut("am-1", "node-1", 250 * MS))],
         heal_at=250 * MS,
         nodes=ONE,
     ),
     schedule(
-        "the start is late",
-        "its lease is taken back meanwhile, and the place given to another application, which uses it",
+        "a StartContainer arrives after its lease was voided",
+        "another application is already using those resources",
         run_app(tasks(1, 40), name="app-1"),
         run_app(tasks(2, 250), name="app-2", at=40 * MS, master="am-2"),
         faults=[
@@ -290,8 +296,8 @@ SCHEDULES = (
         masters=2,
     ),
     schedule(
-        "the master stands still with a lease in hand",
-        "it wakes when the lease has been taken back, and uses it",
+        "an AM is paused while it holds a lease",
+        "it resumes and uses the lease after it has been voided",
         run_app(tasks(1, 40), name="app-1"),
         run_app(tasks(2, 250), name="app-2", at=40 * MS, master="am-2"),
         faults=[(Doing("am-1", "send", "StartContainer"), Pause("am-1", 400 * MS))],
@@ -300,8 +306,8 @@ SCHEDULES = (
         masters=2,
     ),
     schedule(
-        "late by a hair",
-        "the start and the order to take the lease back meet at the node",
+        "a StartContainer races with a void order",
+        "both reach the node at about the same time",
         run_app(tasks(2, 80)),
         run_app(tasks(2, 80), name="app-2", at=60 * MS, master="am-2"),
         faults=[
@@ -314,8 +320,8 @@ SCHEDULES = (
         masters=2,
     ),
     schedule(
-        "heartbeats overtake each other",
-        "an old one says that nothing runs, or that something still does",
+        "heartbeats are reordered",
+        "a stale heartbeat lists an outdated set of containers",
         run_app(tasks(8, 150)),
         faults=[
             *((nth("node-1", "rm", "NodeHeartbeat", n), Delay(45 * MS)) for n in range(1, 12, 2))
@@ -323,45 +329,45 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "the end of a container is told again and again",
-        "the RM hears of it, and its answers get lost",
+        "a container's exit is reported repeatedly",
+        "the RM's acknowledgements are lost",
         run_app(tasks(5, 15, LARGE)),
         faults=[(running("node-1"), Cut("rm", "node-1", 90 * MS))],
         heal_at=250 * MS,
         nodes=ONE,
     ),
     schedule(
-        "a clock that is ahead",
-        "a node's clock jumps by an hour: its leases are as good as before",
+        "a node's clock jumps forward",
+        "the clock jumps by an hour, but leases must remain valid",
         run_app(tasks(9, 15)),
         faults=[(running("node-1", 2), JumpClock("node-1", 3_600_000 * MS))],
         nodes=ONE,
     ),
     schedule(
-        "a clock that is behind",
-        "the RM's clock jumps back: it grants, and takes back, as before",
+        "the RM's clock jumps back",
+        "the RM must keep granting and voiding leases as before",
         run_app(tasks(9, 15)),
         faults=[(running("node-1", 2), JumpClock("rm", -3_600_000 * MS))],
         nodes=ONE,
     ),
     schedule(
-        "over before it began",
-        "an application is stopped at once, and its first word comes after its last one",
+        "FinishMaster overtakes RegisterMaster",
+        "an application is killed immediately, and its registration is delayed",
         run_app(tasks(2)),
         kill_app("app-1", START + 3 * MS),
         faults=[(nth("am-1", "rm", "RegisterMaster"), Delay(60 * MS))],
         nodes=ONE,
     ),
     schedule(
-        "the end of the application is not heard",
-        "its last message is lost: it is said again until it is confirmed",
+        "FinishMaster is lost",
+        "the AM must retry until the RM confirms it",
         run_app(tasks(2)),
         faults=[*((nth("am-1", "rm", "FinishMaster", n), Drop()) for n in (1, 2, 3))],
         nodes=ONE,
     ),
     schedule(
-        "killed while its tasks run",
-        "its places are free when its containers are, not before: another application waits for them",
+        "an application is killed while its tasks run",
+        "another application may get its resources only after its containers have exited",
         run_app(tasks(4, 300), name="app-1"),
         run_app(tasks(4, 40), name="app-2", at=50 * MS, master="am-2"),
         kill_app("app-1", 150 * MS),
@@ -369,8 +375,8 @@ SCHEDULES = (
         masters=2,
     ),
     schedule(
-        "killed while most of its tasks wait",
-        "what it had asked for is wanted no more: no place that gets free is for it",
+        "an application is killed while most of its tasks wait",
+        "its pending asks must be canceled",
         run_app(tasks(40, 300)),
         kill_app("app-1", 150 * MS),
         faults=[(At(145 * MS), Cut("rm", "node-2", 60 * MS))],
@@ -378,8 +384,8 @@ SCHEDULES = (
         nodes=TWO,
     ),
     schedule(
-        "killed, and its node does not hear of it",
-        "the order to kill is repeated until the node has carried it out",
+        "a kill order to a node is lost",
+        "the RM must repeat the order until the node reports the exits",
         run_app(tasks(4, 2500)),
         kill_app("app-1", 150 * MS),
         faults=[(At(145 * MS), Cut("rm", "node-1", 80 * MS))],
@@ -387,8 +393,8 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "killed, and the RM does not hear of it",
-        "the end of an application is said until it is confirmed, also when its user wants it, and asks twice",
+        "a killed application's FinishMaster is lost",
+        "the AM must retry, and must complete both KillApp calls",
         run_app(tasks(4, 1500), name="app-1"),
         kill_app("app-1", 150 * MS),
         kill_app("app-1", 180 * MS),
@@ -397,16 +403,16 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "the first word comes again at the end",
-        "a registration is repeated when its application is over",
+        "RegisterMaster is duplicated after the application has finished",
+        "the duplicate must not revive the application",
         run_app(tasks(1, 10)),
         faults=[(nth("am-1", "rm", "RegisterMaster"), Duplicate(250 * MS))],
         heal_at=300 * MS,
         nodes=ONE,
     ),
     schedule(
-        "killed before it began",
-        "the RM has not heard of the application yet",
+        "an application is killed before it registers",
+        "the RM does not know the application yet",
         run_app(tasks(2), name="app-1"),
         kill_app("app-1", 20 * MS),
         kill_app("app-2", 30 * MS),
@@ -416,8 +422,8 @@ SCHEDULES = (
         nodes=ONE,
     ),
     schedule(
-        "killed, and refused",
-        "there will be no such application, and whoever wanted it killed hears that, too",
+        "an application is killed and also rejected",
+        "KillApp must complete although the RM never admits the application",
         run_app(tasks(2), queue="nowhere"),
         kill_app("app-1", START + 1 * MS),
         nodes=ONE,
@@ -425,29 +431,29 @@ SCHEDULES = (
     ),
     schedule(
         "applications without tasks",
-        "there is nothing to do; one of them is refused all the same",
+        "they have nothing to run, but one must still be rejected",
         run_app([]),
         run_app([], name="app-2", queue="nowhere"),
         nodes=ONE,
         refused={"app-2": "UNKNOWN_QUEUE"},
     ),
     schedule(
-        "one name for three applications, at one master",
-        "the first one has it, also when it is over",
+        "one AM gets three applications with the same name",
+        "the name belongs to the first, even after it has finished",
         run_app(tasks(2, 100)),
         run_app(tasks(3), at=30 * MS),
         run_app(tasks(4), at=600 * MS),
         nodes=ONE,
     ),
     schedule(
-        "the largest and the smallest",
-        "a task as large as a node, among small ones of the same application",
+        "one task needs a whole node",
+        "it runs among small tasks of the same application",
         run_app([*tasks(6, 20, SMALL), task("whole", 20, (4096, 4))]),
         nodes=ONE,
     ),
     schedule(
-        "tasks run elsewhere than they prefer",
-        "what was asked for them is not wanted any more",
+        "tasks run on nodes that they do not prefer",
+        "the asks for their preferred nodes must be canceled",
         run_app(
             [
                 task("s1", 26, (256, 1), prefers="node-1"),
@@ -467,8 +473,8 @@ SCHEDULES = (
     ),
     exact(  # too long to be run again and again
         schedule(
-            "one task is killed again and again",
-            "it has done nothing wrong, and is run until it is done",
+            "one task is killed repeatedly",
+            "it must be run again until it completes",
             run_app(tasks(1, 30)),
             faults=[
                 (Doing("node-1", "send", "Started", n), KillJob("node-1")) for n in range(1, 11)
@@ -479,8 +485,8 @@ SCHEDULES = (
     ),
     exact(  # too long to be run again and again
         schedule(
-            "cut off for long",
-            "a large node, a registration, a wish, a kill and a start wait for it, and nobody gives up",
+            "a partition lasts a long time",
+            "registrations, requests, kills and starts must all be retried until it heals",
             run_app(tasks(1, 10, (8192, 8)), name="large"),
             run_app(tasks(1, 10), name="unstarted"),
             run_app(tasks(1, 10), name="wishing", master="am-2"),

@@ -152,7 +152,7 @@ SCRIPTS = (
     ),
     *(
         Scripted(
-            f"a server installs a snapshot and becomes leader ({tail} entries before)",
+            f"a follower installs a snapshot and becomes leader ({tail} entries before)",
             "D4",
             "the entries that it appends after the snapshot must be persisted",
             partial(leads_after_a_snapshot, tail),
