@@ -56,7 +56,13 @@ def test_the_demo_passes_and_changes_no_student_file(project: Path, temporary: P
     assert done.returncode == 0, done.stdout + done.stderr
     correct, wrong = re.findall(r"^  [-+] +(.*)", done.stdout, re.MULTILINE)
     assert correct == wrong.replace(":", " and reply.term == server.term:")
-    for expected in ("BROKEN RF-S1", "has two leaders", "30/30", "killed (kill -9)", SUCCESS):
+    for expected in (
+        "BROKEN RF-S1",
+        "both became leader in term",
+        "30/30",
+        "killed (kill -9)",
+        SUCCESS,
+    ):
         assert expected in done.stdout
     assert "ID=" not in done.stdout  # the counterexample is not kept
     assert student_files(project) == before

@@ -44,7 +44,7 @@ def test_the_bug_is_shown_beside_the_reference_with_the_decisive_event() -> None
     assert not any(mark["decisive"] for mark in right["marks"])
     assert bug["differs"] is not None
     assert bug["states"]
-    assert "what is committed is in the log of every later leader" in page
+    assert "Leader completeness: every later leader must have all committed entries." in page
 
 
 def test_lines_of_the_solution_are_folded() -> None:

@@ -197,12 +197,12 @@ class TestAnAbsence:
     def test_excuses_no_later_ones(self, lab: Lab) -> None:
         run = slow_run(lab, 24, 2_500, go_on=joins_for_no_reason)
         assert facts(run).lost
-        assert "still rebalances" in is_whole(run).reason
+        assert "still rebalancing" in is_whole(run).reason
 
     def test_excuses_no_partition_that_never_had_an_owner(self, lab: Lab) -> None:
         run = slow_run(lab, 54, 1_500, topics_of_all=lambda _: ("orders",))
         assert any(event.time > 800 * MS for _, event in facts(run).lost)
-        assert "visits-0 has no owner" in is_whole(run).reason
+        assert "visits-0 had no owner" in is_whole(run).reason
 
 
 # -- unusual, and right -----------------------------------------------------------------------------------------------

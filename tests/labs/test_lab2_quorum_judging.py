@@ -274,7 +274,11 @@ def test_the_majority_of_the_config_is_right_until_members_are_written(
     if has_members:
         shutil.copy(reference / "members.py", folder)
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
-    report = grade(Request(labs=("2",), part="D1", schedule="three have become five"))
+    report = grade(
+        Request(
+            labs=("2",), part="D1", schedule="an election follows growth from three to five servers"
+        )
+    )
     assert {p.code: p.state for p in report.labs[0].parts[0].promises}["RF-S1"] is state
 
 
@@ -324,7 +328,7 @@ def test_a_play_is_never_made_smaller_than_its_cast(lab: Lab) -> None:
     smaller = [shape for shape in part.shapes(script) if shape.shape["servers"] < 5]
     assert smaller
     for scenario in smaller:
-        with pytest.raises(ScenarioError, match="whole cast"):
+        with pytest.raises(ScenarioError, match="needs all of its nodes"):
             part.cluster(solution, scenario)
 
 
@@ -354,15 +358,15 @@ def test_plays_end_when_they_should(lab: Lab) -> None:
     finally:
         cluster.Script = original  # type: ignore[misc]
     in_vain = {
-        "pre-votes of long ago",
+        "pre-votes arrive from an earlier term",
         "a pre-vote arrives after the election is won",
-        "a leader of the past",
-        "patience",
+        "a leader receives a reply with a newer term",
+        "a new server waits for its election timeout",
         "a sync fails",
-        "a leader that goes is gone",
-        "no member",
-        "asked all the time",
-        "two votes of four",
+        "the leader removes itself",
+        "a non-member times out and is then added",
+        "a server keeps receiving PreVotes",
+        "a candidate gets two of four votes",
     }
     assert set(waited) == in_vain
 

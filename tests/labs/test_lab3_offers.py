@@ -135,7 +135,7 @@ def test_the_figures_of_both_clusters_are_true() -> None:
     solution = load_solution(lab, part, "reference")
     page = (root() / "docs" / "labs" / "lab3-offers.md").read_text()
     given, unused, through = [], [], []
-    for name in ("apart", "apart, on requests"):
+    for name in ("tasks need separate machines", "tasks need separate machines, on requests"):
         scenario: Scenario = next(d.scenario for d in part.schedules if d.name == name)
         performance = perform(part, solution, scenario)
         assert performance.run is not None
@@ -155,7 +155,11 @@ def test_the_figures_of_both_clusters_are_true() -> None:
             f"{offers - started} declined" if offers else f"{len(leases) - started} given back"
         )
         through.append(f"{((entry.ended or 0) - entry.began) // MS} ms")
-    large = next(d.scenario for d in part.schedules if d.name == "a large one and many small ones")
+    large = next(
+        d.scenario
+        for d in part.schedules
+        if d.name == "one large task competes with many small ones"
+    )
     performance = perform(part, solution, large)
     assert performance.run is not None
     ends = [(e.ended or 0) // MS - e.began // MS for e in performance.run.history.entries]

@@ -9,7 +9,7 @@ LAWS = [
     ("1A", "any key can be partitioned", "hash-of-the-process"),
     ("2A", "the log matches a model across crashes", "file-without-name"),
     ("2F", "the partition of any key", "abs-for-mask"),
-    ("2G1", "any group", "deals-to-everybody"),
+    ("2G1", "every partition has exactly one owner in generated groups", "deals-to-everybody"),
     ("3B", "any container sizes", "asset-fairness"),
     ("5A1", "key_by with any keys", "modulo-parallelism"),
     ("5B2", "the windows of any event", "remainder-for-modulo"),

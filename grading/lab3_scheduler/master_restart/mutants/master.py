@@ -19,7 +19,7 @@ mutant = Mutants("E2")
 
 @mutant("SC-S9", code="m19", source="MAPREDUCE-4832")
 class BelievesInItself(AppAttempt):
-    """The ApplicationMaster ignores the expiry of its lease and keeps acting until it is told to stop."""
+    """The ApplicationMaster ignores the expiry of its lease and keeps acting until it receives StopAttempt."""
 
     def may_act(self) -> bool:
         return self.lease > 0
