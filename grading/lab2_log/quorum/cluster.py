@@ -18,6 +18,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.core.errors import ScenarioError
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
+from distlab.grade.schedules import renamed_schedules
 from distlab.grade.solution import Solution
 from distlab.sim import Simulation
 from grading.lab2_log.quorum.fakes.load_client import Burst, Pacer
@@ -79,10 +80,12 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
     cast = {name: Member(program, config, "server") for name in servers(shape)}
     notes: dict[str, Any] = {}
     if "play" in shape:
-        if not SCRIPTS[shape["play"]].shape.items() <= shape.items():
+        name = shape["play"]  # a saved counterexample may have an old one
+        scripted = SCRIPTS.get(name) or SCRIPTS[renamed_schedules("lab2_log")[name]]
+        if not scripted.shape.items() <= shape.items():
             raise ScenarioError(f"the scripted test {shape['play']!r} needs all of its nodes")
         peers = tuple(name for name in everybody if name != STUDENT)
-        script = notes["play"] = Script(SCRIPTS[shape["play"]].steps, peers)
+        script = notes["play"] = Script(scripted.steps, peers)
         script.has_members = _has_members(solution)
         cast |= {name: Member(peer_class(script), None, "puppet") for name in peers}
     for name in clients(shape):
@@ -93,7 +96,7 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
     until = max(well, last) + IN_TIME + CAUGHT_UP + 100 * MS
     settle: int | None = CAUGHT_UP + 50 * MS
     if "play" in shape:
-        until, settle = SCRIPTS[shape["play"]].until, None
+        until, settle = scripted.until, None
     elif shape.get("pace") or shape.get("brief"):
         settle = 50 * MS
     if "until" in shape:

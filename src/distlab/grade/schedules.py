@@ -23,6 +23,8 @@ A lab that fills in more for itself hands :func:`named` a function of its own.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from functools import cache
+from importlib.resources import files
 from typing import Any, Concatenate, ParamSpec
 
 import msgspec
@@ -59,6 +61,13 @@ def named(scenario: Callable[Given, Scenario]) -> Callable[Concatenate[str, str,
 
 
 schedule = named(scenario)
+
+
+@cache
+def renamed_schedules(lab_name: str) -> dict[str, str]:
+    """The current name of each schedule of the lab that had another one in distlab 0.1, by that old name."""
+    names = files("distlab.old_names").joinpath("schedule_names.json").read_bytes()
+    return msgspec.json.decode(names, type=dict[str, dict[str, str]]).get(lab_name, {})
 
 
 def exact(schedule: Schedule) -> Schedule:

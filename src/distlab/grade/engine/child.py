@@ -65,6 +65,7 @@ from distlab.grade.limits.machine_speed import slowness
 from distlab.grade.lints.forbidden_calls import ForbiddenCalls
 from distlab.grade.runs.perform import perform
 from distlab.grade.sandbox.solution import load_sandboxed
+from distlab.grade.schedules import renamed_schedules
 from distlab.grade.selfcheck.grade_slips import tried
 from distlab.grade.selfcheck.verify_mutant import Kill, verify_mutant
 from distlab.grade.selfcheck.verify_names import Naming, names_of
@@ -202,11 +203,16 @@ def _named(ask: NameMutants, bug: str) -> Naming:
     return names_of(load_lab(ask.lab), bug, ask.seed)
 
 
-def only_schedules(part: Part, name: str) -> Part:
+def only_schedules(part: Part, name: str, lab_name: str = "") -> Part:
     """The part with no tests but the schedules that have this in their names. Raises ``NoSuchThing``."""
     found = [
         n for n, schedule in enumerate(part.schedules) if name.lower() in schedule.name.lower()
     ]
+    if not found:
+        renamed = {
+            new for old, new in renamed_schedules(lab_name).items() if name.lower() in old.lower()
+        }
+        found = [n for n, schedule in enumerate(part.schedules) if schedule.name in renamed]
     if not found:
         raise NoSuchThing("schedule", name, [schedule.name for schedule in part.schedules])
     return with_schedules_only(part, found)
@@ -230,7 +236,7 @@ def _run(
                 readable = [root() / "grading", solutions_folder(solution.lab.name)]
                 forbidden = ForbiddenCalls(solution.folders, readable)
             if ask.schedule:
-                part = only_schedules(part, ask.schedule)
+                part = only_schedules(part, ask.schedule, lab.name)
             elif ask.integration_tests is not None:
                 part = with_schedules_only(part, ask.integration_tests)
             grading = Grading(
