@@ -64,57 +64,58 @@ def judged(model: Model, *rows: Row) -> tuple[Finding, str, list[str]]:
 
 
 BROKEN: list[tuple[Model, str, list[str], list[Row]]] = [
-    (REGISTER, "c2's (write = 2) was called after c1's (write = 1) had returned", ["c1", "c2", "c3"],
+    (REGISTER, "Stale read: c3's read of 1 started after c2's write of 2 had completed, superseding c1's write of 1.",
+     ["c1", "c2", "c3"],
      [(0, 1, Write(1), None), (2, 3, Write(2), None), (4, 5, Read(), 1)]),
-    (REGISTER, "c1's (write = 1) had returned before", ["c1", "c2"],
+    (REGISTER, "c2's read of None started after c1's write of 1 had completed", ["c1", "c2"],
      [(0, 1, Write(1), None), (2, 3, Read(), None)]),
-    (REGISTER, "c1's (read: 7) saw 7, which nobody wrote", ["c1"], [(0, 1, Read(), 7)]),
-    (REGISTER, "c1's write of it certainly failed", ["c1", "c2"],
+    (REGISTER, "c1's read of 7 observed 7, a value that no client wrote", ["c1"], [(0, 1, Read(), 7)]),
+    (REGISTER, "c1's write of that value had definitely failed", ["c1", "c2"],
      [(0, 1, Write(7), Fail()), (2, 3, Read(), 7)]),
-    (REGISTER, "c2's (write x = 7) was called only after c1's (read x: 7) had returned", ["c1", "c2"],
+    (REGISTER, "c1's read of 7 from 'x' completed before c2's write of 7 to 'x' started", ["c1", "c2"],
      [(0, 1, Read("x"), 7), (2, 3, Write(7, "x"), None)]),
-    (REGISTER, "neither of the two states can come first", ["c1", "c2", "c4", "c3"],
+    (REGISTER, "Each of the two values would have to be newer than the other", ["c1", "c2", "c4", "c3"],
      [(0, 10, Write(1), None), (0, 20, Write(2), None), (30, 50, Read(), 1), (40, 50, Read(), 2)]),
-    (CAS, "both took effect on the same 1", ["c2", "c3"],
+    (CAS, "both succeeded, but 1 was written only once", ["c2", "c3"],
      [(0, 1, Write(1), None), (2, 9, Cas(1, 2), 1), (2, 9, Cas(1, 3), 1)]),
-    (CAS, "each needs the value of another", ["c1", "c2"],
+    (CAS, "each depend on a value written by another", ["c1", "c2"],
      [(0, 9, Cas(1, 2), 1), (0, 9, Cas(2, 1), 2)]),
-    (CAS, "c1's (cas 5 → 6) saw 5, which nobody wrote", ["c1"], [(0, 9, Cas(5, 6), 5)]),
-    (LIST, "neither list is the beginning of the other", ["c3", "c4"],
+    (CAS, "c1's compare-and-set from 5 to 6 observed 5, a value that no client wrote", ["c1"], [(0, 9, Cas(5, 6), 5)]),
+    (LIST, "neither list is a prefix of the other", ["c3", "c4"],
      [(0, 9, Append(1), None), (0, 9, Append(2), None), (2, 9, Read(), (1,)), (2, 9, Read(), (2, 1))]),
-    (LIST, "has 1 twice", ["c2"], [(0, 9, Append(1), None), (2, 9, Read(), (1, 1))]),
-    (LIST, "c1's (append 1) had returned before", ["c1", "c2"],
+    (LIST, "contains 1 twice", ["c2"], [(0, 9, Append(1), None), (2, 9, Read(), (1, 1))]),
+    (LIST, "started after c1's append of 1 had completed", ["c1", "c2"],
      [(0, 1, Append(1), None), (2, 9, Read(), ())]),
-    (LIST, "is no list", ["c1"], [(2, 9, Read(), 5)]),
-    (GROWING_SET, "each has what the other lacks", ["c3", "c4"],
+    (LIST, "did not return a list", ["c1"], [(2, 9, Read(), 5)]),
+    (GROWING_SET, "each contains an element that the other lacks", ["c3", "c4"],
      [(0, 9, Insert(1), None), (0, 9, Insert(2), None), (2, 9, Members(), frozenset({1})),
       (2, 9, Members(), frozenset({2}))]),
-    (GROWING_SET, "is no set", ["c1"], [(2, 9, Members(), 5)]),
-    (COUNTER, "both added to the same 0", ["c1", "c2"],
+    (GROWING_SET, "did not return a set", ["c1"], [(2, 9, Members(), 5)]),
+    (COUNTER, "both added to the same counter value, 0", ["c1", "c2"],
      [(0, 9, FetchAdd(1), 0), (0, 9, FetchAdd(1), 0)]),
-    (COUNTER, "c2's (read: 5) saw a number that the counter never had", ["c2"],
+    (COUNTER, "c2's read of 5 observed a value that the counter never had", ["c2"],
      [(0, 1, FetchAdd(1), 0), (2, 3, Read(), 5)]),
-    (QUEUE, "took the same value", ["c2", "c3"],
+    (QUEUE, "returned the same value", ["c2", "c3"],
      [(0, 1, Enqueue(1), None), (2, 9, Dequeue(), 1), (2, 9, Dequeue(), 1)]),
-    (QUEUE, "yet c3's (dequeue: 2) had returned before c4's (dequeue: 1) was called",
+    (QUEUE, "but c3's dequeue of 2 completed before c4's dequeue of 1 started",
      ["c1", "c2", "c3", "c4"],
      [(0, 1, Enqueue(1), None), (2, 3, Enqueue(2), None), (4, 5, Dequeue(), 2), (6, 7, Dequeue(), 1)]),
-    (QUEUE, "no dequeue can have taken the earlier one", ["c1", "c2", "c3"],
+    (QUEUE, "no dequeue can have removed the earlier value", ["c1", "c2", "c3"],
      [(0, 1, Enqueue(1), None), (2, 3, Enqueue(2), None), (4, 5, Dequeue(), 2)]),
-    (QUEUE, "was there all the time", ["c1", "c2"],
+    (QUEUE, "was in it the whole time", ["c1", "c2"],
      [(0, 1, Enqueue(1), None), (2, 3, Dequeue(), None)]),
-    (QUEUE, "always held something", ["c1", "c3"],
+    (QUEUE, "always held at least one value", ["c1", "c3"],
      [(0, 1, Enqueue(1), None), (7, 8, Enqueue(2), None), (4, 20, Dequeue(), None), (10, 30, Dequeue(), 1)]),
-    (QUEUE, "took 5, which nobody enqueued", ["c1"], [(0, 1, Dequeue(), 5)]),
-    (SET, "found what nobody had inserted", ["c1"], [(0, 1, Contains(5), True)]),
-    (SET, "found it absent, but was called after c1's (insert 5: True) had returned", ["c1", "c2"],
+    (QUEUE, "dequeue of 5 returned a value that no client enqueued", ["c1"], [(0, 1, Dequeue(), 5)]),
+    (SET, "found an element that no client had inserted", ["c1"], [(0, 1, Contains(5), True)]),
+    (SET, "although it started after c1's insert(5) (result True) had completed", ["c1", "c2"],
      [(0, 1, Insert(5), True), (2, 3, Contains(5), False)]),
-    (SET, "is neither yes nor no", ["c1"], [(0, 1, Contains(5), "maybe")]),
-    (LOCK, "two held it at once", ["c1", "c2", "c3"],
+    (SET, "did not return a Boolean", ["c1"], [(0, 1, Contains(5), "maybe")]),
+    (LOCK, "Mutual exclusion violated", ["c1", "c2", "c3"],
      [(0, 1, Acquire("a"), None), (2, 3, Acquire("b"), None), (4, 5, Release("a"), None)]),
-    (LOCK, "and never let go", ["c1", "c2"],
+    (LOCK, "never released the lock", ["c1", "c2"],
      [(0, 1, Acquire("a"), None), (2, 3, Acquire("b"), None)]),
-    (LOCK, "no order of the operations lets it answer that", ["c1"], [(0, 1, Release("a"), None)]),
+    (LOCK, "no valid order of the operations explains the result of", ["c1"], [(0, 1, Release("a"), None)]),
 ]  # fmt: skip
 
 
@@ -231,7 +232,7 @@ def test_the_search_blames_only_operations_that_matter() -> None:
     assert finding is Finding.BROKEN
     assert named == ["c20", "c21", "c22"]
     assert (
-        "room for c20's (write = 1), c21's (write = 5) and c22's (read: 1), and 9 before" in reason
+        "c20's write of 1, c21's write of 5 and c22's read of 1, together with 9 earlier" in reason
     )
 
 
@@ -252,7 +253,7 @@ def test_out_of_budget_is_unknown_and_says_so() -> None:
     rows: list[Row] = [(i, 1000, Write(i % 5), None) for i in range(60)]
     verdict = linearizable(history(*rows, (1001, 1002, Read(), 9)), REGISTER, budget=5_000)
     assert verdict.finding is Finding.UNKNOWN
-    assert "no order was found, nor ruled out, for the 61 operations" in verdict.reason
+    assert "neither find nor rule out a linearization of the 61 operations" in verdict.reason
 
 
 def test_the_longest_order_gets_past_all_but_the_operation_to_blame() -> None:
@@ -297,7 +298,7 @@ def test_a_model_is_a_few_lines() -> None:
     assert linearizable(good, ACCOUNT).is_kept
     verdict = linearizable(bad, ACCOUNT)
     assert verdict.is_broken
-    assert "c2's (Balance(): 12)" in verdict.reason
+    assert "c2's Balance() (result 12)" in verdict.reason
 
 
 # ---------------------------------------------------------------- length

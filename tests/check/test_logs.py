@@ -94,13 +94,15 @@ def test_a_phenomenon_is_found_with_the_operations_that_show_it(name: str) -> No
 
 def test_a_reason_is_a_sentence() -> None:
     assert judge(*STORIES["lost write"][0]).verdict().reason == (
-        "lost write: 1 was acknowledged at offset 0 of partition 0, poll 3 of c read offset 1, and nobody ever read 1"
+        "Lost write: value 1 was acknowledged at offset 0 of partition 0, but no consumer ever read it, "
+        "although poll 3 by c reached offset 1."
     )
     assert judge(*STORIES["poll skip"][0]).verdict().reason == (
-        "poll skip: poll 5 of c went from offset 0 to 2 of partition 0 and passed over 1 at 1"
+        "Poll skip: poll 5 by c jumped from offset 0 to offset 2 of partition 0, skipping value 1 at offset 1."
     )
     assert judge(*STORIES["commit too high"][0]).verdict().reason == (
-        "commit too high: commit 4 of c put group '' at offset 2 of partition 0, and it had not read 2 at 1"
+        "Commit too high: commit 4 by c moved group '' to offset 2 of partition 0, "
+        "but the group had not read value 2 at offset 1."
     )
 
 

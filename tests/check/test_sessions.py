@@ -55,13 +55,14 @@ def test_a_story_breaks_just_these_guarantees(name: str) -> None:
 def test_the_reason_tells_the_story() -> None:
     (conflict,) = judge(*STORIES["monotonic reads with writes follow reads"]).conflicts
     assert conflict.reason == (
-        "c read nothing of 'x', but a wrote 1 to 'x', which b read and then b wrote 2 to 'y', "
-        "which c read before that"
+        "Stale read: c read nothing from 'x', but a wrote 1 to 'x', which b read and then b wrote 2 to 'y', "
+        "which c read before that."
     )
     (conflict,) = judge(*STORIES["monotonic reads with one order"]).conflicts
     assert conflict.reason == (
-        "c read 2 of 'x' although a wrote 1 to 'x', which c read before that, so 1 is older than 2; "
-        "but d read 1 of 'x' although b wrote 2 to 'x', which d read before that, so 2 is older than 1"
+        "The writes have no consistent order: "
+        "c read 2 from 'x' although a wrote 1 to 'x', which c read before that, so 1 is older than 2; "
+        "but d read 1 from 'x' although b wrote 2 to 'x', which d read before that, so 2 is older than 1."
     )
     assert [entry.ticket for entry in conflict.operations] == [1, 3, 4, 2, 5, 6]
 
@@ -93,12 +94,15 @@ def test_a_value_that_nobody_wrote_fits_no_store() -> None:
     found = judge(("a", "r", "x", 1))
     assert found.strongest == []
     assert all(found.verdict(one).is_broken for one in Guarantee)
-    assert found.conflicts[0].reason == "a read 1 of 'x', which nobody wrote"
+    assert found.conflicts[0].reason == "a read 1 from 'x', but no client wrote that value."
 
 
 def test_a_failed_write_is_never_read() -> None:
     entries = [aborted(1, "a", 0, 5, Write("x", 1)), committed(2, "b", 6, 9, Read("x", 1))]
-    assert "which a had failed to write" in sessions(History(entries)).conflicts[0].reason
+    assert (
+        "although a's write of that value had failed"
+        in sessions(History(entries)).conflicts[0].reason
+    )
 
 
 def test_a_write_in_doubt_may_come_late_or_never() -> None:

@@ -27,10 +27,13 @@ def test_how_often_records_may_come_out(got: str, kept: set[Delivery]) -> None:
 
 
 def test_the_record_is_named() -> None:
-    assert delivered("aab", "ab").reason == "'a' is missing"
+    assert delivered("aab", "ab").reason == "Record 'a' is missing from the output."
     assert (delivered("aab", "ab").expected, delivered("aab", "ab").got) == ("twice", "once")
-    assert delivered("aab", "aabb").reason == "'b' came out too often"
-    assert delivered("a", "ac").reason == "'c' came out, which nothing that went in explains"
+    assert delivered("aab", "aabb").reason == "Record 'b' was emitted too many times."
+    assert (
+        delivered("a", "ac").reason
+        == "Record 'c' was emitted, but it is not in the expected output."
+    )
 
 
 def test_nothing_expected_and_nothing_came_is_unknown() -> None:
@@ -47,9 +50,9 @@ def test_a_record_that_cannot_be_compared_is_refused() -> None:
 def test_replicas_that_differ_are_named_with_the_key() -> None:
     assert converged({"r1": {"x": 1}, "r2": {"x": 1}}).is_kept
     verdict = converged({"r1": {"x": 1, "y": 2}, "r2": {"x": 1}})
-    assert verdict.reason == "r1 and r2 differ at 'y'"
+    assert verdict.reason == "Replicas r1 and r2 have diverged at key 'y'."
     assert (verdict.expected, verdict.got) == ("r1: 2", "r2: 'nothing'")
-    assert converged({"a": 1, "b": 1, "c": 2}).reason == "a and c differ"
+    assert converged({"a": 1, "b": 1, "c": 2}).reason == "Replicas a and c have diverged."
 
 
 def test_one_replica_shows_nothing() -> None:
@@ -64,11 +67,14 @@ BOTH = ["a", "b"]
 def test_replicas_are_equal_in_time_and_stay_so() -> None:
     assert converged_by(100, 50, [(0, "a", 1), (0, "b", 2), (140, "b", 1)], BOTH).is_kept
     late = converged_by(100, 50, [(0, "a", 1), (0, "b", 2), (160, "b", 1)], BOTH)
-    assert late.reason == "at 150, a and b differ"
+    assert late.reason == "Replicas a and b have diverged. They must be equal at time 150."
     again = converged_by(100, 50, [(0, "a", 1), (0, "b", 1), (160, "b", 2)], BOTH)
-    assert again.reason == "at 160, a and b differ"
+    assert again.reason == "Replicas a and b have diverged. They must be equal at time 160."
     for_a_while = [(0, "a", 1), (0, "b", 1), (160, "b", 2), (170, "a", 2)]
-    assert converged_by(100, 50, for_a_while, BOTH).reason == "at 160, a and b differ"
+    assert (
+        converged_by(100, 50, for_a_while, BOTH).reason
+        == "Replicas a and b have diverged. They must be equal at time 160."
+    )
     assert converged_by(100, 50, [(0, "a", 1), (0, "b", 2), (150, "a", 2)], BOTH).is_kept
     assert converged_by(100, 50, [(0, "a", 1), (0, "b", 1), (150, "a", 2)], BOTH).is_broken
 

@@ -70,8 +70,8 @@ def test_a_stale_read_is_drawn_and_named(history: Path, capsys: pytest.CaptureFi
     shown = [line.rstrip() for line in capsys.readouterr().out.splitlines()]
     assert shown[3:] == [
         "NOT linearizable",
-        "p1's (write = 2) was called after p0's (write = 1) had returned, and had",
-        "returned before p0's (read: 1) was called, which still sees what was before it",
+        "Stale read: p0's read of 1 started after p1's write of 2 had completed,",
+        "superseding p0's write of 1.",
         "",
         "  p0  ├═ 1 write = 1 ═┤                                 ├═ 5 read: 1 ═┤",
         "  p1                   ├─ 2 read: 1 ─┤├═ 3 write = 2 ═┤",
@@ -96,7 +96,7 @@ def test_unknown_is_no_pass_and_looks_different(
     )
     assert run(["check", str(history), "--budget", "500"]) == FAILED
     shown = capsys.readouterr().out
-    assert "unknown\nno order was found, nor ruled out" in shown.replace("  ", "")
+    assert "unknown\nThe search could neither find nor rule out" in shown.replace("  ", "")
     assert "NOT" not in shown
 
 

@@ -219,7 +219,7 @@ def test_a_crash_names_the_students_frames_and_what_was_handled() -> None:
 
 
 def test_a_unit_test_of_a_node_shows_what_it_was_told_and_said() -> None:
-    story = ("0 ms: Write(value=1) from client", f"   says Written({'x' * 99}) to client")
+    story = ("0 ms: Write(value=1) from client", f"   sends Written({'x' * 99}) to client")
     unit_test = msgspec.structs.replace(s.FAILED.broken, found="exam: x", decisive=(), story=story)
     shown = text(failure(msgspec.structs.replace(s.FAILED, broken=unit_test), Evidence()))
     assert "What the node was told before, and what it said:\n  0 ms: Write(value=1)" in shown

@@ -154,8 +154,8 @@ def test_what_belongs_to_another_promise_is_left_to_it(
     ("steps", "told"),
     [
         ([], "it is gone"),
-        (["produce", "power fails"], "it is gone. Before it: produce; power fails"),
-        (list("abcdefghij"), "it is gone. Before it: ... c; d; e; f; g; h; i; j"),
+        (["produce", "power fails"], "it is gone. Preceding steps: produce; power fails."),
+        (list("abcdefghij"), "it is gone. Preceding steps: ... c; d; e; f; g; h; i; j."),
     ],
 )
 def test_a_complaint_repeats_the_last_steps(steps: list[str], told: str) -> None:
@@ -174,7 +174,7 @@ def test_the_last_story_is_what_a_node_was_told_and_said_and_ends_with_the_unit_
         "0 ms: starts",
         "0 ms: Ask(number=3) from client",
         "5 ms: Later(number=3, to='client')",
-        "   says Told(number=3) to client",
+        "   sends Told(number=3) to client",
     )
     assert verdict_of(lambda _: expect(1, 2, "no node")).is_broken
     assert last_story() == ()

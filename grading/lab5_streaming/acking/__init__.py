@@ -13,10 +13,10 @@ from grading.lab5_streaming.acking.generate import SMALLER, generate
 from grading.lab5_streaming.acking.schedules import SCHEDULES, load
 
 LOST = Situation("a tuple was lost", judges.lost_a_tuple)
-DIED = Situation("an acker died", died("acker"))
-FIRST = Situation("an Ack came before the Init", judges.ack_came_first)
-TWICE = Situation("something came twice", struck("duplicate"))
-DEEP = Situation("a tree of several levels grew undisturbed", judges.quiet_and_deep)
+DIED = Situation("an acker crashed", died("acker"))
+FIRST = Situation("an Ack arrived before its Init", judges.ack_came_first)
+TWICE = Situation("a message was duplicated", struck("duplicate"))
+DEEP = Situation("a multi-level tuple tree was processed without faults", judges.quiet_and_deep)
 
 PARTS = (
     Part(
@@ -34,49 +34,54 @@ PARTS = (
         promises=(
             Promise(
                 "SM-S1",
-                "a message is reported done only when everything that came of it has been worked off",
+                "A message must be reported as done only after its whole tuple tree has been processed.",
                 4,
                 "done-means-done",
                 judge=all_of(judges.done_means_done, judges.ids_are_long),
                 needs=(LOST, TWICE, FIRST),
-                unit_tests=(unit_test("an Init comes twice", unit_tests.begins_twice, "acker"),),
+                unit_tests=(unit_test("a duplicate Init", unit_tests.begins_twice, "acker"),),
             ),
             Promise(
                 "SM-S2",
-                "no message is lost: what is not done in its time is emitted again, until it is",
+                "At-least-once processing: the spout must replay each message until its tuple tree "
+                "completes.",
                 3,
                 "nothing-is-lost",
                 judge=judges.no_message_is_lost,
                 needs=(LOST, DIED),
-                unit_tests=(unit_test("a tree has failed", unit_tests.again, "spout"),),
+                unit_tests=(
+                    unit_test("replay after a failed tuple tree", unit_tests.again, "spout"),
+                ),
             ),
             Promise(
                 "SM-L1",
-                "where nothing is lost a message is done at once, in whatever order the news comes",
+                "Without faults, a message must complete as soon as its Init and Acks arrive, in any "
+                "order.",
                 2,
                 "done-at-once",
                 judge=judges.done_without_delay,
                 needs=(DEEP,),
                 unit_tests=(
                     unit_test(
-                        "the tree 0110, 1010, 0011, told in every order",
+                        "the Init and Acks of one tree in every order",
                         unit_tests.every_order,
                         "acker",
                     ),
-                    unit_test("when a tree is over", unit_tests.its_time, "acker"),
-                    unit_test("trees do not mix", unit_tests.apart, "acker"),
+                    unit_test("when a tuple tree times out", unit_tests.its_time, "acker"),
+                    unit_test("two independent tuple trees", unit_tests.apart, "acker"),
                 ),
             ),
             Promise(
                 "SM-C1",
-                "one Ack for each tuple, nothing is emitted again before its time, and ackers forget",
+                "Bolts must ack a tuple at most once, spouts must not replay early, and ackers must drop "
+                "old trees.",
                 2,
                 "ackers-forget",
                 judge=judges.costs_little,
                 needs=(LOST, DIED),
                 unit_tests=(
                     unit_test(
-                        "what is remembered is counted", unit_tests.counts_its_roots, "acker"
+                        "pending() counts the tracked roots", unit_tests.counts_its_roots, "acker"
                     ),
                     under_load("A2", cluster, load),
                 ),

@@ -39,7 +39,8 @@ def done_means_done(run: Run) -> Verdict:
             op: Emit = entries[event.id].operation
             if missing := tree_of(op.message, op.fan) - worked[op.message]:
                 return broken(
-                    f"message {op.message} was reported done, and tuple {min(missing)} of it was never worked off",
+                    f"Message {op.message} was reported as done, but no bolt had processed tuple "
+                    f"{min(missing)} of its tuple tree.",
                     entries[event.id].call,
                     event.id,
                     expected=f"{len(tree_of(op.message, op.fan))} tuples",
@@ -56,10 +57,11 @@ def ids_are_long(run: Run) -> Verdict:
             bits[event.node].append(event.what.id.bit_length())
             if len(bits[event.node]) == 8 and max(bits[event.node]) <= 32:
                 return broken(
-                    f"eight ids that {event.node} made have {max(bits[event.node])} bits at most: "
-                    "some will cancel out, and a tree count as done that is not",
+                    f"The first eight tuple IDs that {event.node} sent have at most "
+                    f"{max(bits[event.node])} bits. Such short IDs can XOR to zero by chance, so an "
+                    "incomplete tree could be reported as done.",
                     event.id,
-                    expected="random ids of 64 bits",
+                    expected="random 64-bit IDs",
                     got=event.what.id,
                 )
     return kept()
@@ -70,7 +72,7 @@ def no_message_is_lost(run: Run) -> Verdict:
     deadline = run.notes["deadline"]
     for entry in run.history:
         done_at = entry.ended if entry.is_ok else None
-        verdict = bounded_liveness(done_at, deadline, f"the end of {entry.operation}")
+        verdict = bounded_liveness(done_at, deadline, f"the completion of {entry.operation}")
         if not verdict.is_kept:
             return verdict
     return kept()
@@ -84,7 +86,7 @@ def done_without_delay(run: Run) -> Verdict:
         op: Emit = entry.operation
         hops = len(op.fan) + 3
         limit = entry.began + hops * run.scenario.noise.delay[1] + 5 * MS
-        verdict = bounded_liveness(entry.ended, limit, f"the end of {op}")
+        verdict = bounded_liveness(entry.ended, limit, f"the completion of {op}")
         if not verdict.is_kept:
             return verdict
     return kept()
@@ -103,7 +105,10 @@ def costs_little(run: Run) -> Verdict:
         elif event.kind == Kind.SEND and isinstance(what, Ack):
             acks[event.node] += 1
             if acks[event.node] > came[event.node]:
-                reason = f"{event.node} has sent {acks[event.node]} Acks, for fewer tuples"
+                reason = (
+                    f"{event.node} sent {acks[event.node]} Acks but received only {came[event.node]} tuples. "
+                    "A bolt must send at most one Ack per tuple."
+                )
                 return broken(reason, event.id, expected=f"at most {came[event.node]}")
         elif event.kind == Kind.SEND and isinstance(what, Tuple) and event.node == "spout":
             trees = began[what.work.message]
@@ -113,15 +118,17 @@ def costs_little(run: Run) -> Verdict:
                 before, now = trees[-2][0], event.time
                 if now - before < config.rotation * (config.buckets - 1) - 1 * MS:
                     return broken(
-                        f"message {what.work.message} was emitted again after {(now - before) // MS} ms",
+                        f"The spout replayed message {what.work.message} after only "
+                        f"{(now - before) // MS} ms, before its tuple tree could have timed out.",
                         event.id,
-                        expected=f"not before {config.rotation * (config.buckets - 1) // MS} ms",
+                        expected=f"at least {config.rotation * (config.buckets - 1) // MS} ms",
                     )
     for address in config.ackers:
         view = run.probes.get(address)
         if view is not None and view.pending and all(entry.is_ok for entry in run.history):
             return broken(
-                f"all messages are done for long, and {address} still remembers {view.pending} roots",
+                f"{address} still tracks {view.pending} tuple trees long after all messages have "
+                "completed.",
                 expected="0",
                 got=view.pending,
             )

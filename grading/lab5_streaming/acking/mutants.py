@@ -16,7 +16,7 @@ mutant = Mutants("A2")
 
 @mutant("SM-S1", code="m1")
 class AcksOnArrival(Bolt):
-    """Acks a tuple when it comes, and works it off afterwards."""
+    """The bolt acks a tuple on arrival, before processing it, so the tree can complete too early."""
 
     def on_tuple(self, tuple: Tuple) -> None:  # noqa: A002
         value = tuple.id
@@ -30,7 +30,7 @@ class AcksOnArrival(Bolt):
 
 @mutant("SM-S1")
 class ChildrenLater(Bolt):
-    """Acks the tuple first and its children in a second message: between the two the number is zero."""
+    """The bolt acks a tuple and reports its children in a second Ack. Between the two, the XOR value is zero."""
 
     def execute(self, done: Tuple) -> None:
         value = 0
@@ -45,7 +45,7 @@ class ChildrenLater(Bolt):
 
 @mutant("SM-S1")
 class Unanchored(Bolt):
-    """Makes children without anchoring them: each has a root of its own, of which nobody knows."""
+    """The bolt does not anchor child tuples: each gets a new root, so the acker does not wait for them."""
 
     def execute(self, done: Tuple) -> None:
         for work in done.work.children():
@@ -56,7 +56,7 @@ class Unanchored(Bolt):
 
 @mutant("SM-S1")
 class ShortIds(Bolt):
-    """Ids of 16 bits: of a few hundred trees one is done before its time."""
+    """The bolt uses 16-bit tuple IDs, which can XOR to zero before the tree is complete."""
 
     def execute(self, done: Tuple) -> None:
         value = done.id
@@ -69,7 +69,7 @@ class ShortIds(Bolt):
 
 @mutant("SM-S1", code="m3")
 class CountsIds(Bolt):
-    """Ids from a counter: 1 ^ 2 ^ 3 is 0, and three children vanish from the books."""
+    """The bolt takes tuple IDs from a counter. Since 1 ^ 2 ^ 3 is 0, three children cancel out."""
 
     def execute(self, done: Tuple) -> None:
         value = done.id
@@ -81,7 +81,7 @@ class CountsIds(Bolt):
 
 @mutant("SM-S1")
 class SmallIds(Bolt):
-    """Random ids, of three bits: they cancel out now and then."""
+    """The bolt uses random 3-bit tuple IDs, which often cancel out."""
 
     def execute(self, done: Tuple) -> None:
         value = done.id
@@ -94,7 +94,7 @@ class SmallIds(Bolt):
 
 @mutant("SM-S1")
 class OneIdForAll(Bolt):
-    """All children of a tuple have the same id: two of them are as good as none."""
+    """The bolt gives all children of a tuple the same ID, so each pair of them cancels out."""
 
     def execute(self, done: Tuple) -> None:
         value, number = done.id, self.random.getrandbits(64)
@@ -106,7 +106,7 @@ class OneIdForAll(Bolt):
 
 @mutant("SM-C1")
 class AcksEachChild(Bolt):
-    """An Ack for the tuple, and one more for each of its children."""
+    """The bolt sends one Ack for the tuple and an extra Ack for each child."""
 
     def execute(self, done: Tuple) -> None:
         children = [(self.random.getrandbits(64), work) for work in done.work.children()]
@@ -118,7 +118,7 @@ class AcksEachChild(Bolt):
 
 @mutant("SM-L1")
 class AcksTheFirst(Bolt):
-    """Tells all Acks to the first acker, whoever is responsible."""
+    """The bolt sends every Ack to the first acker instead of the one responsible for the root."""
 
     def acker_of(self, root: int) -> Address:
         return self.config.ackers[0]
@@ -129,7 +129,7 @@ class AcksTheFirst(Bolt):
 
 @mutant("SM-L1")
 class InitOverwrites(Ledger):
-    """An Init sets the number: Acks that came before it are forgotten."""
+    """The acker overwrites the XOR value on Init, losing any Acks that arrived earlier."""
 
     def init(self, root: int, value: int, spout: str) -> bool:
         for bucket in self.ages:
@@ -139,7 +139,7 @@ class InitOverwrites(Ledger):
 
 @mutant("SM-S1")
 class InitTwice(Ledger):
-    """XORs in an Init that comes twice: it undoes itself, and zero means done."""
+    """The acker XORs in a duplicate Init, which cancels the first and makes the tree look complete."""
 
     def init(self, root: int, value: int, spout: str) -> bool:
         return self.settle(root, value, spout)
@@ -147,7 +147,7 @@ class InitTwice(Ledger):
 
 @mutant("SM-S1")
 class InitTwiceAcrossARotation(Ledger):
-    """Looks for an earlier Init in the first bucket only: one that is repeated after a rotation undoes itself."""
+    """The acker looks for an earlier Init only in the newest bucket, so a duplicate after a rotation cancels it."""
 
     def init(self, root: int, value: int, spout: str) -> bool:
         return not self.ages[0].get(root, (0, ""))[1] and self.settle(root, value, spout)
@@ -155,7 +155,7 @@ class InitTwiceAcrossARotation(Ledger):
 
 @mutant("SM-L1")
 class AcksOfTheUnknown(Ledger):
-    """Drops Acks for roots it has not heard of: surely they are old."""
+    """The acker drops Acks for unknown roots, although their Init may still be in flight."""
 
     def ack(self, root: int, value: int) -> str:
         if not any(root in bucket for bucket in self.ages):
@@ -165,7 +165,7 @@ class AcksOfTheUnknown(Ledger):
 
 @mutant("SM-C1")
 class NeverForgets(Ledger):
-    """Forgets a tree when an Ack ends it, but not when the Init comes last: it stays for ever."""
+    """The acker never removes a tree that was completed by its Init rather than by an Ack."""
 
     def init(self, root: int, value: int, spout: str) -> bool:
         is_done = super().init(root, value, spout)
@@ -182,7 +182,7 @@ class NeverForgets(Ledger):
 
 @mutant("SM-C1")
 class OnlyTheStarted(Ledger):
-    """Throws away only trees that had an Init: late Acks of old ones stay for ever."""
+    """The acker expires only roots that have an Init, so late Acks of old trees stay in memory forever."""
 
     def rotate(self) -> list[tuple[int, str]]:
         orphans = {root: entry for root, entry in self.ages[-1].items() if not entry[1]}
@@ -193,7 +193,7 @@ class OnlyTheStarted(Ledger):
 
 @mutant("SM-C1")
 class CountsOnlyTheStarted(Ledger):
-    """Counts the roots that had an Init: if late Acks of old trees pile up, nobody sees it."""
+    """``pending()`` counts only roots that have an Init, which hides leaked entries from late Acks."""
 
     def pending(self) -> int:
         return sum(bool(spout) for bucket in self.ages for _, spout in bucket.values())
@@ -201,7 +201,7 @@ class CountsOnlyTheStarted(Ledger):
 
 @mutant("SM-C1")
 class FirstRotation(Ledger):
-    """All trees are over at the first rotation: one that began a moment before has had no time at all."""
+    """The acker fails every tree at the next rotation, even one that has only just started."""
 
     def rotate(self) -> list[tuple[int, str]]:
         for bucket in self.ages[:-1]:
@@ -212,7 +212,7 @@ class FirstRotation(Ledger):
 
 @mutant("SM-L1")
 class AcksKeepItYoung(Ledger):
-    """With each Ack a tree begins its time anew: one of which a leaf is lost lives as long as others bear news."""
+    """The acker restarts a tree's timeout on every Ack, which delays the failure of a tree with a lost tuple."""
 
     def ack(self, root: int, value: int) -> str:
         age = next((bucket for bucket in self.ages if root in bucket), self.ages[0])
@@ -224,7 +224,7 @@ class AcksKeepItYoung(Ledger):
 
 @mutant("SM-C1")
 class NeverRotates(Acker):
-    """Trees have no end: those that are not done stay, and nobody is told."""
+    """The acker never rotates its buckets, so incomplete trees are never failed or removed."""
 
     def on_rotate(self, timer: Rotate) -> None:
         pass
@@ -235,7 +235,7 @@ class NeverRotates(Acker):
 
 @mutant("SM-S1")
 class SilenceIsConsent(Spout):
-    """Takes a message of which no acker says anything for done."""
+    """The spout reports a message as done when its timeout expires without a reply from the acker."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         if timer.root in self.pending:
@@ -244,7 +244,7 @@ class SilenceIsConsent(Spout):
 
 @mutant("SM-S2", code="m5")
 class DropsTheFailed(Spout):
-    """What has failed is dropped: Failed is written into the log."""
+    """The spout drops a message on Failed instead of replaying it."""
 
     def on_failed(self, failed: Failed) -> None:
         self.pending.pop(failed.root, None)
@@ -253,7 +253,7 @@ class DropsTheFailed(Spout):
 
 @mutant("SM-S2")
 class SameRoot(Spout):
-    """Emits a message again under its old root: late Acks of the old tree are XORed into the new one."""
+    """The spout replays a message with its old root ID, so late Acks of the old tree are XORed into the new one."""
 
     def emit_again(self, root: int) -> None:
         self.cancel_timer(GiveUp(root))
@@ -271,7 +271,7 @@ class SameRoot(Spout):
 
 @mutant("SM-S2", kind="liveness", code="m8")
 class TrustsTheAcker(Spout):
-    """Waits for Done or Failed, without patience of its own: an acker that restarts says neither."""
+    """The spout has no timeout of its own, so it waits forever if the acker crashes and forgets the tree."""
 
     def on_give_up(self, timer: GiveUp) -> None:
         pass
@@ -279,7 +279,7 @@ class TrustsTheAcker(Spout):
 
 @mutant("SM-C1")
 class Impatient(Spout):
-    """Emits again after 30 ms, long before the acker would say that it failed."""
+    """The spout replays a message after 30 ms, long before the acker's timeout."""
 
     def on_emit(self, op: Emit, ticket: Ticket) -> None:
         super().on_emit(op, ticket)
@@ -290,7 +290,9 @@ class Impatient(Spout):
 
 @mutant("SM-S2", kind="liveness")
 class InitsTheFirst(Spout):
-    """Tells the acker of the first tuple only: the others seem to be made of nothing."""
+    """The spout includes only the first tuple's ID in the Init, so a tree with several first tuples never
+    completes.
+    """
 
     def on_emit(self, op: Emit, ticket: Ticket) -> None:
         root, value = self.random.getrandbits(64), 0
@@ -305,7 +307,7 @@ class InitsTheFirst(Spout):
 
 @mutant("SM-S2")
 class FailedOnce(Spout):
-    """Emits a message again once; what fails a second time is a poison tuple, it thinks."""
+    """The spout replays a message only once, and abandons it if it fails again."""
 
     seen: set[int]
 

@@ -48,10 +48,10 @@ def load(messages: int) -> Scenario:
 SPOUT, ACKER = "spout", "acker-0"
 
 SCHEDULES = (
-    schedule("one message, one tuple", "all is well", [emit(5 * MS, 0, 1)], bolts=1),
+    schedule("one message, one tuple", "there are no faults", [emit(5 * MS, 0, 1)], bolts=1),
     schedule(
-        "trees of many shapes",
-        "all is well, and everything is done as soon as it can be",
+        "tuple trees of many shapes",
+        "without faults, every message must complete immediately",
         [
             emit((5 + 10 * n) * MS, n, *fan)
             for n, fan in enumerate(((2,), (1, 3), (3, 2), (1, 0), (2, 2, 2), (1, 1, 1, 1)))
@@ -59,21 +59,21 @@ SCHEDULES = (
         ackers=2,
     ),
     schedule(
-        "three children of one",
-        "ids must not cancel out",
+        "a tuple has three children",
+        "the children's IDs must not XOR to zero",
         [emit(5 * MS, 0, 1, 3), emit(30 * MS, 1, 3), emit(60 * MS, 2, 1, 1, 3)],
         bolts=1,
     ),
     schedule(
-        "twelve at once, all is well",
-        "each has a tree of its own",
+        "twelve concurrent messages, no faults",
+        "each message has its own tuple tree",
         [emit(5 * MS, n, 2, 2) for n in range(12)],
         ackers=2,
         bolts=2,
     ),
     schedule(
-        "slow bolts, all is well",
-        "what takes long has not failed",
+        "slow bolts, no faults",
+        "a slow tuple tree must not be treated as failed",
         [emit(5 * MS, 0, 4), emit(6 * MS, 1, 1, 1, 1, 1)],
         bolts=1,
         pace=15 * MS,
@@ -81,7 +81,7 @@ SCHEDULES = (
     *(
         schedule(
             f"tuple {n} to bolt 0 is lost",
-            "its message is emitted again",
+            "the spout must replay the message",
             [emit(5 * MS, 0, 2, 2), emit(8 * MS, 1, 3, 1)],
             Fault(Nth(who, "bolt-0", n, "Tuple"), Drop()),
             bolts=1,
@@ -90,8 +90,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"tuple {n} from bolt to bolt is lost",
-            "what was made of a tuple belongs to the tree before it is done",
+            f"tuple {n} between two bolts is lost",
+            "children must be anchored to the tree before their parent is acked",
             [emit((5 + 3 * m) * MS, m, 2, 2) for m in range(4)],
             Fault(Nth("bolt-0", "bolt-1", n, "Tuple"), Drop()),
             Fault(Nth("bolt-1", "bolt-0", n, "Tuple"), Drop()),
@@ -100,14 +100,14 @@ SCHEDULES = (
         for n in (1, 2, 3)
     ),
     schedule(
-        "the Init is late",
-        "acks come first",
+        "the Init is delayed",
+        "the Acks arrive before the Init",
         [emit(5 * MS, 0, 1, 2)],
         Fault(Nth(SPOUT, ACKER, 1, "Init"), Delay(60 * MS)),
     ),
     schedule(
-        "the Init comes twice, and a tuple never",
-        "what is XORed in twice is gone",
+        "the Init is duplicated and a tuple is lost",
+        "a value that is XORed in twice cancels out",
         [emit(5 * MS, 0, 1), emit(6 * MS, 1, 2)],
         Fault(Nth(SPOUT, ACKER, 1, "Init"), Duplicate(5 * MS)),
         Fault(Nth(SPOUT, ACKER, 2, "Init"), Duplicate(0)),
@@ -117,21 +117,21 @@ SCHEDULES = (
     ),
     schedule(
         "the Init is lost",
-        "nobody will say that it failed",
+        "the acker cannot report the failure to the spout",
         [emit(5 * MS, 0, 1, 2)],
         Fault(Nth(SPOUT, ACKER, 1, "Init"), Drop()),
     ),
     schedule(
-        "Done is lost, Failed is lost",
-        "the spout's patience runs out",
+        "Done and Failed are lost",
+        "the spout's own timeout must trigger a replay",
         [emit(5 * MS, 0, 1), emit(6 * MS, 1, 2)],
         Fault(Nth(ACKER, SPOUT, 1), Drop()),
         Fault(Nth(ACKER, SPOUT, 2), Drop()),
         Fault(Nth("bolt-0", ACKER, 1), Drop()),
     ),
     schedule(
-        "every Ack comes twice",
-        "an Ack that comes twice undoes itself: safe, if slow",
+        "every Ack is duplicated",
+        "a duplicate Ack cancels itself out, which delays the message but is safe",
         [emit(5 * MS, 0, 2, 1)],
         *(
             Fault(Nth(bolt, ACKER, n), Duplicate(2 * MS))
@@ -141,16 +141,16 @@ SCHEDULES = (
         bolts=2,
     ),
     schedule(
-        "one Ack comes twice and another one never",
-        "who counts has counted right, and is wrong",
+        "one Ack is duplicated and another is lost",
+        "an acker that merely counts Acks would report the tree as done",
         [emit(5 * MS, 0, 4)],
         Fault(Nth("bolt-0", ACKER, 1), Duplicate(1 * MS)),
         Fault(Nth(SPOUT, "bolt-0", 3), Drop()),
         bolts=1,
     ),
     schedule(
-        "a tuple comes twice, and one is lost",
-        "two that were worked off for one, and one not at all",
+        "one tuple is duplicated and another is lost",
+        "one tuple is processed twice and another is never processed",
         [emit(5 * MS, 0, 2, 1)],
         Fault(Nth(SPOUT, "bolt-0", 1), Duplicate(3 * MS)),
         Fault(Nth(SPOUT, "bolt-0", 2), Drop()),
@@ -158,8 +158,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"a bolt dies with work in its hands, at {time} ms",
-            "what it had received was not done",
+            f"a bolt crashes with unprocessed tuples at {time} ms",
+            "the tuples that it received but did not process must be replayed",
             [emit(5 * MS, 0, 3, 1), emit(6 * MS, 1, 1, 2)],
             Fault(At(time * MS), Crash("bolt-0", 20 * MS)),
             bolts=1,
@@ -169,8 +169,8 @@ SCHEDULES = (
     ),
     *(
         schedule(
-            f"the acker dies at {time} ms",
-            "it forgets all trees, and never says that they failed",
+            f"the acker crashes at {time} ms",
+            "the acker forgets its trees and never reports them as failed",
             [emit((5 + n) * MS, n, 2, 2) for n in range(4)],
             Fault(At(time * MS), Crash(ACKER, 30 * MS)),
             pace=6 * MS,
@@ -178,28 +178,28 @@ SCHEDULES = (
         for time in (8, 15, 40)
     ),
     schedule(
-        "the acker dies before it says Done",
-        "the tree is done, and nobody knows",
+        "the acker crashes before it sends Done",
+        "the tree is complete, but the spout is not notified",
         [emit(5 * MS, 0, 1)],
         Fault(Doing(ACKER, "send", "Done"), Crash(ACKER, 10 * MS)),
     ),
     schedule(
-        "an old tree comes to its end late",
-        "its acks are not the new tree's",
+        "a failed tree completes late",
+        "its Acks must not count toward the replayed tree",
         [emit(5 * MS, 0, 2, 1), emit(7 * MS, 1, 1)],
         Fault(At(4 * MS), Clog("bolt-0", ACKER, 420 * MS)),
         bolts=2,
     ),
     schedule(
-        "a bolt stands still for long",
-        "its message is emitted again, and then done twice",
+        "a bolt is paused for a long time",
+        "the message is replayed and processed twice",
         [emit(5 * MS, 0, 3)],
         Fault(At(6 * MS), Pause("bolt-0", 450 * MS)),
         bolts=2,
     ),
     schedule(
-        "much is lost",
-        "again and again, until it is done",
+        "many messages are lost",
+        "the spout must keep replaying until each message completes",
         [emit((5 + 20 * n) * MS, n, 2, 2) for n in range(10)],
         noise=Noise(seed=3, loss=0.2, duplicate=0.1, delay=(1 * MS, 9 * MS)),
     ),

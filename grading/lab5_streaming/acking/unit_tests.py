@@ -35,12 +35,17 @@ def every_order(solution: Solution) -> None:
             expected = "spout" if number == len(TREE) else ""
             if got != expected:
                 raise Wrong(
-                    f"the Init is piece 0, the Acks are 1 to 3; told in the order {order}, after {number}:",
+                    f"The Ledger received a tree's Init (0) and Acks (1 to 3) in the order {order}, and "
+                    f"returned the wrong result for call {number} of 4. Only the last call must complete "
+                    "the tree.",
                     expected or "not done",
                     got or "not done",
                 )
         if ledger.pending():
-            raise Wrong("a tree that is done is still remembered", got=ledger.pending())
+            raise Wrong(
+                "pending() still counts a tuple tree after the tree has completed.",
+                got=ledger.pending(),
+            )
 
 
 def its_time(solution: Solution) -> None:
@@ -54,10 +59,15 @@ def its_time(solution: Solution) -> None:
         expect(
             [[tuple(pair) for pair in ledger.rotate()] for _ in range(4)],
             [[], [], [(ROOT, "spout")], []],
-            "with 3 buckets, over at each of four rotations after it began:",
+            "Four calls of rotate() on a Ledger with 3 buckets returned the wrong failed trees. A tree "
+            "must fail at the third rotation after its Init, and a root without an Init must not be "
+            "reported.",
         )
         if ledger.pending():
-            raise Wrong("what is over is still remembered", got=ledger.pending())
+            raise Wrong(
+                "pending() still counts roots that rotate() should have expired.",
+                got=ledger.pending(),
+            )
     ledger = solution.module("acker").Ledger(3)
     ledger.init(ROOT, 5, "spout")
     ledger.rotate()
@@ -66,7 +76,8 @@ def its_time(solution: Solution) -> None:
     expect(
         [tuple(pair) for pair in ledger.rotate()],
         [(ROOT, "spout")],
-        "with 3 buckets, a tree has an Ack before the third rotation; over at the third:",
+        "In a Ledger with 3 buckets, an incomplete tree did not fail at the third rotate(). The Ack that "
+        "it received just before must not extend its timeout.",
     )
 
 
@@ -79,7 +90,8 @@ def begins_twice(solution: Solution) -> None:
             ledger.rotate()
         if told(ledger, 0):
             reason = (
-                f"with 3 buckets, an Init comes again after {age} rotations, and no Ack has come"
+                f"The Ledger reported a tree as done when a duplicate Init arrived after {age} rotations, "
+                "although no Ack had arrived."
             )
             raise Wrong(reason, "not done", "done")
 
@@ -90,21 +102,32 @@ def apart(solution: Solution) -> None:
     ledger.init(1, 5, "a")
     ledger.init(2, 9, "b")
     if (got := str(ledger.ack(2, 9))) != "b":
-        raise Wrong("of two trees, the second one is done", "b", got or "not done")
+        raise Wrong(
+            "With two tuple trees pending, ack() completed the second tree but did not return its spout, 'b'.",
+            "b",
+            got or "not done",
+        )
     for _ in range(2):
         ledger.rotate()
     ledger.ack(1, 5)
     if ledger.init(1, 6, "a"):
-        raise Wrong("a tree that was over is done by its late Ack")
+        raise Wrong(
+            "After a tuple tree had timed out, the Ledger reported it as done on a late Ack and a new Init "
+            "whose values do not XOR to zero."
+        )
 
 
 def counts_its_roots(solution: Solution) -> None:
     """``pending`` counts what is remembered, else its 0 at the end says nothing."""
-    for number, what in enumerate(("an Init", "an Ack that has overtaken its Init")):
+    for number, what in enumerate(("an Init", "an Ack that arrived before its Init")):
         ledger = solution.module("acker").Ledger(3)
         told(ledger, number)
         if not (got := ledger.pending()):
-            raise Wrong(f"pending(), after {what}", "1: its root is remembered", str(got))
+            raise Wrong(
+                f"pending() did not count the root that the Ledger must track after {what}.",
+                "1 pending root",
+                str(got),
+            )
 
 
 def again(solution: Solution) -> None:
@@ -114,17 +137,23 @@ def again(solution: Solution) -> None:
     _, effects = solo.call(Emit(1, (2,)))
     roots = [_told(effects, Init)]
     if not roots[0]:
-        raise Wrong("the spout emits a message, and does not tell the acker")
+        raise Wrong("The spout emitted a message but sent no Init to the acker.")
     effects = solo.deliver(Failed(roots[0][0]), "acker") + solo.advance(config.patience)
     roots += [_told(effects, Init), _told(effects, Tuple)]
     if not roots[1] or not roots[2]:
         raise Wrong(
-            "the acker says that a tree has failed, and the spout's patience is over",
-            "its message is emitted again",
-            "it is not",
+            "The spout received Failed for a tuple tree, but did not replay the message within "
+            "config.patience.",
+            "a new Init and a new Tuple",
+            "no complete replay",
         )
     if {*roots[1], *roots[2]} & {*roots[0]}:
-        raise Wrong("what is emitted again has its old root", "a new tree", roots[1])
+        raise Wrong(
+            "The spout replayed a message with the root ID of the failed tuple tree. A replay must start a "
+            "new tree.",
+            "a new root ID",
+            roots[1],
+        )
 
 
 def _told(effects: list[Effect], kind: type[Init | Tuple]) -> list[int]:

@@ -18,14 +18,14 @@ from labs.lab5_streaming.checkpoints import Mode
 
 PAGE = "labs/lab5-checkpoints.md"
 
-WAITED = Situation("records came behind a barrier, and another one was late", cut.had_to_wait)
-WENT_BACK = Situation("a job went on from a checkpoint", cut.went_back)
-TOO_MUCH = Situation("a checkpoint held records of the next one", cut.counted_too_much)
-HELD_INPUTS = Situation("something unread was stored", cut.held_inputs)
-HELD_OUTPUTS = Situation("something unsent was stored", cut.held_outputs)
-COORDINATOR_DIED = Situation("the coordinator died", coordinator.coordinator_died)
-IN_BETWEEN = Situation("a checkpoint was never finished", coordinator.died_in_between)
-GIVEN_UP = Situation("a checkpoint was given up", coordinator.was_given_up)
+WAITED = Situation("records arrived on a channel during barrier alignment", cut.had_to_wait)
+WENT_BACK = Situation("a job was restored from a checkpoint", cut.went_back)
+TOO_MUCH = Situation("a checkpoint contained records sent after its barrier", cut.counted_too_much)
+HELD_INPUTS = Situation("a checkpoint stored in-flight input", cut.held_inputs)
+HELD_OUTPUTS = Situation("a checkpoint stored in-flight output", cut.held_outputs)
+COORDINATOR_DIED = Situation("the coordinator crashed", coordinator.coordinator_died)
+IN_BETWEEN = Situation("a checkpoint was interrupted", coordinator.died_in_between)
+GIVEN_UP = Situation("a checkpoint was aborted", coordinator.was_given_up)
 FULL = Situation("a barrier overtook records", coordinator.was_full)
 
 PART_D1 = Part(
@@ -42,7 +42,8 @@ PART_D1 = Part(
     promises=(
         Promise(
             "ST-S2",
-            "a complete checkpoint is a consistent cut: all that had been emitted, once, and nothing else",
+            "Consistent cut: a completed checkpoint must contain exactly the records sent before its "
+            "barriers.",
             8,
             "a-consistent-cut",
             judge=cut.stored_and_consistent,
@@ -51,7 +52,7 @@ PART_D1 = Part(
         ),
         Promise(
             "CP-S1",
-            "a task goes on where its checkpoint was made",
+            "A restored task must resume with the state, timers and finished inputs of its checkpoint.",
             6,
             "on-where-it-was",
             judge=cut.goes_on_where_it_was,
@@ -59,7 +60,8 @@ PART_D1 = Part(
         ),
         Promise(
             "CP-S2",
-            "nobody waits without need; what counts twice does so after a failure only",
+            "A task must block a channel only for alignment, and must promptly acknowledge or decline "
+            "checkpoints.",
             3,
             "nobody-waits",
             judge=cut.nobody_waits,
@@ -83,7 +85,7 @@ PART_D2 = Part(
     promises=(
         Promise(
             "ST-S1",
-            "whatever crashes, and whenever: in the end each record is in the state once",
+            "Exactly-once state: after any crashes, the final state must count each record once.",
             5,
             "each-record-once",
             judge=cut.every_record_once,
@@ -91,7 +93,8 @@ PART_D2 = Part(
         ),
         Promise(
             "CP-S4",
-            "a complete checkpoint is whole, and of one cut; what is given up stays so",
+            "Atomicity: a checkpoint must complete only with every task's snapshot, all from the same "
+            "cut.",
             4,
             "whole-or-nothing",
             judge=all_of(
@@ -101,7 +104,8 @@ PART_D2 = Part(
         ),
         Promise(
             "ST-L3",
-            "a failure takes back one interval at most",
+            "A job must restart from the latest completed checkpoint, and checkpoints must continue "
+            "until it ends.",
             4,
             "one-interval-at-most",
             judge=coordinator.back_to_the_newest,
@@ -109,7 +113,8 @@ PART_D2 = Part(
         ),
         Promise(
             "CP-L1",
-            "no checkpoint hangs: it is complete or given up, and all are told which",
+            "Each checkpoint must complete or be aborted within its timeout, and all tasks must be "
+            "notified.",
             2,
             "none-hangs",
             judge=coordinator.none_hangs,
@@ -117,7 +122,8 @@ PART_D2 = Part(
         ),
         Promise(
             "CP-C1",
-            "no more checkpoints than asked for, and what is replaced is deleted",
+            "Checkpoints must start at most once per interval, and superseded checkpoints must be "
+            "deleted.",
             1,
             "little-is-left",
             judge=coordinator.little_is_left,
@@ -139,7 +145,8 @@ PART_D3 = Part(
     promises=(
         Promise(
             "CP-S3",
-            "what was under way is in an unaligned checkpoint, and is worked off once",
+            "An unaligned checkpoint must store all in-flight records, and recovery must process each "
+            "one once.",
             7,
             "what-was-under-way",
             judge=all_of(cut.is_a_consistent_cut, cut.goes_on_where_it_was),
@@ -147,7 +154,7 @@ PART_D3 = Part(
         ),
         Promise(
             "ST-L1",
-            "an unaligned checkpoint is as quick with full queues as with empty ones",
+            "An unaligned checkpoint must complete as quickly under backpressure as with empty queues.",
             5,
             "quick-whatever-waits",
             judge=coordinator.quick_whatever_waits,

@@ -45,13 +45,15 @@ def copied(store: Any, number: int, tasks: Iterable[Address]) -> Copied:
         try:
             parts[str(task)] = unpack(store.get(key), NAME, number, task)
         except NoSuchFile:
-            return Copied(number, {}, f"{task} has no part in it")
+            return Copied(number, {}, f"it contains no snapshot of {task}")
         except BadCheckpoint as error:
             return Copied(number, {}, str(error))
         kind = _STATES.get(task.partition("-")[0])
         if kind is not None and not isinstance(parts[str(task)].state, kind):
             return Copied(
-                number, {}, f"the state of {task} is not what its operator's snapshot returned"
+                number,
+                {},
+                f"the stored state of {task} is not the value that its operator's snapshot() returned",
             )
     return Copied(number, parts)
 

@@ -64,17 +64,19 @@ def _compare(alignment: Any, steps: tuple[Step, ...], channels: int) -> None:
             whole.append(number)
         wanted, waiting = expected(steps[:count], channels)
         told = ", ".join(
-            f"{n} {'is aborted' if c == 'abort' else f'on {c}'}" for c, n in steps[:count]
+            f"{'abort' if c == 'abort' else 'barrier'} {n}{'' if c == 'abort' else ' on ' + c}"
+            for c, n in steps[:count]
         )
         if whole != wanted:
             raise Wrong(
-                f"{channels} inputs, and their barriers come so: {told}",
-                f"snapshots of {wanted}",
+                f"Alignment({channels}).barrier() reported the wrong checkpoints as aligned for this "
+                f"sequence: {told}.",
+                f"checkpoints {wanted}",
                 whole,
             )
         if (got := {channel.peer for channel in alignment.came}) != waiting:
             raise Wrong(
-                f"{channels} inputs, and their barriers come so: {told}. Who waits now?",
-                sorted(waiting) or "nobody",
-                sorted(got) or "nobody",
+                f"Alignment({channels}).came holds the wrong blocked channels after this sequence: {told}.",
+                sorted(waiting) or "no channels",
+                sorted(got) or "no channels",
             )

@@ -17,18 +17,20 @@ ONE_BY_ONE = {"messages sent": 10.0, "timers": 5.0, "lines executed": 400.0}
 """What a unit of load, five records, may cost a source that hands on each by itself: EE-C2 speaks of bytes read."""
 
 CARRIED_OUT = Situation(
-    "a sink died when its checkpoint was complete, before it committed",
+    "a sink crashed between checkpoint completion and commit",
     situations.committed_by_another_life,
 )
 TAKEN_BACK = Situation(
-    "a transaction was prepared, and its checkpoint never complete",
+    "a prepared transaction's checkpoint never completed",
     situations.aborted_by_another_life,
 )
-UNHEARD = Situation("nobody said that a checkpoint was complete", situations.completion_was_lost)
-ENDED = Situation("an input came to its end", situations.came_to_its_end)
+UNHEARD = Situation("a checkpoint completion notification was lost", situations.completion_was_lost)
+ENDED = Situation("a bounded input ended", situations.came_to_its_end)
 AGAIN = Situation("records were read again after a crash", situations.read_again)
-OVERLAP = Situation("a log began before the end of its history", situations.switched)
-BEHIND = Situation("a chain died behind the switch", situations.died_behind_the_switch)
+OVERLAP = Situation("a log overlapped the end of its history", situations.switched)
+BEHIND = Situation(
+    "a chain crashed after switching from history to log", situations.died_behind_the_switch
+)
 
 PART_E1 = Part(
     code="E1",
@@ -45,7 +47,8 @@ PART_E1 = Part(
     promises=(
         Promise(
             "ST-S3",
-            "every record becomes visible once, whoever dies, and when",
+            "End-to-end exactly-once: each record must be in exactly one committed transaction, despite "
+            "crashes.",
             13,
             "visible-once",
             judge=promises.visible_once,
@@ -53,7 +56,7 @@ PART_E1 = Part(
         ),
         Promise(
             "EE-L1",
-            "a record is visible with the first checkpoint that has it",
+            "A record must be committed as soon as the first checkpoint that covers it completes.",
             3,
             "visible-soon",
             judge=promises.visible_soon,
@@ -61,7 +64,7 @@ PART_E1 = Part(
         ),
         Promise(
             "EE-C1",
-            "no transaction is left behind",
+            "A sink must commit or abort every transaction that it begins, and must then forget it.",
             4,
             "nothing-left-behind",
             judge=promises.nothing_left_behind,
@@ -85,7 +88,8 @@ PART_E2 = Part(
     promises=(
         Promise(
             "ST-S9",
-            "from history to log there is no gap and no overlap, whoever dies, and when",
+            "A source must switch from history to log without skipping or repeating records, despite "
+            "crashes.",
             11,
             "no-gap-no-overlap",
             judge=promises.read_in_order,
@@ -93,7 +97,7 @@ PART_E2 = Part(
         ),
         Promise(
             "ST-L2",
-            "a source says that it is idle, and when it is not any more",
+            "A source must mark itself idle when its logs are silent, and active before it emits again.",
             3,
             "silence-is-said",
             judge=promises.idle_when_silent,
@@ -101,7 +105,7 @@ PART_E2 = Part(
         ),
         Promise(
             "EE-C2",
-            "a source reads what is new, and not again what it has handed on",
+            "A source must resume reading at its current offset instead of rereading emitted records.",
             1,
             "only-what-is-new",
             unit_tests=(under_load("E2", cluster, load, free=ONE_BY_ONE),),

@@ -70,61 +70,61 @@ def dies(chain: str, n: int, what: str = "", back: int = 100) -> Fault:
 
 
 SINKS = (
-    schedule("a log, and nobody dies", "all is well", partition(0, log=3)),
+    schedule("one log, no faults", "there are no faults", partition(0, log=3)),
     schedule(
         "two chains, four logs",
-        "checkpoints are everybody's, transactions are each one's own",
+        "the chains share checkpoints, but each has its own transactions",
         *(partition(n, log=20, pace=3 + n) for n in range(4)),
         chains=2,
     ),
     *(
         schedule(
-            f"the chain dies before step {n}",
-            "whatever comes next has not happened, and all that was before it has",
+            f"the chain crashes before step {n}",
+            "all earlier steps have taken effect, and no later one has",
             LOG,
             faults=(dies("chain-0", n),),
         )
         for n in range(1, 30, 2)
     ),
     schedule(
-        "it dies before it commits",
-        "the checkpoint is complete: the decision is made, and only the next life can carry it out",
+        "the sink crashes before it commits",
+        "the checkpoint has completed, so the restarted sink must commit the transaction",
         LOG,
         faults=(dies("chain-0", 1, "tx/committed/"),),
     ),
     schedule(
-        "it dies before it commits, and is long away",
-        "longer than a few checkpoints: what was prepared must still be there",
+        "the sink crashes before it commits and stays down",
+        "the prepared transaction must survive several checkpoint intervals",
         LOG,
         faults=(dies("chain-0", 1, "tx/committed/", back=400),),
     ),
     schedule(
-        "it dies before it commits, and is away for longer than two checkpoints may take",
-        "what was prepared waits for as long as it may be down",
+        "the sink crashes before it commits and is down for over two checkpoint intervals",
+        "the transaction timeout must cover the maximum downtime",
         LOG,
         faults=(dies("chain-0", 1, "tx/committed/", back=700),),
     ),
     schedule(
-        "it dies again while it begins again",
-        "restoring is interrupted, and done once more",
+        "the sink crashes again during recovery",
+        "the restore is interrupted and must be safe to repeat",
         LOG,
         faults=(dies("chain-0", 2, "tx/committed/"), dies("chain-0", 3, "tx/committed/")),
     ),
     schedule(
-        "it never hears that a checkpoint was complete",
-        "the next message speaks for both",
+        "a completion notification is lost",
+        "the next notification must commit both transactions",
         LOG,
         faults=(Fault(Nth("coordinator", "chain-0", 1, "Completed"), Drop()),),
     ),
     schedule(
-        "it never hears of it, and goes on for long",
-        "being late once is no reason to be late for ever",
+        "a completion notification is lost and the job runs on",
+        "one lost notification must not delay all later commits",
         partition(0, log=100),
         faults=(Fault(Nth("coordinator", "chain-0", 1, "Completed"), Drop()),),
     ),
     schedule(
-        "it never hears of it, and dies",
-        "two checkpoints are complete, and nothing is committed",
+        "a completion notification is lost and the sink crashes",
+        "two checkpoints have completed, but neither transaction is committed",
         LOG,
         faults=(
             Fault(Nth("coordinator", "chain-0", 2, "Completed"), Drop()),
@@ -132,8 +132,8 @@ SINKS = (
         ),
     ),
     schedule(
-        "it hears of none of five checkpoints, and dies",
-        "any number of transactions can wait, and the checkpoint names them all",
+        "five completion notifications are lost and the sink crashes",
+        "the snapshot must list every pending transaction",
         LOG,
         faults=(
             *(Fault(Nth("coordinator", "chain-0", n, "Completed"), Drop()) for n in range(1, 6)),
@@ -141,24 +141,24 @@ SINKS = (
         ),
     ),
     schedule(
-        "chain 1 dies, and there is a chain 10",
-        "1- is the beginning of other names than 1",
+        "chain 1 crashes in a job that also has a chain 10",
+        "the prefix '1' matches the transactions of other chains, but '1-' does not",
         partition(1, log=20),
         partition(10, log=20),
         chains=11,
         faults=(Fault(At(60 * MS), Crash("chain-1", 10 * MS)),),
     ),
     schedule(
-        "another one has not taken part",
-        "a checkpoint is never complete, and the next one has to do for both",
+        "another chain misses a checkpoint",
+        "one checkpoint never completes, so the next must cover both transactions",
         partition(0, log=30),
         partition(1, log=30),
         chains=2,
         faults=(Fault(Nth("coordinator", "chain-1", 2, "Trigger"), Drop()),),
     ),
     schedule(
-        "another one has not taken part, and this one dies",
-        "what it had prepared belongs to no complete checkpoint",
+        "another chain misses a checkpoint and this one crashes",
+        "the prepared transaction belongs to no completed checkpoint",
         partition(0, log=30),
         partition(1, log=30),
         chains=2,
@@ -168,8 +168,8 @@ SINKS = (
         ),
     ),
     schedule(
-        "it hears that one is complete when the next has begun",
-        "and that one never will be",
+        "a completion notification arrives after the next checkpoint has started",
+        "the newer checkpoint never completes",
         partition(0, log=30),
         partition(1, log=30),
         chains=2,
@@ -180,8 +180,8 @@ SINKS = (
         ),
     ),
     schedule(
-        "it hears that one is complete when two more have begun",
-        "both of them wait for their decision",
+        "a completion notification arrives after two more checkpoints have started",
+        "the two newer transactions must stay uncommitted",
         partition(0, log=40),
         faults=(
             Fault(Nth("coordinator", "chain-0", 1, "Completed"), Delay(50 * MS)),
@@ -189,28 +189,28 @@ SINKS = (
         ),
     ),
     schedule(
-        "the input has an end",
-        "the last records wait for a checkpoint that comes behind it",
+        "the input is bounded",
+        "the last records must be committed by a checkpoint after the end of the input",
         partition(0, history=22),
         bounded=True,
     ),
     schedule(
-        "the input has an end, and the chain dies before any checkpoint",
-        "all of it is read again",
+        "the input is bounded and the chain crashes before any checkpoint",
+        "the whole input is read again",
         partition(0, history=22),
         bounded=True,
         faults=(Fault(At(30 * MS), Crash("chain-0", 20 * MS)),),
     ),
     schedule(
-        "the input has an end, and the chain dies there",
-        "what was read last is not committed yet",
+        "the chain crashes at the end of a bounded input",
+        "the last records are not committed yet",
         partition(0, history=22),
         bounded=True,
         faults=(Fault(At(60 * MS), Crash("chain-0", 50 * MS)),),
     ),
     schedule(
-        "the input ends behind a barrier, and the chain dies before that checkpoint is complete",
-        "another life reads on from the checkpoint before, and not from the barrier",
+        "the input ends after a barrier and the chain crashes before that checkpoint completes",
+        "the restarted chain resumes from the previous checkpoint, not from the barrier",
         partition(0, history=18, export=5),
         bounded=True,
         faults=(Fault(At(100 * MS), Crash("chain-0", 5 * MS)),),
@@ -218,42 +218,46 @@ SINKS = (
 )
 
 SOURCES = (
-    schedule("a log without a history", "all is well", partition(0, log=20)),
-    schedule("a history, and then a log", "one after the other", partition(0, history=10, log=20)),
+    schedule("a log without a history", "there are no faults", partition(0, log=20)),
+    schedule(
+        "a history followed by a log",
+        "the source must switch to the log after the history",
+        partition(0, history=10, log=20),
+    ),
     schedule(
         "the history pauses",
-        "it is silent for long, and not at its end; nor do the logs beside it speak for it",
+        "a silent history has not ended, whatever the logs of other partitions do",
         partition(0, log=2),
         [row for row in partition(1, history=12, log=9, export=20) if not 60 <= row[0] < 180],
         partition(2, log=2),
     ),
     schedule(
-        "the log begins before the history ends",
+        "the log overlaps the history",
         "some records are in both",
         partition(0, history=10, log=20, overlap=4),
         partition(1, history=7, log=9, overlap=7),
     ),
     schedule(
-        "the log goes on in the moment after the history",
-        "behind the last record is not behind the next moment",
+        "the log continues one time unit after the history",
+        "the source must not skip the timestamp right after the last history record",
         partition(0, history=4),
         [[0, "log", 0, 10 + n, 1004 + n] for n in range(5)],
     ),
     schedule(
         "the history is still being written",
-        "to find nothing is not to be at the end",
+        "an empty read does not mean that the history has ended",
         partition(0, history=12, log=12, overlap=2, export=9),
     ),
     schedule(
         "the log grows while the history is read",
-        "where to go on is known at the end of the history, and is not the end of the log",
+        "the source must enter the log after the last history record, not at the log's end",
         partition(0, history=30, log=0, export=3),
         [[20 + n, "log", 0, 3 * (30 + n), 1030 + n] for n in range(20)],
     ),
     *(
         schedule(
-            f"the chain dies at {at} ms",
-            "before, at and behind the switch",
+            f"the chain crashes at {at} ms",
+            "the crash comes before, during or after the switch to the log",
             partition(0, history=16, log=40, overlap=3, export=5),
             partition(1, log=30),
             faults=(Fault(At(at * MS), Crash("chain-0", 30 * MS)),),
@@ -261,8 +265,8 @@ SOURCES = (
         for at in (30, 70, 85, 100, 130, 170, 230)
     ),
     schedule(
-        "the history is closed long after its last record, and the chain has died in between",
-        "how far it went is not to be seen in what is left of it",
+        "the chain crashes between the last history record and the closing of the history",
+        "the timestamp of the last record must come from the checkpoint",
         [
             [150, *row[1:]] if row[3] is None else row
             for row in partition(0, history=10, log=20, overlap=4, at=150)
@@ -270,8 +274,8 @@ SOURCES = (
         faults=(Fault(At(100 * MS), Crash("chain-0", 20 * MS)),),
     ),
     schedule(
-        "a checkpoint comes before the first poll of a new life, and the chain dies again",
-        "the places that it was restored with are its places, though it has read nothing yet",
+        "a checkpoint precedes the first poll after a restart and the chain crashes again",
+        "the snapshot must contain the restored positions, even before any read",
         partition(0, history=4, log=12),
         faults=(
             Fault(At(100 * MS), Crash("chain-0", 21 * MS)),
@@ -280,52 +284,54 @@ SOURCES = (
         noise=Noise(delay=(MS, MS)),  # the trigger of 120 ms arrives in the moment of the restart
     ),
     schedule(
-        "a partition is new",
-        "nobody knew of it when the job began",
+        "a new partition appears",
+        "the partition did not exist when the job started",
         partition(0, log=30),
         partition(1, log=10, at=90),
         partition(2, log=10, at=130),
         chains=2,
     ),
     schedule(
-        "a partition is new, and the chain dies",
-        "those of the checkpoint and those that are new are not the same",
+        "a new partition appears and the chain crashes",
+        "the source must distinguish restored partitions from new ones",
         partition(0, log=50),
         partition(1, log=20, at=100),
         faults=(Fault(At(150 * MS), Crash("chain-0", 30 * MS)),),
     ),
     schedule(
-        "the chain dies, and then a partition is new that has a history",
-        "a checkpoint names those that there were, and not all that there will be",
+        "a new partition with a history appears after a crash",
+        "a restored source must keep discovering partitions",
         partition(0, log=50),
         [[row[0] + 200, *row[1:]] for row in partition(1, history=6, log=6, overlap=2)],
         faults=(Fault(At(100 * MS), Crash("chain-0", 30 * MS)),),
     ),
     schedule(
-        "the log falls silent, and goes on",
-        "silence is said, and taken back",
+        "the log goes silent and then resumes",
+        "the source must mark itself idle, and then active",
         partition(0, history=5, log=5),
         partition(0, log=0),
         [[140, "log", 0, 98, 1098], [250, "log", 0, 99, 1099]],
     ),
     schedule(
-        "all is silent, and a partition is new that has a history",
-        "silence is over with its first record, wherever that is read",
+        "a new partition with a history appears while the source is idle",
+        "a record from a history must also make the source active",
         partition(0, log=5),
         [[row[0] + 250, *row[1:]] for row in partition(1, history=9)],
     ),
     schedule(
         "more chains than partitions",
-        "one of them has nothing to do, and says so",
+        "a chain without partitions must mark itself idle",
         partition(0, history=5, log=20),
         chains=2,
     ),
     schedule(
-        "only histories, and there is a log, too",
-        "one of them ends long before the other; its log is not asked for",
+        "a bounded source has histories and a log",
+        "one history ends early, and its log must not be read",
         partition(0, history=5, log=20),
         partition(1, history=20, export=5),
         bounded=True,
     ),
-    schedule("only a history", "it has an end", partition(0, history=21, export=4), bounded=True),
+    schedule(
+        "only a history", "the input is bounded", partition(0, history=21, export=4), bounded=True
+    ),
 )

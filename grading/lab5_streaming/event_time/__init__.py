@@ -17,15 +17,17 @@ PAGE = "labs/lab5-time.md"
 RECORD = RECORD_MESSAGES | {Kind.TIMER}
 
 SEVERAL = Situation("several sources fed one operator", watermarks.several_inputs)
-SILENT = Situation("a partition fell silent while another went on", watermarks.one_fell_silent)
-ALL_SILENT = Situation("all partitions of a source fell silent", watermarks.all_fell_silent)
-BACK = Situation("an idle source came back", watermarks.came_back)
-DISORDER = Situation("events came out of order", watermarks.out_of_order)
+SILENT = Situation(
+    "one partition went silent while another stayed active", watermarks.one_fell_silent
+)
+ALL_SILENT = Situation("all partitions of a source went silent", watermarks.all_fell_silent)
+BACK = Situation("an idle source became active again", watermarks.came_back)
+DISORDER = Situation("events arrived out of order", watermarks.out_of_order)
 LATE = Situation("an element was late", windows.was_late)
 AGAIN = Situation("a window fired again", windows.fired_again)
 TOGETHER = Situation("windows with different ends fired", windows.several_at_once)
 MERGED = Situation("sessions were merged", windows.was_merged)
-NEGATIVE = Situation("a window ended before zero", windows.before_zero)
+NEGATIVE = Situation("a window ended at a negative timestamp", windows.before_zero)
 
 PART_B1 = Part(
     code="B1",
@@ -42,7 +44,7 @@ PART_B1 = Part(
     promises=(
         Promise(
             "ST-S4",
-            "a watermark never goes back, and is never ahead of the slowest active input",
+            "Watermarks must increase, and must never be ahead of the slowest active input.",
             9,
             "never-back-never-ahead",
             judge=watermarks.never_back_never_ahead,
@@ -52,13 +54,19 @@ PART_B1 = Part(
                     "the watermark of one partition", watermark_unit_tests.disorder, "watermarks"
                 ),
                 unit_test(
-                    "all inputs fall silent, in every order",
+                    "all inputs become idle, in every order",
                     watermark_unit_tests.all_idle,
                     "watermarks",
                 ),
-                unit_test("a valve, script by script", watermark_unit_tests.scripts, "watermarks"),
+                unit_test(
+                    "Valve compared with a model", watermark_unit_tests.scripts, "watermarks"
+                ),
                 unit_test("inputs end one by one", watermark_unit_tests.ended, "watermarks"),
-                unit_test("what a watermark sets going", watermark_unit_tests.sets_going, "timed"),
+                unit_test(
+                    "timers fire before the watermark is forwarded",
+                    watermark_unit_tests.sets_going,
+                    "timed",
+                ),
                 unit_test(
                     "two edges from the same tasks", watermark_unit_tests.every_channel, "timed"
                 ),
@@ -66,14 +74,20 @@ PART_B1 = Part(
         ),
         Promise(
             "ST-L2",
-            "nobody is held back by what is silent: watermarks follow soon, and every job ends",
+            "An idle input must not hold back the watermark, and every job must finish.",
             6,
             "nobody-is-held-back",
             judge=watermarks.nobody_is_held_back,
             needs=(SILENT, ALL_SILENT, BACK),
             unit_tests=(
-                unit_test("when a partition is idle", watermark_unit_tests.silence, "watermarks"),
-                unit_test("an alarm while all is silent", watermark_unit_tests.rings, "timed"),
+                unit_test(
+                    "when a partition becomes idle", watermark_unit_tests.silence, "watermarks"
+                ),
+                unit_test(
+                    "processing-time timers fire without further input",
+                    watermark_unit_tests.rings,
+                    "timed",
+                ),
             ),
         ),
     ),
@@ -94,42 +108,47 @@ PART_B2 = Part(
     promises=(
         Promise(
             "ST-S5",
-            "each window puts out all that came in time, once it is complete; what is late is put aside",
+            "A window must emit all its elements once it is complete; late elements must go to the side "
+            "output.",
             11,
             "in-its-windows-or-aside",
             judge=windows.in_its_windows_or_aside,
             needs=(LATE, AGAIN, MERGED, NEGATIVE),
             unit_tests=(
-                unit_test("which windows an event has", window_unit_tests.assignment, "windows"),
-                unit_test("the windows of any event", window_unit_tests.assignment_law, "windows"),
+                unit_test("window assignment and merging", window_unit_tests.assignment, "windows"),
+                unit_test(
+                    "window assignment for arbitrary timestamps",
+                    window_unit_tests.assignment_law,
+                    "windows",
+                ),
             ),
         ),
         Promise(
             "ST-S6",
-            "each timer is due once, in order, unless it was taken back",
+            "Each timer must fire once, in timestamp order, unless it is deleted.",
             5,
             "timers-in-order",
             judge=windows.in_order,
             needs=(TOGETHER,),
             unit_tests=(
-                unit_test("timers, script by script", window_unit_tests.timers, "timers"),
+                unit_test("Timers compared with a model", window_unit_tests.timers, "timers"),
                 unit_test(
-                    "a timer that is moved again and again", window_unit_tests.many_timers, "timers"
+                    "a timer is rescheduled many times", window_unit_tests.many_timers, "timers"
                 ),
                 unit_test(
-                    "most timers are taken back", window_unit_tests.most_are_taken_back, "timers"
+                    "most timers are deleted", window_unit_tests.most_are_taken_back, "timers"
                 ),
             ),
         ),
         Promise(
             "ST-C2",
-            "what is over is forgotten: windows and timers",
+            "The state and timers of an expired window must be deleted.",
             4,
             "nothing-stays",
             judge=windows.nothing_stays,
             unit_tests=(
                 unit_test(
-                    "two windows are kept, until they are expired",
+                    "two windows are kept until they expire",
                     window_unit_tests.counts_its_windows,
                     "windows",
                 ),

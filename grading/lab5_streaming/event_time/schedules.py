@@ -33,10 +33,10 @@ STEADY = [(10 * n, 3 * n) for n in range(12)]
 SPEC = list(zip(range(0, 60, 10), (1000, 4000, 2000, 7000, 8000, 3999), strict=True))
 
 WATERMARKS = (
-    schedule("one partition, all in order", "all is well", feeds=[[STEADY]]),
+    schedule("one partition, events in order", "there are no faults", feeds=[[STEADY]]),
     schedule(
         "two sources, two partitions each",
-        "the slowest one counts",
+        "the slowest partition determines the watermark",
         feeds=[
             [[(10 * n, 3 * n) for n in range(12)], [(10 * n + 4, 2 * n) for n in range(12)]],
             [[(10 * n + 7, n) for n in range(12)], [(10 * n + 2, 5 * n) for n in range(12)]],
@@ -45,32 +45,32 @@ WATERMARKS = (
     ),
     schedule(
         "out of order within the bound",
-        "the greatest time counts, not the last one",
+        "the watermark follows the highest timestamp, not the most recent one",
         feeds=[[SPEC]],
         bound=3000,
         size=5000,
     ),
     schedule(
-        "event times before zero",
-        "time does not begin in 1970",
+        "negative event timestamps",
+        "event time may be negative",
         feeds=[[[(10 * n, 3 * n - 40) for n in range(12)]]],
         bound=2,
     ),
     schedule(
         "one of two partitions is empty",
-        "it says nothing, ever, and everybody waits for it",
+        "the empty partition must become idle so that the watermark can advance",
         feeds=[[[(10 * n, 3 * n) for n in range(40)], []]],
     ),
     schedule(
         "one of two sources is empty",
-        "it has nothing to say, and has to say so",
+        "the empty source must mark itself idle",
         feeds=[[[(10 * n, 3 * n) for n in range(40)]], [[]]],
         until=600,
         relay=True,
     ),
     schedule(
-        "one falls silent, and comes back behind",
-        "it must not pull the watermark back, nor hold it",
+        "an idle partition resumes behind the watermark",
+        "it must neither lower the watermark nor hold it back",
         feeds=[
             [
                 [(10 * n, 3 * n) for n in range(60)],
@@ -82,8 +82,8 @@ WATERMARKS = (
         ],
     ),
     schedule(
-        "a source falls silent, and comes back behind",
-        "the same, one station further",
+        "an idle source resumes behind the watermark",
+        "it must neither lower the downstream watermark nor hold it back",
         feeds=[
             [[(10 * n, 3 * n) for n in range(60)]],
             [
@@ -96,22 +96,22 @@ WATERMARKS = (
         relay=True,
     ),
     schedule(
-        "all fall silent, the furthest one first",
-        "nothing more is expected of any of them",
+        "all inputs go idle, the most advanced one first",
+        "the watermark must rise to the highest input watermark",
         feeds=[[[(0, 5), (10, 9)], [(40, 4), (50, 6)]]],
         until=500,
         idle_after=150,
     ),
     schedule(
-        "all fall silent, the furthest one last",
-        "the order in which they do must not matter",
+        "all inputs go idle, the most advanced one last",
+        "the order in which inputs go idle must not matter",
         feeds=[[[(40, 5), (50, 9)], [(0, 4), (10, 6)]]],
         until=500,
         idle_after=150,
     ),
     schedule(
-        "all sources fall silent, and all come back",
-        "who comes back says so before all else",
+        "all sources go idle and then resume",
+        "a source must mark itself active before it sends anything else",
         feeds=[
             [[(0, 5), (10, 9), (400, 40), (410, 50)]],
             [[(40, 4), (50, 6), (450, 45), (460, 60)]],
@@ -120,8 +120,8 @@ WATERMARKS = (
         relay=True,
     ),
     schedule(
-        "one source ends, and the other one falls silent and comes back",
-        "an end is for ever, and silence is not",
+        "one source ends while the other goes idle and resumes",
+        "an idle input must not be treated as ended",
         feeds=[
             [[(10 * n, 3 * n) for n in range(6)]],
             [
@@ -134,25 +134,25 @@ WATERMARKS = (
         relay=True,
     ),
     schedule(
-        "one is silent for a little less than allowed, again and again",
-        "silence is counted from the last word",
+        "a partition repeatedly pauses for just under the idle timeout",
+        "the idle timeout counts from the latest record",
         feeds=[[[(10 * n, 3 * n) for n in range(60)], [(85 * n, 20 * n) for n in range(7)]]],
     ),
     schedule(
         "the wall clock jumps",
-        "nobody has been silent because of that",
+        "a clock jump must not make a partition idle",
         Fault(At(150 * MS), JumpClock("feed-0", 5000 * MS)),
         feeds=[[[(10 * n, 3 * n) for n in range(40)], [(30 * n, 8 * n) for n in range(14)]]],
     ),
     schedule(
-        "a slow link between two that are fast",
-        "per channel, and not whatever came last",
+        "one of three links is slow",
+        "watermarks must be tracked per channel",
         Fault(At(120 * MS), Clog("feed-1", "window-0", 200 * MS)),
         feeds=[[[(10 * n, 3 * n) for n in range(30)]], [[(10 * n, 2 * n) for n in range(30)]]],
     ),
     schedule(
-        "messages are slow by turns",
-        "two inputs, a delay of their own for each",
+        "the links take turns being slow",
+        "each of the two inputs has its own delay",
         feeds=[[[(10 * n, 3 * n) for n in range(30)]], [[(10 * n, 2 * n) for n in range(30)]]],
         noise=Noise(seed=2, delay=(1 * MS, 30 * MS)),
         relay=True,
@@ -163,18 +163,18 @@ WATERMARKS = (
 WINDOWS = (
     schedule(
         "one partition, one key, in order",
-        "all is well",
+        "there are no faults",
         feeds=[[[(0, 1), (10, 5), (20, 9), (30, 13)]]],
         size=4,
         lateness=1,
     ),
     schedule(
-        "customers 7 and '7'",
-        "a number and a text are two keys",
+        "keys 7 and '7'",
+        "an integer and a string are different keys",
         feeds=[[[(0, 7, 1), (10, "7", 2), (20, 7, 3), (30, "7", 14)]]],
     ),
     schedule(
-        "the handout's example: the sixth is late",
+        "the handout's example, with a late sixth event",
         "window [0, 5000) fires at watermark 4999, and then 3999 is late",
         feeds=[[SPEC]],
         bound=3000,
@@ -182,14 +182,14 @@ WINDOWS = (
     ),
     schedule(
         "the handout's example, with an allowed lateness",
-        "the window is still there, and fires again",
+        "the window has not expired, so it fires again",
         feeds=[[SPEC]],
         bound=3000,
         size=5000,
         lateness=100,
     ),
     schedule(
-        "windows before zero, with an offset",
+        "windows at negative timestamps, with an offset",
         "floorMod, not the remainder of C and Java",
         feeds=[[[(10 * n, 4 * n - 33) for n in range(14)]]],
         size=7,
@@ -197,7 +197,7 @@ WINDOWS = (
     ),
     schedule(
         "sliding windows",
-        "an element is in two of them, and late for one is not late for both",
+        "an element that is late for one of its two windows still belongs to the other",
         feeds=[[[(0, 3), (10, 12), (20, 14), (30, 8), (40, 9), (50, 30), (60, 16), (70, 50)]]],
         kind="sliding",
         size=10,
@@ -212,8 +212,8 @@ WINDOWS = (
         slide=5,
     ),
     schedule(
-        "sessions that grow together",
-        "the element between two sessions makes them one",
+        "two sessions merge",
+        "an element between two sessions merges them",
         feeds=[[[(0, 0), (10, 12), (20, 30), (30, 6), (40, 42), (50, 36), (60, 90)]]],
         kind="session",
         size=8,
@@ -221,21 +221,21 @@ WINDOWS = (
     ),
     schedule(
         "a session that ends where the next one begins",
-        "end and start are the same, and no event is in both",
+        "sessions that only touch must not merge",
         feeds=[[[(0, 0), (10, 8), (20, 16), (30, 17), (40, 60)]]],
         kind="session",
         size=8,
     ),
     schedule(
         "a late element joins a session that is still open",
-        "by itself it would be too late",
+        "the element would be late if it were not merged",
         feeds=[[[(0, 0), (10, 20), (20, 26), (30, 19), (40, 14), (50, 3), (60, 80)]]],
         kind="session",
         size=8,
     ),
     schedule(
-        "a fired session grows, within its lateness",
-        "it fires again, longer, and its old self is gone",
+        "a fired session grows within its allowed lateness",
+        "the longer session fires and replaces the old one",
         feeds=[[[(0, 0), (10, 5), (20, 22), (30, 10), (40, 40), (50, 14), (60, 90)]]],
         kind="session",
         size=8,
@@ -243,21 +243,21 @@ WINDOWS = (
     ),
     schedule(
         "a late element is the first of its window",
-        "nothing was there to fire in time; it fires now, and is forgotten in time",
+        "the window must fire for the late element and still expire on time",
         feeds=[[[(0, "a", 1), (10, "a", 25), (20, "b", 12), (30, "a", 60)]]],
         lateness=20,
     ),
     schedule(
-        "late, later, too late",
-        "once for its lateness, and not a moment longer",
+        "late elements arrive before and after the window expires",
+        "the window must be kept for exactly the allowed lateness",
         feeds=[
             [[(0, 1), (10, 9), (20, 13), (30, 5), (40, 16), (50, 6), (60, 19), (70, 7), (80, 40)]]
         ],
         lateness=6,
     ),
     schedule(
-        "one watermark, many windows",
-        "in the order of their ends, whatever the keys",
+        "one watermark completes many windows",
+        "windows must fire in order of their end times, across all keys",
         feeds=[
             [[(n, "cabdb"[n % 5], (7 * n) % 40) for n in range(12)], [(0, "z", 0), (200, "z", 100)]]
         ],
@@ -266,28 +266,28 @@ WINDOWS = (
     ),
     schedule(
         "many keys on two tasks",
-        "a key's windows are its own",
+        "each key has its own windows",
         feeds=[[[(5 * n, "abcdef"[n % 6], 2 * n) for n in range(30)]] for _ in range(2)],
         windows=2,
         lateness=4,
     ),
     schedule(
-        "the end of the input, with windows open",
-        "MAX_TIME completes everything",
+        "the input ends while windows are open",
+        "the watermark MAX_TIME completes all windows",
         feeds=[[[(0, 1), (10, 3), (20, 5)]]],
         size=1000,
         kind="sliding",
         slide=400,
     ),
     schedule(
-        "exactly at the edge",
-        "the last moment of a window completes it, and the next element is late",
+        "the watermark equals a window's last timestamp",
+        "that watermark completes the window, and the next element is late",
         feeds=[[[(0, 9), (10, 10), (20, 9), (30, 11), (40, 0), (50, 20)]]],
         size=10,
     ),
     schedule(
-        "the window task stands still",
-        "all comes at once, in order",
+        "the window task is paused",
+        "the queued elements then arrive in a burst, in order",
         Fault(At(130 * MS), Pause("window-0", 250 * MS)),
         feeds=[[[(10 * n, "ab"[n % 2], 4 * n - 2 * (n % 3)) for n in range(20)]]],
         bound=3,

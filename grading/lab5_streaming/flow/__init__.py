@@ -10,12 +10,12 @@ from grading.lab5_streaming.flow.cluster import cluster
 from grading.lab5_streaming.flow.generate import SMALLER, generate
 from grading.lab5_streaming.flow.schedules import SCHEDULES
 
-WITHOUT = Situation("a sender had used all its credit", judges.was_without_credit)
+WITHOUT = Situation("a sender ran out of credit", judges.was_without_credit)
 SLOW = Situation("an operator was slow", judges.was_slow)
-RIVALS = Situation("several channels led to a slow sink", judges.had_rivals)
-KEYED = Situation("records went by key", judges.dealt_by("key_by"))
-EVENLY = Situation("records were dealt in turn", judges.dealt_by("rebalance"))
-COPIED = Situation("records were copied to all", judges.dealt_by("broadcast"))
+RIVALS = Situation("a slow sink had several input channels", judges.had_rivals)
+KEYED = Situation("records were partitioned by key", judges.dealt_by("key_by"))
+EVENLY = Situation("records were distributed round-robin", judges.dealt_by("rebalance"))
+COPIED = Situation("records were broadcast", judges.dealt_by("broadcast"))
 
 PARTS = (
     Part(
@@ -33,7 +33,8 @@ PARTS = (
         promises=(
             Promise(
                 "CH-S1",
-                "every record is written as often as it must be, in the order of its way, and before the end",
+                "Each record must reach the sinks exactly once per copy, in FIFO order, before the end "
+                "of input.",
                 3,
                 "each-once-in-order",
                 judge=judges.each_once_in_order,
@@ -41,49 +42,61 @@ PARTS = (
             ),
             Promise(
                 "ST-S7",
-                "each record goes where its partitioner says: a key to one subtask, whoever sends it",
+                "Each record must go to the subtask that its partitioner specifies.",
                 4,
                 "where-records-go",
                 judge=judges.goes_where_it_must,
                 needs=(KEYED, EVENLY),
                 unit_tests=(
-                    unit_test("whose key group it is", unit_tests.owners, "partitioners"),
-                    unit_test("a key's two choices", unit_tests.choices, "partitioners"),
-                    unit_test("what is dealt, and how evenly", unit_tests.laws, "partitioners"),
-                    unit_test("where senders begin", unit_tests.beginnings, "partitioners"),
-                    unit_test("numbers as keys", unit_tests.numbers_as_keys, "partitioners"),
-                    unit_test("key_by with any keys", unit_tests.key_by_law, "partitioners"),
-                    unit_test("several hot keys", unit_tests.by_load, "partitioners"),
-                    unit_test("several outputs", unit_tests.by_its_tag, "task"),
+                    unit_test("the owner of each key group", unit_tests.owners, "partitioners"),
+                    unit_test(
+                        "the two candidate subtasks of a key", unit_tests.choices, "partitioners"
+                    ),
+                    unit_test(
+                        "each partitioner's output and balance", unit_tests.laws, "partitioners"
+                    ),
+                    unit_test(
+                        "the first target of rebalance", unit_tests.beginnings, "partitioners"
+                    ),
+                    unit_test("integer keys", unit_tests.numbers_as_keys, "partitioners"),
+                    unit_test("key_by with arbitrary keys", unit_tests.key_by_law, "partitioners"),
+                    unit_test(
+                        "partial_key with several hot keys", unit_tests.by_load, "partitioners"
+                    ),
+                    unit_test("routing by output tag", unit_tests.by_its_tag, "task"),
                 ),
             ),
             Promise(
                 "CH-S2",
-                "no batch is sent without credit, and no task takes in more than it can hold",
+                "Flow control: a task must not send a batch without credit or accept more than it can "
+                "buffer.",
                 3,
                 "credit",
                 judge=judges.credit_is_kept,
                 needs=(WITHOUT, SLOW),
                 unit_tests=(
-                    unit_test("what makes room", unit_tests.makes_no_room, "channels"),
+                    unit_test("a watermark earns no credit", unit_tests.makes_no_room, "channels"),
                     unit_test("one of several outputs is slow", unit_tests.held_by_any, "task"),
                 ),
             ),
             Promise(
                 "CH-L1",
-                "the job comes to its end, soon after all is well, at the speed that its credit allows",
+                "The job must finish once the system is stable, at a third or more of the rate its "
+                "credit allows.",
                 2,
                 "to-the-end",
                 judge=judges.all_is_written_in_time,
                 needs=(WITHOUT,),
                 unit_tests=(
-                    unit_test("what needs credit", unit_tests.costs_nothing, "channels"),
-                    unit_test("the end of several outputs", unit_tests.ends_everywhere, "task"),
+                    unit_test("a watermark needs no credit", unit_tests.costs_nothing, "channels"),
+                    unit_test(
+                        "end of input reaches every output", unit_tests.ends_everywhere, "task"
+                    ),
                 ),
             ),
             Promise(
                 "CH-L2",
-                "every channel on which something waits has its turn",
+                "Fairness: a task must read its input channels in turn, so that none of them starves.",
                 1,
                 "turns",
                 judge=judges.nobody_starves,
@@ -96,13 +109,18 @@ PARTS = (
             ),
             Promise(
                 "CH-C1",
-                "a batch is cut into shares, not into records, and credit costs at most a message for each batch",
+                "A task must send one batch per target and one Credit per input batch at most, and bound "
+                "key caches.",
                 1,
                 "batches-stay-batches",
                 judge=judges.costs_little,
                 needs=(KEYED,),
                 unit_tests=(
-                    unit_test("keys without number", unit_tests.forgets_keys, "partitioners"),
+                    unit_test(
+                        "a very large number of distinct keys",
+                        unit_tests.forgets_keys,
+                        "partitioners",
+                    ),
                 ),
             ),
         ),

@@ -84,21 +84,27 @@ def each_once_in_order(run: Run) -> Verdict:
     for arrival in arrivals:
         came[arrival.id] += 1
         if arrival.id not in ids:
-            return broken(f"record {arrival.id} was written, and nobody read it", arrival.event)
+            return broken(
+                f"A sink wrote record {arrival.id}, but no source ever read that record.",
+                arrival.event,
+            )
         if came[arrival.id] > copies:
-            reason = f"record {arrival.id} was written too often"
-            return broken(reason, arrival.event, expected=f"{copies} times", got=came[arrival.id])
+            reason = f"The sinks wrote record {arrival.id} more often than the job's partitioners require."
+            return broken(
+                reason, arrival.event, expected=f"{copies} in total", got=came[arrival.id]
+            )
         way = (arrival.id // 10_000, arrival.sender, arrival.route)
         if newest.get(way, -1) >= arrival.id:
             return broken(
-                f"record {arrival.id} came behind {newest[way]}, by the same way",
+                f"FIFO order violated: record {arrival.id} reached the sink after record {newest[way]}, "
+                "although both came from the same source through the same tasks.",
                 arrival.event,
-                expected="the order in which they were read",
+                expected="the order in which the source read them",
             )
         newest[way] = arrival.id
         node = f"{SINK}-{arrival.route[-1]}"
         if node in ended and ended[node].id < arrival.event:
-            reason = f"record {arrival.id} came to {node} behind the end of all its inputs"
+            reason = f"{node} wrote record {arrival.id} after it had already reported the end of its input."
             return broken(reason, arrival.event)
     for node, event in ended.items():
         senders = {s for end in run.notes["configs"][Address(node)].inputs for s in end.senders}
@@ -106,14 +112,17 @@ def each_once_in_order(run: Run) -> Verdict:
             e.peer for e in run.trace.delivered(EndOfInput) if e.node == node and e.id < event.id
         }
         if missing := senders - {Address(peer) for peer in said}:
-            return broken(f"{node} ended, and {min(missing)} had not", event.id)
+            return broken(
+                f"{node} finished before it had received EndOfInput from {min(missing)}.", event.id
+            )
     if len(ended) == run.scenario.shape["stages"][-1]:
         for record in sorted(ids):
             if came[record] < copies:
                 return never(
-                    f"record {record} was read, and all sinks have ended without it",
+                    f"Record {record} was lost: a source read it, but the sinks finished without writing "
+                    "every copy of it.",
                     max(event.id for event in ended.values()),
-                    expected=f"{copies} times",
+                    expected=f"{copies} in total",
                     got=came[record],
                 )
     return kept()
@@ -149,23 +158,28 @@ def goes_where_it_must(run: Run) -> Verdict:
             before = arrival.route[: hop + 1]
             if not _may_go(how, arrival, hop, parallelism):
                 return broken(
-                    f"{how} sent record {arrival.id} with key {arrival.key!r} from subtask {before[-1]} to"
-                    f" subtask {there} of {parallelism}",
+                    f"The {how} partitioner sent record {arrival.id} (key {arrival.key!r}) from subtask "
+                    f"{before[-1]} to subtask {there} of {parallelism}, which is the wrong target.",
                     arrival.event,
                 )
             choices[arrival.key].add(there)
             source = arrival.id // 100_000 if hop == 0 else 0
             shares[(source, before[-1])][(arrival.id, *before)] = there
             if how == "partial_key" and len(choices[arrival.key]) > 2:
-                reason = f"partial_key sent key {arrival.key!r} to a third subtask"
+                reason = (
+                    f"The partial_key partitioner sent key {arrival.key!r} to three subtasks, but a key may "
+                    "use only two."
+                )
                 return broken(reason, arrival.event, got=sorted(choices[arrival.key]))
         if how == "rebalance" and is_whole:
             for (source, sender), sent in sorted(shares.items()):
                 counts = [list(sent.values()).count(target) for target in range(parallelism)]
                 if max(counts) - min(counts) > 1:
                     return broken(
-                        f"rebalance in subtask {sender} of {_sender_of(shape, hop, source)} did not deal evenly",
-                        expected="no two differ by more than one",
+                        f"The rebalance partitioner in subtask {sender} of "
+                        f"{_sender_of(shape, hop, source)!r} did not distribute its records evenly over "
+                        "its targets.",
+                        expected="record counts that differ by at most one",
                         got=counts,
                     )
     return kept()
@@ -185,7 +199,8 @@ def credit_is_kept(run: Run) -> Verdict:
             if held[node] > room[node] * copies[node]:
                 records = held[node] // copies[node]
                 return broken(
-                    f"{node} has {records} records in its hands: it took in more than it could pass on",
+                    f"{node} holds {records} records, more than its buffers allow. It kept accepting "
+                    "input instead of applying backpressure.",
                     event.id,
                     expected=f"at most {room[node]}",
                     got=records,
@@ -196,7 +211,10 @@ def credit_is_kept(run: Run) -> Verdict:
             channel = (node, event.peer, what.edge)
             credit[channel] -= 1
             if credit[channel] < 0:
-                return broken(f"{node} sent {event.peer} a batch without credit", event.id)
+                return broken(
+                    f"{node} sent a batch to {event.peer} although it had no credit left on that channel.",
+                    event.id,
+                )
             held[node] -= len(what.records)
         elif isinstance(what, Written) and is_sent:
             held[node] -= len(what.records)
@@ -229,10 +247,8 @@ def all_is_written_in_time(run: Run) -> Verdict:
     sinks = [a for a, config in run.notes["configs"].items() if config.name == SINK]
     missing = [sink for sink in sinks if sink not in ended]
     done_at = None if missing else max(event.time for event in ended.values())
-    waiting_for = f"{missing[0]} has not ended" if missing else ""
-    return bounded_liveness(
-        done_at, deadline, "the end of all inputs of all sinks", waiting_for=waiting_for
-    )
+    waiting_for = f"{missing[0]} has not finished" if missing else ""
+    return bounded_liveness(done_at, deadline, "the end of the job", waiting_for=waiting_for)
 
 
 def nobody_starves(run: Run) -> Verdict:
@@ -254,7 +270,8 @@ def nobody_starves(run: Run) -> Verdict:
                     most = 2 * buffers * sum(1 for c in waiting if c[0] == event.node)
                     if passed[other] > most:
                         return broken(
-                            f"{event.node} took {passed[other]} batches from others while one from {other[1]} waited",
+                            f"Starvation: {event.node} took {passed[other]} batches from other channels "
+                            f"while a batch from {other[1]} was waiting.",
                             event.id,
                             expected=f"at most {most}",
                         )
@@ -280,16 +297,18 @@ def costs_little(run: Run) -> Verdict:
             targets = sum(len(end.targets) for end in configs[Address(event.node)].outputs)
             if batches[event.node] > taken[event.node] * targets:
                 return broken(
-                    f"{event.node} took {taken[event.node]} batches and has sent {batches[event.node]}",
+                    f"{event.node} sent {batches[event.node]} batches for {taken[event.node]} input "
+                    "batches, so it splits batches into more pieces than it has targets.",
                     event.id,
-                    expected=f"at most one to each of {targets} targets, of each batch",
+                    expected=f"at most {targets} per input batch (one per target)",
                 )
         elif event.kind == Kind.SEND and isinstance(what, Credit):
             channel = (event.node, event.peer)
             told[channel] += 1
             if told[channel] > came[channel] + 2:
                 return broken(
-                    f"{event.node} told {event.peer} of credit {told[channel]} times, for {came[channel]} batches",
+                    f"{event.node} sent {told[channel]} Credit messages to {event.peer} after receiving "
+                    f"only {came[channel]} batches. It must send at most one Credit per batch.",
                     event.id,
                 )
     return kept()

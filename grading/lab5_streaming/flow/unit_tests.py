@@ -55,14 +55,17 @@ def owners(solution: Solution) -> None:
                 expect(
                     owner_of(group, targets),
                     owner,
-                    f"key group {group} of 128, with {targets} subtasks, has another owner",
+                    f"owner_of({group}, {targets}) returned the wrong subtask for key group {group}.",
                 )
     for targets in range(1, MAX_PARALLELISM + 1):
         starts = [-(-i * MAX_PARALLELISM // targets) for i in range(targets + 1)]
         for owner in range(targets):
             for group in (starts[owner], starts[owner + 1] - 1):
                 if owner_of(group, targets) != owner:
-                    raise Wrong(f"key group {group}, with {targets} subtasks, is not {owner}'s")
+                    raise Wrong(
+                        f"owner_of({group}, {targets}) did not return subtask {owner}, which owns key group "
+                        f"{group}."
+                    )
 
 
 def choices(solution: Solution) -> None:
@@ -74,14 +77,21 @@ def choices(solution: Solution) -> None:
             first, other = two_choices(f"k{n}", targets)
             if first != key_group(f"k{n}") * targets // MAX_PARALLELISM:
                 raise Wrong(
-                    f"the first choice of 'k{n}' among {targets} is not its owner", got=first
+                    f"two_choices('k{n}', {targets}) did not return the key's owner as its first choice.",
+                    got=first,
                 )
             if (first == other) != (targets == 1) or not 0 <= other < targets:
-                raise Wrong(f"the other choice of 'k{n}' among {targets} is no other", got=other)
+                raise Wrong(
+                    f"two_choices('k{n}', {targets}) returned an invalid second choice. It must be a valid "
+                    "subtask, and differ from the first choice unless there is only one subtask.",
+                    got=other,
+                )
             others[other] += 1
         if min(others[target] for target in range(targets)) < 400 // targets // 3:
             raise Wrong(
-                f"the other choices of 400 keys crowd on some of {targets}", got=dict(others)
+                "For 400 different keys, the second choices of two_choices() are not spread evenly over "
+                f"the {targets} subtasks.",
+                got=dict(others),
             )
 
 
@@ -97,16 +107,19 @@ def laws(solution: Solution) -> None:
             for count in (1, 5, 0, 2, 300, 1, 1):
                 records = batch(first, count, 1 if kind == "partial_key" else 40)
                 dealt = dealer.deal(records, random)
-                where = f"{kind} of {count} records to {targets}"
+                where = f"When the {kind} partitioner distributed {count} records over {targets} targets"
                 copies = targets if kind == "broadcast" and count else 1
                 everything = sorted(value for share in dealt.values() for value in share.values)
                 if everything != sorted(copies * list(records.values)):
-                    raise Wrong(f"{where}: not every record went somewhere", got=everything)
+                    raise Wrong(f"{where}, it lost or duplicated records.", got=everything)
                 for target, share in dealt.items():
                     rows = list(zip(share.keys, share.times, share.values, strict=True))
                     there = list(zip(records.keys, records.times, records.values, strict=True))
                     if not 0 <= target < targets or rows != [r for r in there if r in set(rows)]:
-                        raise Wrong(f"{where}: target {target} has another order, or is none")
+                        raise Wrong(
+                            f"{where}, it reordered or changed the records for target {target}, or that "
+                            "target does not exist."
+                        )
                     got[target] += len(share)
                 first += count
             _check_spread(kind, targets, [got[t] for t in range(targets)])
@@ -122,7 +135,7 @@ def _check_spread(kind: str, targets: int, counts: list[int]) -> None:
         "key_by": used == targets,
         "partial_key": used == min(2, targets) and max(counts) - min(c for c in counts if c) <= 1,
     }
-    why = f"{kind} of 310 records to {targets}: badly spread"
+    why = f"The {kind} partitioner did not spread 310 records over {targets} targets as its rule requires."
     require(is_right.get(kind, True), why, got=counts)
 
 
@@ -135,7 +148,8 @@ def numbers_as_keys(solution: Solution) -> None:
             expect(
                 list(module.partitioner("key_by", 0, targets).deal(records, Random(1))),
                 [key_group(key) * targets // MAX_PARALLELISM],
-                f"key_by of the key {key}, a number, to {targets}",
+                f"The key_by partitioner with {targets} targets did not send the integer key {key!r} to "
+                "the owner of its key group.",
             )
 
 
@@ -152,7 +166,10 @@ def key_by_law(solution: Solution) -> None:
             wanted.setdefault(key_group(key) * targets // MAX_PARALLELISM, []).append(number)
         dealt = make("key_by", 0, targets).deal(Records(tuple(keys), numbers, numbers), Random(1))
         got = {target: list(share.values) for target, share in dealt.items() if share.values}
-        why = f"key_by sent the records with the keys {keys} to the wrong ones of {targets} subtasks, or reordered them"
+        why = (
+            f"The key_by partitioner with {targets} targets misrouted or reordered the records with keys "
+            f"{keys!r}."
+        )
         expect(got, wanted, why)
 
     holds()
@@ -174,8 +191,9 @@ def by_load(solution: Solution) -> None:
             rival = other if target == first else first
             if given[target] > given[rival]:
                 raise Wrong(
-                    f"partial_key: {key!r} may go to {first} and {other}, and goes to {target}",
-                    f"the one that this sender has given less: {rival}",
+                    f"The partial_key partitioner sent key {key!r} to subtask {target}, the more loaded "
+                    f"of its two candidates, {first} and {other}.",
+                    f"subtask {rival}, which has received fewer records from this sender",
                     dict(sorted(given.items())),
                 )
             given[target] += 1
@@ -187,7 +205,8 @@ def beginnings(solution: Solution) -> None:
     firsts = [next(iter(make("rebalance", n, 4).deal(batch(0, 1, 1), Random(n)))) for n in range(8)]
     if len(set(firsts)) == 1:
         raise Wrong(
-            "eight senders rebalance, and all give their first record to the same target",
+            "Eight rebalance senders all sent their first record to the same target. Different senders "
+            "must start at different targets.",
             got=firsts,
         )
 
@@ -209,8 +228,9 @@ def forgets_keys(solution: Solution) -> None:
         dealer.deal(Records(rest, rest, rest), Random(3))
         if (kept := remembered(dealer) - before) > 0.75 * for_each * KEYS:
             raise Wrong(
-                f"{kind} has dealt out records of {KEYS:,} keys",
-                "few are remembered",
+                f"After partitioning {KEYS:,} distinct keys, the {kind} partitioner still caches most of "
+                "them, so its memory grows without bound.",
+                "a cache of bounded size",
                 f"{kept:,} entries",
             )
 
@@ -262,8 +282,8 @@ def by_its_tag(solution: Solution) -> None:
         expect(
             sorted(e.to for e in effects if isinstance(e, Sent) and isinstance(e.message, Batch)),
             expected,
-            "two outputs without a tag, to one-0 and a broadcast to two-0 and two-1;"
-            f" one with the tag 'bad'; and a record of tag {tag!r}",
+            f"The task sent a record with tag {tag!r} to the wrong targets. Its untagged outputs lead to "
+            "one-0 and (by broadcast) to two-0 and two-1, and its output with tag 'bad' leads to bad-0.",
         )
 
 
@@ -273,7 +293,8 @@ def ends_everywhere(solution: Solution) -> None:
     expect(
         sorted(e.to for e in effects if isinstance(e, Sent) and isinstance(e.message, EndOfInput)),
         ["bad-0", "one-0", "two-0", "two-1"],
-        "two outputs without a tag, one with the tag 'bad', and the input ends",
+        "When its input ended, the task did not send exactly one EndOfInput to each target of its three "
+        "outputs, including the output with tag 'bad'.",
     )
 
 
@@ -288,8 +309,11 @@ def held_by_any(solution: Solution) -> None:
             solo.deliver(Batch(Records(("k",), (came,), (value,)), edge=0), "from-0")
             solo.advance(10 * MS)
             if (held := came - len(solo.said(Batch, to=slow))) > most:
-                reason = f"a task with three outgoing edges, and {slow} gives no more credit: batches in its hands"
-                raise Wrong(reason, f"at most {most}", held)
+                reason = (
+                    f"One of the task's targets, {slow}, stopped granting credit, but the task kept accepting "
+                    "input. A blocked output on any edge must cause backpressure."
+                )
+                raise Wrong(reason, f"at most {most} buffered batches", held)
             if came > 2 * most:  # it sends without credit, which every run shows
                 break
 
@@ -314,9 +338,10 @@ def every_channel_in_turn(solution: Solution) -> None:
                 since[channel] = len(taken)
             if len(taken) - since[channel] > most and channel not in taken[-most:]:
                 raise Wrong(
-                    f"a slow sink, two edges from two tasks, 2 buffers; a batch of edge {edge} from {peer} waits",
-                    f"at most {most} others are taken before it",
-                    "more",
+                    "Starvation: a slow sink with four input channels (two edges from two tasks) kept "
+                    f"reading the other channels while a batch from {peer} on edge {edge} was waiting.",
+                    f"at most {most} other batches first",
+                    "more than that",
                 )
             for _ in range(min(2, solo.granted(edge, peer) - count)):
                 came[channel] += 1
@@ -333,9 +358,10 @@ def costs_nothing(solution: Solution) -> None:
         output.put(element)
     if (got := list(output.ready())) != line:
         raise Wrong(
-            "one credit; two watermarks, a batch and a watermark are to leave",
-            "all four",
-            f"{len(got)} of them",
+            "An Output with one credit did not release two watermarks, a batch and a third watermark in "
+            "that order. Only batches need credit.",
+            "all four elements, in order",
+            f"{len(got)} elements",
         )
 
 
@@ -349,7 +375,8 @@ def makes_no_room(solution: Solution) -> None:
         granted += end.grant()
     if granted > 2:
         raise Wrong(
-            "room for 2 batches; five watermarks have come and were taken, and no batch",
-            "credit for 2 in all",
+            "An Input with 2 buffers granted extra credit after five watermarks were taken from it. Only "
+            "taking a batch frees a buffer.",
+            "2 credits in total",
             granted,
         )

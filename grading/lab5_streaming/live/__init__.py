@@ -48,7 +48,7 @@ FAULTS: Final = (
 )
 PROMISE: Final = Promise(
     "ST-S3",
-    "what was committed is what a batch run makes of the log: nothing is missing, and nothing there twice",
+    "The committed results must equal those of a batch job on the same log, with no loss or duplicates.",
     0,
 )
 
@@ -64,11 +64,13 @@ def stage(solution: Solution, workspace: Path) -> LiveStage:
     ]
     return LiveStage(
         about=[
-            f"a web server writes {LINES:,} lines to its access log, {RATE} a second: lab 2, three brokers",
-            f"the job counts them by page and {WINDOW // 1000} s; a checkpoint every {INTERVAL / SECOND} s",
-            "results are committed with their checkpoint: lab 4's log transactions",
-            "a task, the sink, the coordinator, a broker and the clerk who commits will be killed (-9)",
-            "labs 1, 2 and 4 are played by the reference",
+            f"a web server writes {LINES:,} log lines, {RATE} per second, to three brokers from lab 2",
+            f"the job counts them per page in {WINDOW // 1000} s windows, with a checkpoint every "
+            f"{INTERVAL / SECOND} s",
+            "results are committed in lab 4's log transactions when their checkpoint completes",
+            "a task, the sink, the coordinator, a broker and the committer ('clerk') will be killed "
+            "(kill -9)",
+            "labs 1, 2 and 4 run their reference solutions",
         ],
         cluster=Cluster({**log_members(), **job_members(solution), **commit_members()}),
         faults=FAULTS,
@@ -210,9 +212,7 @@ class Checkpoints(Operations):
         if not self.took:
             return ["checkpoints 0"]
         last, most = self.took[-1] / 1e3, max(self.took) / 1e3
-        return [
-            f"checkpoints {len(self.took)}  the last took {last:,.0f} ms, the longest {most:,.0f} ms"
-        ]
+        return [f"checkpoints {len(self.took)}  latest {last:,.0f} ms  longest {most:,.0f} ms"]
 
 
 class Gauges:
@@ -235,8 +235,8 @@ class Gauges:
         delay = time.time() - sink.watermark / 1000
         late = f"{delay:.1f} s" if 0 <= delay < 3600 else "-"
         return [
-            f"lines read {read:,}  a second {rate:,.0f}  lag {max(0, there - read):,}",
-            f"watermark delay {late}  results that wait for a checkpoint {sink.waiting:,}",
+            f"lines read {read:,}  per second {rate:,.0f}  lag {max(0, there - read):,}",
+            f"watermark delay {late}  results waiting for a checkpoint {sink.waiting:,}",
         ]
 
 
@@ -250,7 +250,9 @@ def equals_batch_run(run: Run, workspace: Path) -> Verdict:
     lines = [line for partition in LOG for line in written(workspace / "nodes", partition)]
     if len(lines) != LINES:
         return broken(
-            "the log does not hold what was written to it", expected=LINES, got=len(lines)
+            "The log on the brokers does not contain the number of lines that the web server wrote.",
+            expected=LINES,
+            got=len(lines),
         )
     return compared(recomputed(lines, WINDOW), committed(run.probes[Address(OUTPUT)]))
 
@@ -259,10 +261,16 @@ def compared(wanted: Counter[str], found: Counter[str]) -> Verdict:
     """Lines "page, last moment, count": what a batch run has found, and what was committed."""
     if missing := wanted - found:
         return broken(
-            "results are missing", expected=sorted(missing)[:3], got=f"{found.total()} in all"
+            "Some results that a batch job computes from the same log were never committed.",
+            expected=sorted(missing)[:3],
+            got=f"{found.total()} committed results",
         )
     if more := found - wanted:
-        return broken("there are results that should not be there, or twice", got=sorted(more)[:3])
+        return broken(
+            "The job committed duplicate results, or results that a batch job does not compute from the same "
+            "log.",
+            got=sorted(more)[:3],
+        )
     return kept()
 
 

@@ -18,19 +18,25 @@ from grading.lab5_streaming.state.schedules import JOINS, STATE, load
 PAGE = "labs/lab5-state.md"
 RECORD = RECORD_MESSAGES | {Kind.TIMER, Kind.STORE}
 
-MORE = Situation("a job went on with more subtasks", visits.more_subtasks)
-FEWER = Situation("a job went on with fewer subtasks", visits.fewer_subtasks)
-MOVED = Situation("a key came to another subtask, with its state", visits.a_key_moved)
+MORE = Situation("a job was restored with more subtasks", visits.more_subtasks)
+FEWER = Situation("a job was restored with fewer subtasks", visits.fewer_subtasks)
+MOVED = Situation("a key moved to another subtask with its state", visits.a_key_moved)
 GONE = Situation("a key was cleared before a savepoint", visits.gone_before_a_savepoint)
-LATER = Situation("a timer was due in another life", visits.timer_in_another_life)
-RANG_LATER = Situation("an alarm rang in another life", visits.alarm_in_another_life)
-TWO_ORDERS = Situation("two subtasks were told in different orders", visits.told_in_two_orders)
-ACROSS = Situation("an order was paid in another life", joins.paid_in_another_life)
-UNPAID = Situation("an order of an earlier life stayed unpaid", joins.stayed_unpaid)
+LATER = Situation("an event-time timer fired after a restore", visits.timer_in_another_life)
+RANG_LATER = Situation(
+    "a processing-time timer fired after a restore", visits.alarm_in_another_life
+)
+TWO_ORDERS = Situation(
+    "two subtasks received broadcasts in different orders", visits.told_in_two_orders
+)
+ACROSS = Situation("a savepoint came between an order and its payment", joins.paid_in_another_life)
+UNPAID = Situation("an order from before a restore stayed unpaid", joins.stayed_unpaid)
 PAID_TWICE = Situation("two payments belonged to one order", joins.paid_twice)
-WAITED = Situation("a request waited into another life", joins.waited_into_another_life)
-LEARNED = Situation("a model of an earlier life answered", joins.learned_in_another_life)
-OLDER = Situation("an older version came later", joins.older_came_later)
+WAITED = Situation("a request was buffered across a restore", joins.waited_into_another_life)
+LEARNED = Situation(
+    "a model from before a restore answered a request", joins.learned_in_another_life
+)
+OLDER = Situation("an older model version arrived after a newer one", joins.older_came_later)
 
 PART_C1 = Part(
     code="C1",
@@ -46,21 +52,27 @@ PART_C1 = Part(
     promises=(
         Promise(
             "ST-S7",
-            "after a rescale each key finds its state, and nothing is lost or there twice",
+            "Rescaling must move each key's state to its new subtask, and must not lose or duplicate "
+            "state.",
             6,
             "state-goes-with-its-key",
             judge=visits.state_goes_with_its_key,
             needs=(MORE, FEWER, MOVED),
             unit_tests=(
                 unit_test("128 key groups and 3 subtasks", unit_tests.three, "state"),
-                unit_test("who gets what in a rescale", unit_tests.rescale, "state"),
-                unit_test("a snapshot, and what comes after it", unit_tests.goes_on, "state"),
-                unit_test("two lists of one name", unit_tests.two_kinds, "state"),
+                unit_test("redistribution of state when rescaling", unit_tests.rescale, "state"),
+                unit_test("the store keeps working after a snapshot", unit_tests.goes_on, "state"),
+                unit_test(
+                    "a split list and a union list with the same name",
+                    unit_tests.two_kinds,
+                    "state",
+                ),
             ),
         ),
         Promise(
             "ST-S6",
-            "each timer is due once, in whichever life its time comes",
+            "Each timer must fire once and on time unless it is deleted, even across savepoints and "
+            "rescaling.",
             5,
             "timers-have-several-lives",
             judge=visits.timers_fire_once,
@@ -68,7 +80,8 @@ PART_C1 = Part(
         ),
         Promise(
             "ST-S8",
-            "broadcast state is the same everywhere, and only the broadcast side writes it",
+            "Broadcast state must be identical on all subtasks, and only the broadcast side may modify "
+            "it.",
             3,
             "the-same-everywhere",
             judge=visits.same_everywhere,
@@ -76,7 +89,7 @@ PART_C1 = Part(
         ),
         Promise(
             "ST-C3",
-            "what was cleared is gone",
+            "Cleared state must be removed from the state store and from later savepoints.",
             2,
             "cleared-is-gone",
             judge=visits.nothing_stays,
@@ -101,7 +114,8 @@ PART_C2 = Part(
     promises=(
         Promise(
             "JN-S1",
-            "each order meets each of its payments at once, and once; who meets none is named",
+            "The join must emit each matching order and payment once, immediately, and each unpaid order "
+            "once.",
             6,
             "each-pair-once",
             judge=joins.each_pair_once,
@@ -109,7 +123,8 @@ PART_C2 = Part(
         ),
         Promise(
             "JN-S2",
-            "each request is answered once, by the newest model that its subtask has heard of",
+            "Each request must be answered once, using the latest model version that its subtask has "
+            "received.",
             6,
             "the-newest-model-answers",
             judge=joins.newest_model_answers,
@@ -117,7 +132,8 @@ PART_C2 = Part(
         ),
         Promise(
             "JN-C1",
-            "what can be of no use any more is forgotten",
+            "Expired orders and payments, answered requests and old model versions must be removed from "
+            "state.",
             2,
             "of-no-use-any-more",
             judge=joins.nothing_is_kept_in_vain,

@@ -80,9 +80,9 @@ def is_strange(output: Output, sizes: dict[str, int]) -> Verdict | None:
     if sizes.get(output.what) == len(output.value) == len(numbers):
         return None
     return broken(
-        "a function has put out what is none of its answers",
+        "The join function emitted a record that does not have the format of any of its results.",
         output.event.id,
-        expected=f"one of {', '.join(sizes)}, with its numbers",
+        expected=f"one of {', '.join(sizes)}, with its integer fields",
         got=[output.what, *output.value],
     )
 
@@ -115,8 +115,9 @@ def unfinished(run: Run) -> Verdict | None:
         missing = [str(task) for task in tasks if saved_as(task) not in run.store]
         if missing:
             return broken(
-                f"life {number} of the job has never come to its end: {', '.join(missing)} saved nothing",
-                expected="a whole savepoint",
+                f"Execution {number} of the job never finished: {', '.join(missing)} wrote no state to "
+                "the savepoint.",
+                expected="a complete savepoint",
                 got=f"{len(tasks) - len(missing)} of {len(tasks)} tasks",
             )
     return None

@@ -50,9 +50,13 @@ def rescale(solution: Solution) -> None:
     for before, after in WIDTHS:
         saved = _saved(random, before)
         shares = solution.module("state").redistribute(saved, after)
-        told = f"from {before} subtasks to {after}"
+        told = f"When rescaling from {before} to {after} subtasks, redistribute()"
         if len(shares) != after:
-            raise Wrong(told, f"{after} shares", len(shares))
+            raise Wrong(
+                f"{told} did not return one Saved per new subtask.",
+                f"{after} Saved objects",
+                len(shares),
+            )
         _keyed(told, saved, shares)
         _lists(told, saved, shares, before != after)
 
@@ -66,9 +70,10 @@ def _keyed(told: str, saved: list[Saved], shares: Any) -> None:
         if got != expected:
             wrong = sorted(n for n in {*got, *expected} if got.get(n) != expected.get(n))
             raise Wrong(
-                f"{told}: subtask {subtask} owns the key groups {first} to {end - 1}",
-                f"{len(expected)} groups with all that they hold",
-                f"wrong are {wrong[:8]}",
+                f"{told} did not give subtask {subtask} exactly the state of its key groups, {first} to "
+                f"{end - 1}.",
+                f"{len(expected)} key groups with their state and timers",
+                f"differences in key groups {wrong[:8]}",
             )
 
 
@@ -77,18 +82,29 @@ def _lists(told: str, saved: list[Saved], shares: Any, is_new: bool) -> None:
         items = sorted(item for one in saved for item in one.split.get(name, ()))
         dealt = [list(share.split.get(name, ())) for share in shares]
         if sorted(item for share in dealt for item in share) != items:
-            raise Wrong(f"{told}: a split list", items, dealt)
+            raise Wrong(f"{told} lost or duplicated items of a split list.", items, dealt)
         sizes = sorted(map(len, dealt))
         if is_new and sizes[-1] - sizes[0] > 1:
-            raise Wrong(f"{told}: {len(items)} items of a split list", "even", sizes)
+            raise Wrong(
+                f"{told} distributed the {len(items)} items of a split list unevenly.",
+                "list sizes that differ by at most one",
+                sizes,
+            )
     for subtask, share in enumerate(shares):
         for name in ("all", "odd"):
             everything = sorted(item for one in saved for item in one.union.get(name, ()))
             if sorted(share.union.get(name, ())) != everything:
                 got = list(share.union.get(name, ()))
-                reason = f"{told}: the union list {name!r} of subtask {subtask}"
+                reason = (
+                    f"{told} did not give subtask {subtask} exactly the items of the whole union list "
+                    f"{name!r}."
+                )
                 raise Wrong(reason, everything, got)
-        expect(share.shared, saved[0].shared, f"{told}: the broadcast state of {subtask}")
+        expect(
+            share.shared,
+            saved[0].shared,
+            f"{told} did not give subtask {subtask} an exact copy of the broadcast state.",
+        )
 
 
 def three(solution: Solution) -> None:
@@ -98,7 +114,7 @@ def three(solution: Solution) -> None:
     expect(
         tuple((min(share.groups), max(share.groups)) for share in shares if share.groups),
         THREE,
-        "the key groups of 3 subtasks",
+        "redistribute() assigned the wrong ranges of key groups to 3 subtasks.",
     )
 
 
@@ -111,16 +127,32 @@ def goes_on(solution: Solution) -> None:
         store.set_timer(Due(3, key, "late"))
     first = _shown(store.snapshot())
     for key in ("ann", 7, "7"):
-        expect(store.read("sum", key), [key], f"read('sum', {key!r}) after a snapshot")
-    expect(_shown(store.snapshot()), first, "two snapshots, and nothing between")
+        expect(
+            store.read("sum", key),
+            [key],
+            f"After snapshot(), read('sum', {key!r}) did not return the value that had been written.",
+        )
+    expect(
+        _shown(store.snapshot()),
+        first,
+        "Two consecutive calls of snapshot() returned different keyed state or timers, although nothing "
+        "changed in between.",
+    )
     store.write("sum", 7, None)
     store.delete_timer(Due(3, 7, "late"))
     left = [pair for pair in first if pair[1] != 7]
-    expect(_shown(store.snapshot()), left, "a snapshot, 7 is cleared, and another")
+    expect(
+        _shown(store.snapshot()),
+        left,
+        "After the state and the timer of key 7 were cleared, snapshot() did not contain exactly the "
+        "remaining keys, 'ann' and '7'.",
+    )
     store.set_timer(Due(4, "zoe", "late"))
     if ("timer", "zoe", 4) not in (got := _shown(store.snapshot())):
         raise Wrong(
-            "zoe has a timer and no state: a snapshot has the timer", ("timer", "zoe", 4), got
+            "snapshot() omitted the timer of key 'zoe', which has a timer but no other state.",
+            ("timer", "zoe", 4),
+            got,
         )
     store.delete_timer(Due(4, "zoe", "late"))
     _one_of_two(store)
@@ -134,14 +166,16 @@ def two_kinds(solution: Solution) -> None:
     expect(
         (store.items("todo", False), store.items("todo", True)),
         ([1], [2]),
-        "a savepoint has 1 in the split list 'todo', and 2 in the union list 'todo'",
+        "After restoring a split list and a union list that are both named 'todo', items() did not "
+        "return them as two separate lists.",
     )
     store.snapshot()
     again = store.snapshot()
     expect(
         (again.split, again.union, again.shared),
         ({"todo": [1]}, {"todo": [2]}, {"model": {"a": 3}}),
-        "two snapshots, and nothing between: the second one's lists and broadcast state",
+        "After restore() and two calls of snapshot(), the second snapshot did not contain the restored "
+        "lists and broadcast state.",
     )
 
 
@@ -152,28 +186,36 @@ def _one_of_two(store: Any) -> None:
     expect(
         store.read("last", "ann"),
         5,
-        "'sum' of ann was cleared, and 'last' of ann was not: read('last', 'ann')",
+        "Clearing the state 'sum' of key 'ann' also changed the result of read('last', 'ann').",
     )
     late = Due(3, "ann", "late")
     store.fired(late)
     store.set_timer(late)
     if ("timer", "ann", 3) not in (got := _shown(store.snapshot())):
         raise Wrong(
-            "a timer was due, and was then set again: a snapshot has it", ("timer", "ann", 3), got
+            "snapshot() omitted a timer that had fired and was then set again.",
+            ("timer", "ann", 3),
+            got,
         )
     store.set_timer(late)
     store.fired(late)
     if ("timer", "ann", 3) in (got := _shown(store.snapshot())):
         raise Wrong(
-            "a timer was set twice, and was due: a snapshot has it still",
-            "set twice, it is one",
+            "snapshot() still contains a timer that was set twice and then fired. Setting the same timer "
+            "twice must register it only once.",
+            "no timer for key 'ann' at time 3",
             got,
         )
     store.set_timer(late)
     store.set_timer(Due(5, "ann", "late"))
     got = [shown for shown in _shown(store.snapshot()) if shown[:2] == ("timer", "ann")]
     if got != [("timer", "ann", 3), ("timer", "ann", 5)]:
-        raise Wrong("two timers of one key and purpose, at 3 and at 5", "both", got)
+        raise Wrong(
+            "snapshot() did not contain exactly the two timers, at times 3 and 5, that were set for the same "
+            "key and namespace.",
+            "both timers",
+            got,
+        )
 
 
 def _shown(saved: Any) -> list[tuple[Any, ...]]:

@@ -3,7 +3,7 @@
 Pure functions of histories and values. Each returns a verdict that names the first thing wrong::
 
     >>> is_prefix(["a", "b"], ["a", "c"]).reason
-    'the log differs at 1'
+    'The log has the wrong entry at index 1.'
 """
 
 from __future__ import annotations
@@ -29,13 +29,17 @@ def each_effect_once(
         times = happened.pop(key(entry), 0)
         if entry.is_ok and times != 1:
             what = "lost" if times == 0 else f"applied {times} times"
-            reason = f"{entry.operation!r} was answered Ok, and its effect was {what}"
+            reason = f"{entry.operation!r} returned Ok, but its effect was {what}."
         elif entry.is_failed and times:
             reason = (
-                f"{entry.operation!r} was reported as certainly failed, and its effect happened"
+                f"{entry.operation!r} returned Fail, which guarantees that it had no effect, but it took "
+                "effect."
             )
         elif times > 1:
-            reason = f"{entry.operation!r} was applied {times} times"
+            reason = (
+                f"{entry.operation!r} was applied {times} times, but an operation may take effect at most "
+                "once."
+            )
         else:
             continue
         return broken(
@@ -47,7 +51,7 @@ def each_effect_once(
         )
     for stranger in happened:
         return broken(
-            f"an effect happened that nobody asked for: {stranger!r}",
+            f"The effect {stranger!r} occurred, but no operation requested it.",
             expected="no such effect",
             got=stranger,
         )
@@ -59,11 +63,15 @@ def equal_outputs(expected: Mapping[str, bytes], got: Mapping[str, bytes]) -> Ve
     for name in sorted(expected.keys() | got.keys()):
         if name not in got:
             return broken(
-                f"output {name} is missing", expected=f"{len(expected[name])} bytes", got="nothing"
+                f"Output {name!r} is missing.",
+                expected=f"{len(expected[name])} bytes",
+                got="nothing",
             )
         if name not in expected:
             return broken(
-                f"output {name} should not exist", expected="nothing", got=f"{len(got[name])} bytes"
+                f"Output {name!r} exists, but a sequential run does not produce it.",
+                expected="nothing",
+                got=f"{len(got[name])} bytes",
             )
         if expected[name] != got[name]:
             at = next(
@@ -75,7 +83,7 @@ def equal_outputs(expected: Mapping[str, bytes], got: Mapping[str, bytes]) -> Ve
                 min(len(expected[name]), len(got[name])),
             )
             return broken(
-                f"output {name} differs from the sequential run at byte {at}",
+                f"Output {name!r} differs from the output of a sequential run at byte {at}.",
                 expected=_excerpt(expected[name], at),
                 got=_excerpt(got[name], at),
             )
@@ -92,9 +100,15 @@ def is_prefix(shorter: Sequence[Any], longer: Sequence[Any], *, of: str = "log")
     """``shorter`` is how ``longer`` begins: nothing was reordered, changed or taken out."""
     for index, item in enumerate(shorter):
         if index >= len(longer):
-            return broken(f"the {of} ends at {index}, too early", expected=item, got="nothing")
+            return broken(
+                f"The {of} is too short: it has no entry at index {index}.",
+                expected=item,
+                got="nothing",
+            )
         if longer[index] != item:
-            return broken(f"the {of} differs at {index}", expected=item, got=longer[index])
+            return broken(
+                f"The {of} has the wrong entry at index {index}.", expected=item, got=longer[index]
+            )
     return kept()
 
 
@@ -105,13 +119,13 @@ def bounded_liveness(
     if done_at is None:
         detail = f"; {waiting_for}" if waiting_for else ""
         return never(
-            f"{goal} did not happen within {deadline / 1000:.0f} ms{detail}",
+            f"Deadline missed: {goal} was due by {deadline / 1000:.0f} ms but never came{detail}.",
             expected=f"by {deadline / 1000:.0f} ms",
             got="never",
         )
     if done_at > deadline:
         return broken(
-            f"{goal} came too late",
+            f"Deadline missed: {goal} came too late.",
             expected=f"by {deadline / 1000:.0f} ms",
             got=f"{done_at / 1000:.0f} ms",
         )

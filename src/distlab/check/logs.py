@@ -68,18 +68,18 @@ class Commit(Operation, frozen=True):
 
 
 PHENOMENA = {
-    "inconsistent offset": "one offset has one value, for ever",
-    "duplicate": "a value that was sent once is in the log once",
-    "lost write": "an acknowledged write is read by somebody, if anybody reads on behind it",
-    "unobserved": "when the log was read to its end, every acknowledged write has been read",
-    "garbage read": "only what was sent is read, and not before it was sent",
-    "aborted read": "a send that failed is never read",
-    "nonmonotonic send": "what one producer sends later has a higher offset",
-    "internal nonmonotonic poll": "within a poll, offsets go up",
-    "internal poll skip": "within a poll, nothing that is there is passed over",
-    "nonmonotonic poll": "a consumer's next poll begins behind its last",
-    "poll skip": "between two polls of a consumer nothing that is there is passed over",
-    "commit too high": "nothing below a committed offset is left unread by the group",
+    "inconsistent offset": "the value at an offset never changes",
+    "duplicate": "a value that was sent once appears in the log once",
+    "lost write": "consumers that read past an acknowledged write also read that write",
+    "unobserved": "reading the whole log returns every acknowledged write",
+    "garbage read": "consumers read only values that were already sent to that partition",
+    "aborted read": "the value of a failed send is never read",
+    "nonmonotonic send": "a producer's later sends get higher offsets",
+    "internal nonmonotonic poll": "offsets increase within a poll",
+    "internal poll skip": "a poll skips no record",
+    "nonmonotonic poll": "a consumer's next poll starts after its previous one",
+    "poll skip": "a consumer skips no record between two polls",
+    "commit too high": "a group has read every record below its committed offset",
 }
 """Phenomenon -> the promise that it breaks."""
 
@@ -111,10 +111,12 @@ class Logged(Struct, frozen=True):
             if not names or found.name in names:
                 events = (e for entry in found.operations for e in (entry.call, entry.ret) if e)
                 return broken(
-                    f"{found.name}: {found.reason}", *events, expected=PHENOMENA[found.name]
+                    f"{found.name.capitalize()}: {found.reason}.",
+                    *events,
+                    expected=PHENOMENA[found.name],
                 )
         if not self.delivered:
-            return unknown("nothing was polled")
+            return unknown("No poll returned any records.")
         return kept()
 
 
@@ -188,7 +190,7 @@ class _Log:
             place = f"offset {offset} of partition {partition}"
             self._wrong(
                 "inconsistent offset",
-                f"{_who(told)} has {other!r} at {place}, {_who(entry)} has {value!r}",
+                f"{_who(told)} reported {other!r} at {place}, but {_who(entry)} reported {value!r} there",
                 told,
                 entry,
             )
@@ -215,34 +217,38 @@ class _Log:
                     f"offset {o} of partition {p}" for p, o in sorted(places, key=repr)
                 )
                 told = [self.places[p][o][1] for p, o in sorted(places, key=repr)]
-                self._wrong("duplicate", f"{value!r} is at {shown}", *told)
+                self._wrong(
+                    "duplicate", f"value {value!r} was sent once, but appears at {shown}", *told
+                )
         for poll in self.polls:
             for record in records_of(poll):
                 send = self.sends.get(record.value)
                 if send is None:
                     self._wrong(
                         "garbage read",
-                        f"{_who(poll)} read {record.value!r}, which nobody sent",
+                        f"{_who(poll)} returned {record.value!r}, which no producer sent",
                         poll,
                     )
                 elif send.is_failed:
                     self._wrong(
                         "aborted read",
-                        f"{_who(poll)} read {record.value!r}, the send of which had failed",
+                        f"{_who(poll)} returned {record.value!r}, although the send of that value had "
+                        "failed",
                         send,
                         poll,
                     )
                 elif poll.ended is not None and poll.ended < send.began:
                     self._wrong(
                         "garbage read",
-                        f"{_who(poll)} read {record.value!r} before it was sent",
+                        f"{_who(poll)} returned {record.value!r} before that value was sent",
                         send,
                         poll,
                     )
                 elif record.partition != send.operation.partition:
                     self._wrong(
                         "garbage read",
-                        f"{_who(poll)} read {record.value!r} in partition {record.partition}, where it was not sent",
+                        f"{_who(poll)} returned {record.value!r} from partition {record.partition}, but "
+                        "that value was sent to another partition",
                         send,
                         poll,
                     )
@@ -257,15 +263,16 @@ class _Log:
             if send.value is not None and send.value < end and (self.drained or not in_doubt):
                 self._wrong(
                     "lost write",
-                    f"{value!r} was acknowledged at offset {send.value} of partition {partition}, {_who(beyond)} read "
-                    f"offset {end}, and nobody ever read {value!r}",
+                    f"value {value!r} was acknowledged at offset {send.value} of partition {partition}, "
+                    f"but no consumer ever read it, although {_who(beyond)} reached offset {end}",
                     send,
                     beyond,
                 )
             elif self.drained:
                 self._wrong(
                     "unobserved",
-                    f"{value!r} was acknowledged, the log was read to its end, and nobody read it",
+                    f"value {value!r} was acknowledged, but no consumer read it, although the log was "
+                    "read to its end",
                     send,
                 )
 
@@ -285,7 +292,10 @@ class _Log:
                         highest = answered[done]
                     done += 1
                 if highest is not None and send.value <= highest.value:
-                    reason = f"{_who(send)} got offset {send.value} after {_who(highest)} had got {highest.value}"
+                    reason = (
+                        f"{_who(send)} was assigned offset {send.value}, although the earlier {_who(highest)} "
+                        f"had been assigned offset {highest.value}"
+                    )
                     self._wrong("nonmonotonic send", reason, highest, send)
 
     def _consumers(self) -> None:
@@ -311,7 +321,9 @@ class _Log:
 
     def _step(self, record: Record, last: int, before: Entry, poll: Entry) -> None:
         inner = before is poll
-        jump = f"went from offset {last} to {record.offset} of partition {record.partition}"
+        jump = (
+            f"jumped from offset {last} to offset {record.offset} of partition {record.partition}"
+        )
         if record.offset <= last:
             name = "internal nonmonotonic poll" if inner else "nonmonotonic poll"
             self._wrong(name, f"{_who(poll)} {jump}", *((poll,) if inner else (before, poll)))
@@ -322,7 +334,7 @@ class _Log:
             name = "internal poll skip" if inner else "poll skip"
             self._wrong(
                 name,
-                f"{_who(poll)} {jump} and passed over {value!r} at {between}",
+                f"{_who(poll)} {jump}, skipping value {value!r} at offset {between}",
                 told,
                 *((poll,) if inner else (before, poll)),
             )
@@ -365,8 +377,8 @@ class _Log:
                     if left:
                         value, told = self.places[partition][left[0]]
                         reason = (
-                            f"{_who(entry)} put group {group!r} at offset {offset} of partition {partition}, and "
-                            f"it had not read {value!r} at {left[0]}"
+                            f"{_who(entry)} moved group {group!r} to offset {offset} of partition "
+                            f"{partition}, but the group had not read value {value!r} at offset {left[0]}"
                         )
                         self._wrong("commit too high", reason, told, entry)
 
@@ -390,4 +402,4 @@ def _is_offset(value: Any) -> bool:
 def _who(entry: Entry) -> str:
     verbs: dict[type, str] = {Send: "send", Poll: "poll", Commit: "commit"}
     verb = verbs.get(type(entry.operation), "operation")
-    return f"{verb} {entry.ticket} of {entry.client}"
+    return f"{verb} {entry.ticket} by {entry.client}"

@@ -35,23 +35,27 @@ def delivered(
     """
     wanted, came = _counted(expected), _counted(got)
     if not wanted and not came and not empty_is_fine:
-        return unknown("no record was expected, and none came")
+        return unknown("No records were expected, and none were emitted.")
     for record, times in came.items():
         if record not in wanted:
             return broken(
-                f"{record!r} came out, which nothing that went in explains",
+                f"Record {record!r} was emitted, but it is not in the expected output.",
                 expected="never",
                 got=_times(times),
             )
         if times > wanted[record] and delivery is not Delivery.AT_LEAST_ONCE:
             return broken(
-                f"{record!r} came out too often", expected=_times(wanted[record]), got=_times(times)
+                f"Record {record!r} was emitted too many times.",
+                expected=_times(wanted[record]),
+                got=_times(times),
             )
     if delivery is not Delivery.AT_MOST_ONCE:
         for record, times in wanted.items():
             if came[record] < times:
                 return broken(
-                    f"{record!r} is missing", expected=_times(times), got=_times(came[record])
+                    f"Record {record!r} is missing from the output.",
+                    expected=_times(times),
+                    got=_times(came[record]),
                 )
     return kept()
 
@@ -73,13 +77,13 @@ def _times(times: int) -> str:
 def converged(replicas: Mapping[str, Any]) -> Verdict:
     """All replicas hold the same; of two mappings that differ, the first key that does is named."""
     if len(replicas) < 2:
-        return unknown("there are no two replicas to compare")
+        return unknown("There are fewer than two replicas to compare.")
     (first, one), *others = sorted(replicas.items())
     for name, other in others:
         if other != one:
             where, mine, theirs = _difference(one, other)
             return broken(
-                f"{first} and {name} differ{where}",
+                f"Replicas {first} and {name} have diverged{where}.",
                 expected=f"{first}: {mine!r}",
                 got=f"{name}: {theirs!r}",
             )
@@ -118,23 +122,28 @@ def converged_by(
         missing = [name for name in names if name not in state]
         if missing or not converged(state).is_kept:
             return unknown(
-                f"nobody looked at the replicas after {last}, and they had until {deadline}"
+                f"The replicas were not observed after time {last}, but they had until time {deadline} to "
+                "converge."
             )
     return _all_equal(names, state, max(last, deadline))
 
 
 def _all_equal(names: list[str], state: dict[str, Any], time: int) -> Verdict:
     if missing := [name for name in names if name not in state]:
-        return unknown(f"nothing is known of {', '.join(missing)}")
+        return unknown(f"No state was observed for {', '.join(missing)}.")
     verdict = converged({name: state[name] for name in names})
     if not verdict.is_broken:
         return verdict
-    return broken(f"at {time}, {verdict.reason}", expected=verdict.expected, got=verdict.got)
+    return broken(
+        f"{verdict.reason} They must be equal at time {time}.",
+        expected=verdict.expected,
+        got=verdict.got,
+    )
 
 
 def _difference(one: Any, other: Any) -> tuple[str, Any, Any]:
     if isinstance(one, Mapping) and isinstance(other, Mapping):
         for key in sorted({*one, *other}, key=repr):
             if (key in one) != (key in other) or one.get(key) != other.get(key):
-                return f" at {key!r}", one.get(key, "nothing"), other.get(key, "nothing")
+                return f" at key {key!r}", one.get(key, "nothing"), other.get(key, "nothing")
     return "", one, other

@@ -85,7 +85,7 @@ def under_load(
             small, large = count(solution, cluster, load)
         except (ProgramError, Runaway) as error:
             # A schedule shows it better: its run can be replayed.
-            return unknown(f"it ended with {headline(error.__cause__ or error)}")
+            return unknown(f"The workload failed with {headline(error.__cause__ or error)}")
         ours = _read(solution.lab).get(part)
         if ours is None:
             raise LookupError(f"no costs of part {part} in {solution.lab.name}: make skeleton")
@@ -98,16 +98,17 @@ def under_load(
             most = int(room * normal + may_grow[cost] * (LARGE - SMALL))
             if grown > most:
                 (node, _), *_ = growth.most_common(1)
-                where = f", most of it at {node}" if node else ""
+                where = f", with the largest increase on {node}" if node else ""
                 return broken(
-                    f"{LARGE - SMALL} units of load more cost {grown:,} {cost} more{where}",
-                    expected=f"at most {most:,}; {normal:,} in our solutions",
-                    got=f"{small[cost].total():,} for {SMALL} units, {at.total():,} for {LARGE}",
+                    f"Resource use grows too fast: raising the load from {SMALL} to {LARGE} units "
+                    f"increased {cost!r} by {grown:,}{where}.",
+                    expected=f"an increase of at most {most:,} ({normal:,} in our solutions)",
+                    got=f"{small[cost].total():,} at {SMALL} units, {at.total():,} at {LARGE} units",
                 )
         return kept()
 
     return CostTest(
-        "a calm load, and four times as much", check, part=part, cluster=cluster, load=load
+        "a fault-free workload at 1x and 4x size", check, part=part, cluster=cluster, load=load
     )
 
 

@@ -24,5 +24,5 @@ def died(names: str) -> Callable[[Run], bool]:
 
 
 MESSAGE_LOST = Situation("a message was lost", struck("loss", "partition"))
-MESSAGE_REPEATED = Situation("a message came twice", struck("duplicate"))
-UNSYNCED_LOST = Situation("a crash took writes that were not synced", struck("unsynced bytes lost"))
+MESSAGE_REPEATED = Situation("a message was duplicated", struck("duplicate"))
+UNSYNCED_LOST = Situation("a crash lost unsynced writes", struck("unsynced bytes lost"))

@@ -18,10 +18,10 @@ A unit test is a function of the solution. It raises :class:`Wrong` if a promise
     >>> def adds(solution: Any) -> None:
     ...     counter = Bench(Counter)
     ...     counter.deliver(Add(2), "client")
-    ...     expect(counter.said(Total), [Total(2)], "2 is added to nothing")
+    ...     expect(counter.said(Total), [Total(2)], "Add(2) gave the wrong total.")
     >>> verdict = unit_test("a sum", adds).check(None)
     >>> verdict.reason, verdict.expected, verdict.got
-    ('2 is added to nothing', '[Total(amount=2)]', '[Total(amount=1)]')
+    ('Add(2) gave the wrong total.', '[Total(amount=2)]', '[Total(amount=1)]')
 
 In a lab the node comes from the solution: ``Bench(solution.module("counter").Counter)``.
 """
@@ -72,7 +72,8 @@ class Wrong(Exception):
         why = self.why
         if self.steps:
             more = "... " if len(self.steps) > STEPS_TOLD else ""
-            why += f". Before it: {more}{'; '.join(self.steps[-STEPS_TOLD:])}"
+            steps = "; ".join(self.steps[-STEPS_TOLD:])
+            why = f"{why.removesuffix('.')}. Preceding steps: {more}{steps}."
         return broken(why, expected=self.wanted, got=self.got)
 
 
@@ -159,9 +160,9 @@ class Bench(Solo):
         effects = super()._run(handler, *arguments)
         for effect in effects:
             if isinstance(effect, Sent):
-                self.story.append(f"   says {effect.message} to {effect.to}")
+                self.story.append(f"   sends {effect.message} to {effect.to}")
             elif isinstance(effect, Done):
-                self.story.append(f"   ends {effect.ticket} with {effect.outcome}")
+                self.story.append(f"   finishes operation {effect.ticket} with {effect.outcome}")
         return effects
 
     def reply(self, to: str, message: Message) -> Message | None:

@@ -49,17 +49,18 @@ def is_a_consistent_cut(run: Run) -> Verdict:
     exactly = mode_of(run) is not Mode.AT_LEAST_ONCE
     for copy in copies(run):
         if copy.lacks:
-            reason = f"checkpoint {copy.number} is complete, and {copy.lacks}"
+            reason = f"Checkpoint {copy.number} is marked complete, but {copy.lacks}."
             return broken(reason, made_at(run, copy.number))
         wanted, waiting = emitted(copy, shape), under_way(copy)
         found = counted(copy) + waiting
         if found == wanted or (not exactly and found >= wanted):
             continue
-        where = f"in checkpoint {copy.number}"
+        where = f"Checkpoint {copy.number} is not a consistent cut:"
         event = made_at(run, copy.number)
         if lost := wanted - found:
             return broken(
-                f"{where} record {min(lost)} is lost: its source is beyond it, and no tally has it, nor any channel",
+                f"{where} record {min(lost)} was sent before the barrier, but it is in neither the "
+                "operator state nor the stored in-flight data.",
                 *route_of(run, copy, min(lost)),
                 event,
                 expected=f"{sum(wanted.values())} records",
@@ -67,14 +68,14 @@ def is_a_consistent_cut(run: Run) -> Verdict:
             )
         if early := set(found) - set(wanted):
             return broken(
-                f"{where} is record {min(early)}, which its source has sent behind its barrier",
+                f"{where} it contains record {min(early)}, which its source sent after the barrier.",
                 *route_of(run, copy, min(early)),
                 event,
-                expected="what comes behind a barrier belongs to the next checkpoint",
+                expected="only records sent before the barrier",
             )
         twice = min(found - wanted)
         return broken(
-            f"{where} record {twice} is counted twice", *route_of(run, copy, twice), event
+            f"{where} it contains record {twice} twice.", *route_of(run, copy, twice), event
         )
     return kept()
 
@@ -94,9 +95,10 @@ def stored_and_consistent(run: Run) -> Verdict:
             number = event.what.checkpoint
             if (event.node, part_key(NAME, number, Address(event.node))) not in stored:
                 return broken(
-                    f"{event.node} says that its part of checkpoint {number} is in the store, and it is not there yet",
+                    f"{event.node} acknowledged checkpoint {number} before it had written its snapshot to "
+                    "the store. A crash in between would lose the snapshot.",
                     event.id,
-                    expected="first the store, then the coordinator: there may be a crash between the two",
+                    expected="the write to the store before Acknowledge",
                 )
     return is_a_consistent_cut(run)
 
@@ -109,17 +111,31 @@ def every_record_once(run: Run) -> Verdict:
     shape, last = run.scenario.shape, last_tallies(run)
     missing = [n for n in range(shape["tallies"]) if n not in last]
     if missing:
-        return never(f"tally-{missing[0]} has not come to its end", expected="the end of the job")
+        return never(
+            f"The job did not finish: tally-{missing[0]} never reached the end of its input.",
+            expected="the end of the job",
+        )
     found = Counter(record for event in last.values() for record in event.what.ids)
     wanted = Counter(all_ids(shape))
     event = max(event.id for event in last.values())
     if lost := wanted - found:
-        return broken(f"in the end, record {min(lost)} is in no tally", event)
+        return broken(
+            f"Record {min(lost)} was lost: when the job finished, no tally task had counted it.",
+            event,
+        )
     if twice := found - wanted:
         if mode_of(run) is not Mode.AT_LEAST_ONCE:
-            return broken(f"in the end, record {min(twice)} is counted twice", event)
+            return broken(
+                f"Record {min(twice)} is counted twice in the job's final state, which violates exactly-once "
+                "processing.",
+                event,
+            )
         if not failures(run):
-            return broken(f"record {min(twice)} is counted twice, and nothing had failed", event)
+            return broken(
+                f"Record {min(twice)} was counted twice in a run without failures. At-least-once mode allows "
+                "duplicates only after a failure.",
+                event,
+            )
     return kept()
 
 
@@ -129,9 +145,10 @@ def _time_has_ended(run: Run) -> Verdict:
         for task, part in copy.parts.items():
             if inputs_of(run, task) and part.progress.watermark != MAX_TIME:
                 return broken(
-                    f"{task} is at its end in checkpoint {copy.number}, and its last watermark never came",
+                    f"{task} is recorded as finished in checkpoint {copy.number}, but its watermark never "
+                    "reached MAX_TIME. The final watermark was lost in recovery.",
                     made_at(run, copy.number),
-                    expected="MAX_TIME, which each input had said before its end",
+                    expected="MAX_TIME, which every input sent before it ended",
                     got=part.progress.watermark,
                 )
     return kept()
@@ -148,7 +165,8 @@ def _over_is_over(run: Run) -> Verdict:
             over = were_over.get(event.what.checkpoint, set())
         elif isinstance(event.what, (Tallied, Ended)) and event.node in over:
             reason = (
-                f"{event.node} was over when the checkpoint was made, and comes to its end again"
+                f"{event.node} finished a second time after recovery, although it had already finished in "
+                "the restored checkpoint."
             )
             return broken(reason, event.id)
     return kept()
@@ -164,9 +182,10 @@ def none_after_the_end(run: Run) -> Verdict:
             held = 0
         elif isinstance(event.what, Trigger) and held:
             return broken(
-                f"the end of the job is in checkpoint {held}, and another one is begun",
+                "The coordinator triggered another checkpoint, although every task had already finished "
+                f"in checkpoint {held}.",
                 event.id,
-                expected="none: each task has acknowledged that one, and that it is over",
+                expected="no checkpoint after the final one",
             )
     return kept()
 
@@ -183,9 +202,10 @@ def _rings_in_time(run: Run) -> Verdict:
             since = event.time - first.get(event.what.key, 0)
             if since < PATIENCE:
                 return broken(
-                    f"the alarm of {event.what.key} goes off {since // MS} ms after the first record of that key",
+                    f"The processing-time timer for key {event.what.key!r} fired too early, {since // MS} "
+                    "ms after the first record with that key.",
                     event.id,
-                    expected=f"{PATIENCE // MS} ms, in whichever life its time comes",
+                    expected=f"at least {PATIENCE // MS} ms, even across restarts",
                 )
     return kept()
 
@@ -204,21 +224,25 @@ def _all_timers_are_due(run: Run) -> Verdict:
             rang.add(event.what.key)
         elif isinstance(event.what, Late) and mode_of(run) is not Mode.AT_LEAST_ONCE:
             return broken(
-                f"{event.node} got record {event.what.id} behind a watermark that had promised it would not come",
+                f"{event.node} received record {event.what.id} after a watermark that covers its "
+                "timestamp, so the record became late.",
                 event.id,
-                expected="after a restart, too, what was emitted first comes first",
+                expected="records and watermarks in their original order, even after a restart",
             )
     for what, missing in (
-        ("timer in event time", keys - rounds),
-        ("alarm", {key for key, _ in keys} - rang),
+        ("event-time timer (key, timestamp)", keys - rounds),
+        ("processing-time timer for key", {key for key, _ in keys} - rang),
     ):
         if missing:
             return never(
-                f"the {what} of {min(missing)} was set, and never due",
-                expected="due once it is time",
+                f"The {what} {min(missing)!r} was set but never fired.",
+                expected="the timer to fire when its time is reached",
             )
     if not any(map(holds_the_end, copies(run))):
-        return never("no checkpoint holds the end of the job", expected="the last one does")
+        return never(
+            "No completed checkpoint records that all tasks have finished.",
+            expected="a final checkpoint after the end of the job",
+        )
     return kept()
 
 
@@ -264,9 +288,10 @@ def nobody_waits(run: Run) -> Verdict:
                     beginning = max(beginning, free.get(event.node, 0))
                 if event.time > beginning + SOON:
                     return broken(
-                        f"{event.node} left record {record} for {(event.time - since.time) // MS} ms, and was idle",
+                        f"{event.node} held record {record} for {(event.time - since.time) // MS} ms, "
+                        "which is longer than barrier alignment required.",
                         event.id,
-                        expected="no channel waits for another without need",
+                        expected="blocking only while an aligned checkpoint is pending",
                     )
     return kept()
 
@@ -280,7 +305,8 @@ def all_give_an_answer(run: Run) -> Verdict:
         for (node, number), since in asked.items():
             if event.time > since.time + SOON:
                 return broken(
-                    f"{node} has got all barriers of checkpoint {number}, and does not say whether it has a part of it",
+                    f"{node} received all barriers of checkpoint {number}, but did not acknowledge or "
+                    "decline the checkpoint in time.",
                     since.id,
                     expected=f"Acknowledge or Decline within {SOON // MS} ms",
                 )

@@ -59,7 +59,7 @@ def visible_once(run: Run) -> Verdict:
         for record in committed.get(name, []):
             if record in seen:
                 return broken(
-                    f"record {record} is visible twice: in transactions {seen[record]} and {name}",
+                    f"Record {record} was committed twice, in transactions {seen[record]!r} and {name!r}.",
                     when[seen[record]].id,
                     when[name].id,
                     expected="once",
@@ -69,10 +69,10 @@ def visible_once(run: Run) -> Verdict:
     if missing:
         what, events = _fate(run, missing[0])
         return broken(
-            f"record {missing[0]} was never visible: {what}",
+            f"Record {missing[0]} was never committed: {what}.",
             *events,
             expected=f"{len(_input_rows(run))} records",
-            got=f"{len(missing)} are missing",
+            got=f"{len(missing)} missing",
         )
     return _lives_long_enough(run)
 
@@ -87,8 +87,9 @@ def _lives_long_enough(run: Run) -> Verdict:
     for key, blob in sorted(run.store.items()):
         if key.startswith("tx/") and (timeout := unpacked(blob)[1]) < least:
             return broken(
-                f"transaction {key.split('/', 2)[2]} is gone after {timeout // MS} ms, if nobody commits it",
-                expected=f"at least {least // MS} ms: config.interval and config.downtime",
+                f"Transaction {key.split('/', 2)[2]!r} has a timeout of only {timeout // MS} ms, so it "
+                "could expire before a restarted sink commits it.",
+                expected=f"at least {least // MS} ms (config.interval + config.downtime)",
             )
     return kept()
 
@@ -96,7 +97,7 @@ def _lives_long_enough(run: Run) -> Verdict:
 def _fate(run: Run, record: int) -> tuple[str, list[int]]:
     """What became of a record that is not visible, after it was last read; and the events that show it."""
     read, name = None, ""
-    fate, events = "nobody has read it", list[int]()
+    fate, events = "no source read it", list[int]()
     opened: dict[str, str] = {}
     robbed: dict[str, tuple[str, int]] = {}
     """Chain -> (reason, event) if another chain has aborted its transaction."""
@@ -104,10 +105,13 @@ def _fate(run: Run, record: int) -> tuple[str, list[int]]:
         if event.kind == Kind.SEND:
             if isinstance(event.what, Read) and record in event.what.records.values:
                 read, name = event, ""
-                fate, events = "it was read, and not written", [read.id]
+                fate, events = "the source read it, but the sink did not write it", [read.id]
                 if event.node in robbed:
                     what, when = robbed[event.node]
-                    fate, events = f"it was read, and not written, since {what}", [when, read.id]
+                    fate, events = (
+                        f"the source read it, but the sink could not write it because {what}",
+                        [when, read.id],
+                    )
             continue
         verb, key, is_done = event.what
         whose = key.split("/", 2)[-1]
@@ -115,17 +119,17 @@ def _fate(run: Run, record: int) -> tuple[str, list[int]]:
             opened[whose] = event.node
             robbed.pop(event.node, None)
         elif verb == "delete" and key.startswith("tx/") and opened.get(whose) != event.node:
-            what = f"{event.node} had aborted its transaction {whose}"
+            what = f"{event.node} had aborted the sink's transaction {whose!r}"
             robbed[opened.get(whose, "")] = what, event.id
         if read is None or not is_done:
             continue
         if not name and (event.node, event.time, verb) == (read.node, read.time, "append"):
             name = key.removeprefix("tx/open/")
-            fate = f"its transaction {name} was never committed"
+            fate = f"its transaction {name!r} was left unfinished"
         elif name and verb == "delete" and key in (f"tx/open/{name}", f"tx/prepared/{name}"):
-            fate, events = f"its transaction {name} was aborted", [read.id, event.id]
+            fate, events = f"its transaction {name!r} was aborted", [read.id, event.id]
         elif name and key.startswith(f"tx/expired/{name}@"):
-            fate, events = f"its transaction {name} was too old, and is gone", [read.id, event.id]
+            fate, events = f"its transaction {name!r} timed out", [read.id, event.id]
     return fate, events
 
 
@@ -138,13 +142,19 @@ def read_in_order(run: Run) -> Verdict:
         rows = zip(records.keys, records.times, records.values, strict=True)
         for partition, time, record in rows:
             if record not in there:
-                reason = f"record {record} is in the log, and the input ends with the histories"
-                return broken(reason, event.id, expected="a bounded source reads no log")
+                reason = (
+                    f"The source emitted record {record} from the log, but a bounded source must stop at the "
+                    "end of the history."
+                )
+                return broken(reason, event.id, expected="only records from the history")
             whose = (event.node, event.incarnation, partition)
             last, before = newest.get(whose, (-(2**62), 0))
             if time < last:
-                reason = f"record {record} of partition {partition} was handed on behind {before}"
-                return broken(reason, event.id, expected="the order of their times")
+                reason = (
+                    f"The source emitted record {record} of partition {partition} after record {before}, "
+                    "which has a later timestamp."
+                )
+                return broken(reason, event.id, expected="timestamp order")
             newest[whose] = (time, record)
     verdict = _handed_on_again(run)
     return visible_once(run) if verdict is None else verdict
@@ -158,9 +168,10 @@ def _handed_on_again(run: Run) -> Verdict | None:
         if len(reads) == 2:
             first, again = (event.time // MS for event in reads)
             return broken(
-                f"record {record} was handed on at {first} ms, and again at {again} ms, and is visible twice",
+                f"The source emitted record {record} at {first} ms and again at {again} ms, and both "
+                "copies were committed.",
                 *(event.id for event in reads),
-                expected="again only if no complete checkpoint has it",
+                expected="a replay only of records that no completed checkpoint covers",
             )
     return None
 
@@ -183,9 +194,11 @@ def visible_soon(run: Run) -> Verdict:
             late = when[name].time - at
             if at >= quiet and late > SOON + run.scenario.noise.delay[1] * 2:
                 return broken(
-                    f"record {record} was there at {at // MS} ms, and visible {late // MS} ms later",
+                    f"Record {record} was available at {at // MS} ms, but was not committed until "
+                    f"{late // MS} ms later. It must be committed with the first checkpoint that covers "
+                    "it.",
                     when[name].id,
-                    expected=f"at most {SOON // MS} ms: checkpoints are {PERIOD // MS} ms apart",
+                    expected=f"at most {SOON // MS} ms (checkpoints are {PERIOD // MS} ms apart)",
                 )
     return kept()
 
@@ -217,9 +230,10 @@ def _decided_is_done(run: Run) -> Verdict:
         elif key.startswith("checkpoint/part/") and verb == "put_if_absent":
             if owed[event.node]:
                 return broken(
-                    f"{event.node} has begun again, and {min(owed[event.node])} still waits to be committed",
+                    f"{event.node} restarted and took a new snapshot without first committing transaction "
+                    f"{min(owed[event.node])!r}, whose checkpoint had completed.",
                     event.id,
-                    expected="committed when it begins again: its checkpoint is complete",
+                    expected="a commit during restore",
                 )
             parts[event.node, int(key.split("/")[2])] = set(prepared[event.node])
     return kept()
@@ -238,17 +252,19 @@ def nothing_left_behind(run: Run) -> Verdict:
         if key.startswith("tx/expired/"):
             name = key.removeprefix("tx/expired/").partition("@")[0]
             return broken(
-                f"transaction {name} was left to its time-out: readers have waited for it until then",
+                f"Transaction {name!r} timed out because its sink neither committed nor aborted it. Until "
+                "then, it blocked readers of committed data.",
                 event.id,
-                expected="committed or aborted by its sink",
+                expected="a commit or abort by its sink",
             )
         begun[event.node] += verb == "put_if_absent" and key.startswith("tx/open/") and is_done
         allowed[event.node] += verb == "put_if_absent" and key.startswith("checkpoint/part/")
         if begun[event.node] > allowed[event.node]:
             return broken(
-                f"{event.node} has begun {begun[event.node]} transactions",
+                f"{event.node} has begun {begun[event.node]} transactions, more than one per checkpoint "
+                "and two per start.",
                 event.id,
-                expected=f"one for each checkpoint and each start: {allowed[event.node]}",
+                expected=f"at most {allowed[event.node]}",
             )
     verdict = _earlier_lives_are_settled(run)
     return verdict if verdict.is_broken else _remembers_few(run)
@@ -269,9 +285,10 @@ def _earlier_lives_are_settled(run: Run) -> Verdict:
     for name, event in written.items():
         if left.get(name) and event.incarnation < lives.get(event.node, 0):
             return broken(
-                f"{event.node} has begun again, and leaves transaction {name} to its time-out",
+                f"{event.node} restarted, but neither committed nor aborted transaction {name!r} from "
+                "before the crash.",
                 event.id,
-                expected="committed or aborted by its sink",
+                expected="a commit or abort by its sink",
             )
     return kept()
 
@@ -288,11 +305,12 @@ def _remembers_few(run: Run) -> Verdict:
         old = sorted(name for name in names if when[name].time < event.time - 2 * PERIOD)
         if len(old) > REMEMBERED:
             return broken(
-                f"{event.node} puts the names of all its transactions into each checkpoint: they grow for ever",
+                f"The snapshots of {event.node} still list transactions that were committed long ago, so "
+                "its checkpoints grow without bound.",
                 when[old[0]].id,
                 event.id,
-                expected="those that wait for a decision",
-                got=f"{len(old)} that were committed long ago, {old[0]} among them",
+                expected="only uncommitted transactions",
+                got=f"{len(old)} old committed transactions, including {old[0]!r}",
             )
     return kept()
 
@@ -326,24 +344,28 @@ def idle_when_silent(run: Run) -> Verdict:
             silent = event.time - heard[event.node]
             if event.what.is_idle and silent < IDLE_AFTER:
                 reason = (
-                    f"{event.node} said that it was idle, {silent // MS} ms after its last record"
+                    f"{event.node} marked itself idle after only {silent // MS} ms without records, which "
+                    "is less than idle_after."
                 )
-                return broken(reason, event.id, expected=f"not before {IDLE_AFTER // MS} ms")
+                return broken(reason, event.id, expected=f"at least {IDLE_AFTER // MS} ms")
             if event.what.is_idle and (partition := _unread(run, event)) is not None:
                 reason = (
-                    f"{event.node} said that it was idle, in the history of partition {partition}"
+                    f"{event.node} marked itself idle while it was still reading the history of partition "
+                    f"{partition}."
                 )
-                return broken(reason, event.id, expected="not before the end of that history")
+                return broken(reason, event.id, expected="active status until the history ends")
         elif isinstance(event.what, Read):
             has_said = said[event.node] > heard[event.node]
             silent = 0 if has_said else _silence_before(run, event, heard[event.node])
             if silent > IDLE_AFTER + 50 * MS:
-                reason = f"{event.node} had nothing for {silent // MS} ms, and did not say that it was idle"
-                return broken(reason, event.id, expected=f"after {IDLE_AFTER // MS} ms")
+                reason = f"{event.node} had no records for {silent // MS} ms, but did not mark itself idle."
+                return broken(reason, event.id, expected=f"idle status after {IDLE_AFTER // MS} ms")
             heard[event.node] = event.time
             if idle[event.node]:
                 return broken(
-                    f"{event.node} had said that it was idle, and handed on records", event.id
+                    f"{event.node} emitted records while it was marked idle. It must mark itself active "
+                    "first.",
+                    event.id,
                 )
     if run.scenario.shape["bounded"]:
         return kept()
@@ -351,9 +373,9 @@ def idle_when_silent(run: Run) -> Verdict:
         silent = run.time - heard[node]
         if node.startswith("chain") and not idle[node] and silent > IDLE_AFTER + 50 * MS:
             reason = (
-                f"{node} has had nothing for {silent // MS} ms, and does not say that it is idle"
+                f"{node} has had no records for {silent // MS} ms, but has not marked itself idle."
             )
-            return broken(reason, expected=f"after {IDLE_AFTER // MS} ms")
+            return broken(reason, expected=f"idle status after {IDLE_AFTER // MS} ms")
     return kept()
 
 

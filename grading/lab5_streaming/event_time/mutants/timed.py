@@ -14,7 +14,7 @@ mutant = Mutants("B1")
 
 @mutant("ST-S4")
 class ByTheWallClock(TimedTask):
-    """Measures silence by the wall clock, which can jump."""
+    """The source measures idleness with the wall clock, which can jump."""
 
     def on_tick(self, timer: Tick) -> None:
         if self.clock is not None:
@@ -25,7 +25,7 @@ class ByTheWallClock(TimedTask):
 
 @mutant("ST-L2")
 class IdleInSecret(TimedTask):
-    """A source sends its watermarks, and keeps to itself that it has fallen silent: everybody waits for it."""
+    """The source sends watermarks but never its idle status, so downstream tasks keep waiting for it."""
 
     def follow(self, said: list[Watermark | Status]) -> None:
         super().follow([e for e in said if self.numbers or isinstance(e, Watermark)])
@@ -33,7 +33,7 @@ class IdleInSecret(TimedTask):
 
 @mutant("ST-S4")
 class PassesStatusesOn(TimedTask):
-    """Sends statuses on as they come, input by input."""
+    """The task forwards each input's idle status as its own instead of combining them."""
 
     def handle(self, channel: Channel, element: Element) -> None:
         if isinstance(element, Status) and len(self.numbers) > 1:
@@ -45,7 +45,7 @@ class PassesStatusesOn(TimedTask):
 
 @mutant("ST-S4", kind="liveness")
 class TellsNoOperator(TimedTask):
-    """Looks at the timers, sends the watermark on, and does not tell the operator: who waits for it waits for ever."""
+    """The task fires timers and forwards the watermark, but never calls the operator's ``on_watermark``."""
 
     def advance(self, time: int) -> None:
         self.watermark = time
@@ -56,7 +56,9 @@ class TellsNoOperator(TimedTask):
 
 @mutant("ST-S4")
 class GoesBeforeItsWindows(TimedTask):
-    """With several inputs it sends the watermark on first, and then fires: too late for the next operator."""
+    """A task with several inputs forwards the watermark before firing timers, so window results are late
+    downstream.
+    """
 
     def advance(self, time: int) -> None:
         if len(self.numbers) < 2:
@@ -71,7 +73,7 @@ class GoesBeforeItsWindows(TimedTask):
 
 @mutant("ST-L2")
 class KeepsStatuses(TimedTask):
-    """Sends on the watermarks that its valve or clock has said, and not the statuses."""
+    """The task forwards watermarks but drops changes of its idle status."""
 
     def follow(self, said: list[Watermark | Status]) -> None:
         super().follow([element for element in said if isinstance(element, Watermark)])
@@ -79,7 +81,7 @@ class KeepsStatuses(TimedTask):
 
 @mutant("ST-S4")
 class OperatorBeforeTimers(TimedTask):
-    """Tells the operator how late it is, and then of its timers: what it took for complete still grows."""
+    """The task calls the operator's ``on_watermark`` before it fires the due timers."""
 
     def advance(self, time: int) -> None:
         self.watermark = time
@@ -92,7 +94,7 @@ class OperatorBeforeTimers(TimedTask):
 
 @mutant("ST-S4")
 class NotesTheTimeLast(TimedTask):
-    """Notes how late it is when all timers have fired: they find the time of before, and sums that are not complete."""
+    """The task updates its current watermark only after firing timers, so their callbacks see the old watermark."""
 
     def advance(self, time: int) -> None:
         context = self.context(self.address)
@@ -105,7 +107,7 @@ class NotesTheTimeLast(TimedTask):
 
 @mutant("ST-S4")
 class TakesAllThatAreDue(TimedTask):
-    """Takes out all timers that are due, and then fires them: also one that another one has just taken back."""
+    """The task collects all due timers before firing them, so it fires one that an earlier callback has deleted."""
 
     def advance(self, time: int) -> None:
         self.watermark = time
@@ -119,8 +121,7 @@ class TakesAllThatAreDue(TimedTask):
 
 @mutant("ST-S4", kind="liveness")
 class EndIsNoTime(TimedTask):
-    """With several inputs it takes the last watermark for the end, and not for a time: what was open until then
-    is never put out."""
+    """A task with several inputs fires no timers for the final watermark, so open windows are never emitted."""
 
     def advance(self, time: int) -> None:
         if time < MAX_TIME or len(self.numbers) < 2:
@@ -133,7 +134,7 @@ class EndIsNoTime(TimedTask):
 
 @mutant("ST-S4", kind="liveness")
 class OneTimerEachTime(TimedTask):
-    """Fires one timer with each watermark. The others wait for the next one, and what they put out is late."""
+    """The task fires only one timer per watermark, so the other results are late."""
 
     def advance(self, time: int) -> None:
         self.watermark = time
@@ -146,7 +147,7 @@ class OneTimerEachTime(TimedTask):
 
 @mutant("ST-S4")
 class OneInputForEachTask(TimedTask):
-    """Knows an input by the task that it comes from: of two edges from one task, the faster speaks for both."""
+    """The task tracks watermarks per sender instead of per channel, so the faster of two edges counts for both."""
 
     def on_start(self) -> None:
         super().on_start()
@@ -157,7 +158,7 @@ class OneInputForEachTask(TimedTask):
 
 @mutant("ST-L2")
 class NoLastWatermark(TimedTask):
-    """A source with more than two partitions ends without a last watermark."""
+    """A source with more than two partitions ends without sending the final watermark."""
 
     def finish_up(self, context: Hosted) -> None:
         if self.clock is not None and self.clock.partitions > 2:
@@ -167,7 +168,7 @@ class NoLastWatermark(TimedTask):
 
 @mutant("ST-L2")
 class RingsOnce(TimedTask):
-    """Does not look for the next alarm when one has gone off: that waits for the next element."""
+    """The task does not schedule the next processing-time timer after one fires, so it waits for more input."""
 
     def on_alarm(self, timer: Alarm) -> None:
         super().on_alarm(timer)
@@ -176,7 +177,7 @@ class RingsOnce(TimedTask):
 
 @mutant("ST-L2")
 class ArmsWithTheWatermark(TimedTask):
-    """Looks for new alarms after watermarks and statuses only: one that a batch has set waits for the next of them."""
+    """The task does not schedule processing-time timers set during a batch until a watermark or status arrives."""
 
     def handle(self, channel: Channel, element: Element) -> None:
         if isinstance(element, (Watermark, Status)):

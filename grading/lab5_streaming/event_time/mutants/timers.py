@@ -14,7 +14,7 @@ mutant = Mutants("B2")
 
 @mutant("ST-S6")
 class SetTwice(Timers):
-    """A timer that is set twice is due twice."""
+    """A timer that is set twice fires twice."""
 
     def set(self, due: Due) -> None:
         self.number += 1
@@ -33,7 +33,7 @@ class SetTwice(Timers):
 
 @mutant("ST-S6")
 class InTheOrderSet(Timers):
-    """Those that are due come in the order in which they were set."""
+    """Due timers fire in the order in which they were set instead of in timestamp order."""
 
     def due(self, now: int) -> Due | None:
         due = next((d for d in self.alive if d.time <= now), None)
@@ -44,7 +44,7 @@ class InTheOrderSet(Timers):
 
 @mutant("ST-S6")
 class ComparesKeys(Timers):
-    """Has its timers in a heap as they are. Of two for one moment it compares the keys; 7 and "ann" it cannot."""
+    """The timer heap breaks ties by comparing keys, which raises an error for keys such as 7 and 'ann'."""
 
     def set(self, due: Due) -> None:
         if due not in self.alive:
@@ -56,7 +56,7 @@ class ComparesKeys(Timers):
 
 @mutant("ST-S6", kind="liveness")
 class OneMomentLate(Timers):
-    """A timer is due when the time is past it, not when it is reached."""
+    """A timer fires only once the time is past its timestamp, not when the time reaches it."""
 
     def due(self, now: int) -> Due | None:
         first = self.first()
@@ -65,7 +65,7 @@ class OneMomentLate(Timers):
 
 @mutant("ST-S6", kind="liveness")
 class DeletesByTime(Timers):
-    """Taking back one timer takes back all of that key and moment, whatever they were for."""
+    """Deleting a timer also deletes the timers with the same key and timestamp in other namespaces."""
 
     def delete(self, due: Due) -> None:
         for other in [d for d in self.alive if (d.time, d.key) == (due.time, due.key)]:
@@ -74,7 +74,7 @@ class DeletesByTime(Timers):
 
 @mutant("ST-S6", kind="liveness")
 class OnePerMoment(Timers):
-    """Knows one timer for each key and moment: the second one, for another purpose, is not set."""
+    """A timer is not set if one with the same key and timestamp exists in another namespace."""
 
     def set(self, due: Due) -> None:
         if not any((d.time, d.key) == (due.time, due.key) for d in self.alive):
@@ -83,7 +83,7 @@ class OnePerMoment(Timers):
 
 @mutant("ST-S6")
 class NeverTakenBack(Timers):
-    """delete does nothing if other timers are set for the same key."""
+    """``delete`` does nothing if other timers are set for the same key."""
 
     def delete(self, due: Due) -> None:
         if sum(d.key == due.key for d in self.alive) == 1:
@@ -92,7 +92,7 @@ class NeverTakenBack(Timers):
 
 @mutant("ST-S6", kind="liveness")
 class SkipsByRecursion(Timers):
-    """Calls itself for each timer that was taken back: a long session has more of them than calls may be deep."""
+    """``first`` skips deleted timers recursively, so a long session exceeds the recursion limit."""
 
     def first(self) -> Due | None:
         if self.queue and self.alive.get(self.queue[0][2]) != self.queue[0][1]:
@@ -103,7 +103,7 @@ class SkipsByRecursion(Timers):
 
 @mutant("ST-S6")
 class SweepsItsHeap(Timers):
-    """Filters out what was taken back, once that is most of the heap: what is left is no heap any more."""
+    """``delete`` filters deleted timers out of the heap without restoring the heap order."""
 
     def delete(self, due: Due) -> None:
         super().delete(due)

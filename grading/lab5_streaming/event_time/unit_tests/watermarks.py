@@ -27,12 +27,24 @@ def disorder(solution: Solution) -> None:
     one = module.BoundedDisorder(3000)
     for number, (time, expected) in enumerate(DISORDER, 1):
         expect(
-            one.seen((time,)), expected, f"bound 3000, after {[t for t, _ in DISORDER[:number]]}"
+            one.seen((time,)),
+            expected,
+            "BoundedDisorder(3000).seen() returned the wrong watermark after the timestamps "
+            f"{[t for t, _ in DISORDER[:number]]}.",
         )
-    expect(module.BoundedDisorder(3).seen((5, 9, 2)), 5, "bound 3, one batch of 5, 9, 2")
+    expect(
+        module.BoundedDisorder(3).seen((5, 9, 2)),
+        5,
+        "BoundedDisorder(3).seen() returned the wrong watermark for one batch with the timestamps 5, 9 and 2.",
+    )
     two = module.BoundedDisorder(0)
     two.seen((-7,))
-    expect(two.seen((-12, -30)), -8, "bound 0, -7 and then -12, -30")
+    expect(
+        two.seen((-12, -30)),
+        -8,
+        "BoundedDisorder(0).seen() returned the wrong watermark after the timestamp -7 and then a batch with "
+        "-12 and -30.",
+    )
 
 
 def _said(elements: Any) -> list[tuple[str, int]]:
@@ -60,7 +72,12 @@ def _compare(solution: Solution, inputs: int, script: Sequence[str]) -> None:
     valve, plain = solution.module("watermarks").Valve(inputs), PlainValve(inputs)
     for number, step in enumerate(script, 1):
         expected, got = _tell(plain, step), _said(_tell(valve, step))
-        expect(got, expected, f"a valve of {inputs} inputs, after {', '.join(script[:number])}")
+        expect(
+            got,
+            expected,
+            f"Valve({inputs}) returned the wrong elements for the last of these steps (input: watermark or "
+            f"status): {', '.join(script[:number])}.",
+        )
 
 
 def all_idle(solution: Solution) -> None:
@@ -128,11 +145,14 @@ def ended(solution: Solution) -> None:
             got = [e.time for e in _tell(valve, step) if isinstance(e, Watermark)]
             if got == expected:
                 continue
-            reason = f"a valve of {inputs} inputs, after {', '.join(told)}"
+            reason = (
+                f"Valve({inputs}) returned the wrong watermark for the last of these steps (input: watermark "
+                f"or status): {', '.join(told)}."
+            )
             if got == [MAX_TIME]:
                 reason += (
-                    ". MAX_TIME says that nothing will come any more, and one input has not ended. It is idle: when it "
-                    "comes back, all that it says is late (FLINK-38477)"
+                    " MAX_TIME means that no more records will arrive, but one input has not ended. If "
+                    "an idle input resumes, all its records will be late (FLINK-38477)."
                 )
             raise Wrong(reason, _watermark(expected), _watermark(got))
 
@@ -164,24 +184,29 @@ def silence(solution: Solution) -> None:
         if got != expected:
             told = ", ".join(f"{name}{given}" for name, given, _ in steps[:number])
             raise Wrong(
-                f"two partitions, bound 10, idle after 100, opened at 0; {told}", expected, got
+                "A SourceClock (2 partitions, bound 10, idle_after 100, opened at 0) returned the wrong "
+                f"elements for the last of these calls: {told}.",
+                expected,
+                got,
             )
-    _check_end(clock, False, "the end of a source with an active partition and an idle one")
+    _check_end(clock, False, "a source with one active and one idle partition")
     late = solution.module("watermarks").SourceClock(1, 0, 100, 0)
     late.seen(0, (5,), 10)
     expect(
         _said(late.tick(500)),
         [("idle", 1)],
-        "heard at 10, idle after 100, looked at for the first time at 500",
+        "A partition had its last record at time 10 and idle_after is 100, but the first call of tick(), "
+        "at time 500, did not mark the source idle.",
     )
     young = solution.module("watermarks").SourceClock(1, 0, 100, 1000)
     for now, expected in ((1099, []), (1100, [("idle", 1)])):
         expect(
             _said(young.tick(now)),
             expected,
-            f"opened at 1000, idle after 100, never heard, looked at at {now}",
+            f"tick({now}) returned the wrong elements for a source that was opened at time 1000 and has "
+            "had no records. With idle_after 100, it must become idle at time 1100.",
         )
-    _check_end(late, True, "the end of an idle source")
+    _check_end(late, True, "an idle source")
 
 
 def _check_end(clock: Any, is_idle: bool, what: str) -> None:
@@ -189,7 +214,8 @@ def _check_end(clock: Any, is_idle: bool, what: str) -> None:
     got = _said(clock.end())
     statuses = [is_idle, *(value for kind, value in got if kind == "idle")]
     if statuses[-1] or got[-1:] != [("watermark", MAX_TIME)]:
-        raise Wrong(what, "active, then MAX_TIME", got)
+        reason = f"For {what}, end() must leave the source active and return watermark MAX_TIME last, but it did not."
+        raise Wrong(reason, "active status, then watermark MAX_TIME", got)
 
 
 def every_channel(solution: Solution) -> None:
@@ -210,7 +236,8 @@ def every_channel(solution: Solution) -> None:
             expect(
                 [one.time for one in sent(effects, Watermark)],
                 [time] * (count == len(channels)),
-                f"two edges from two tasks; watermarks sent on when {count} of the four channels have said {time}",
+                "A task with four input channels (two edges from two tasks) forwarded the wrong "
+                f"watermarks after {count} of them had delivered watermark {time}.",
             )
 
 
@@ -237,8 +264,9 @@ def sets_going(solution: Solution) -> None:
         expect(
             sent(effects, Struck, Reached, Watermark),
             expected,
-            f"a timer is due at {first}; it sets one for {first + 1} and takes back that of {first + 2};"
-            f" the watermark comes to {now}",
+            f"On watermark {now}, the task must fire due timers one at a time, call on_watermark, and "
+            f"then forward the watermark, but it did not. The timer for {first} sets a timer for "
+            f"{first + 1} and deletes the one for {first + 2}.",
         )
 
 
@@ -254,5 +282,6 @@ def rings(solution: Solution) -> None:
     expect(
         solo.said(Rang),
         [Rang("k"), Rang("l")],
-        f"at each of two batches the operator sets an alarm for {PATIENCE // MS} ms later, and its input falls silent",
+        f"The operator set a {PATIENCE // MS} ms processing-time timer for each of two batches, and no "
+        "more input arrived. The task did not fire both timers once, in order.",
     )

@@ -62,13 +62,21 @@ def assignment(solution: Solution) -> None:
     module = solution.module("windows")
     for time, offset, size, start in TUMBLING:
         if (got := module.tumbling(time, size, offset)) != Window(start, start + size):
-            raise Wrong(f"tumbling({time}, {size}, {offset})", (start, start + size), _pair(got))
+            raise Wrong(
+                f"tumbling({time}, {size}, {offset}) returned the wrong window.",
+                (start, start + size),
+                _pair(got),
+            )
     for arguments, windows in SLIDING:
         got = [_pair(window) for window in module.sliding(*arguments)]
-        expect(got, windows, f"sliding{arguments}")
+        expect(got, windows, f"sliding{arguments} did not return the right windows, latest first.")
     for before, after in MERGED:
         got = [_pair(window) for window in module.merged([Window(*pair) for pair in before])]
-        expect(got, after, f"merged({before})")
+        expect(
+            got,
+            after,
+            f"merged({before}) did not return the right session windows, earliest first.",
+        )
 
 
 def assignment_law(solution: Solution) -> None:
@@ -88,9 +96,17 @@ def assignment_law(solution: Solution) -> None:
             return [(start, start + size) for start in starts if (start - shift) % period == 0]
 
         arguments: tuple[int, ...] = (time, size, shift % size)
-        expect([_pair(module.tumbling(*arguments))], containing(size), f"tumbling{arguments}")
+        expect(
+            [_pair(module.tumbling(*arguments))],
+            containing(size),
+            f"tumbling{arguments} returned the wrong window.",
+        )
         arguments = (time, size, slide, shift % slide)
-        expect([*map(_pair, module.sliding(*arguments))], containing(slide), f"sliding{arguments}")
+        expect(
+            [*map(_pair, module.sliding(*arguments))],
+            containing(slide),
+            f"sliding{arguments} did not return the right windows, latest first.",
+        )
 
     holds()
 
@@ -124,7 +140,8 @@ def timers(solution: Solution) -> None:
                 got, allowed = timers.due(now), plain.due(now)
                 if (got is None) != (not allowed) or (got is not None and got not in allowed):
                     expected = sorted(((d.time, d.key, d.namespace) for d in allowed), key=repr)
-                    raise Wrong(", ".join(told), f"one of {expected}" if allowed else None, got)
+                    reason = f"Timers.due() returned the wrong result at the end of these calls: {', '.join(told)}."
+                    raise Wrong(reason, f"one of {expected}" if allowed else None, got)
                 plain.timers.discard(got)
             first = timers.first()
             earliest = min((d.time for d in plain.timers), default=None)
@@ -132,7 +149,8 @@ def timers(solution: Solution) -> None:
                 plain.timers
             ):
                 raise Wrong(
-                    f"{', '.join(told)}; first() and count()",
+                    "first() or count() of Timers returned the wrong result after these calls: "
+                    f"{', '.join(told)}.",
                     f"{earliest}, {len(plain.timers)}",
                     f"{first}, {timers.count()}",
                 )
@@ -147,7 +165,8 @@ def many_timers(solution: Solution) -> None:
     expect(
         [timers.due(MOVES), timers.due(MOVES), timers.count()],
         [Due(MOVES), None, 0],
-        f"timers are set for 1 to {MOVES}, and all but the last are taken back; due({MOVES}) twice, and count()",
+        f"After timers 1 to {MOVES} were set and all but the last were deleted, two calls of due({MOVES}) "
+        "and one of count() returned the wrong results.",
     )
 
 
@@ -163,7 +182,8 @@ def most_are_taken_back(solution: Solution) -> None:
         expect(
             timers.due(600),
             None if time is None else Due(time),
-            "timers for 0 to 599 are set in any order, and all but each sixth are taken back; the next that is due",
+            "After timers 0 to 599 were set in random order and all but every sixth were deleted, "
+            "due(600) did not return the earliest remaining timer.",
         )
 
 
@@ -179,9 +199,14 @@ def counts_its_windows(solution: Solution) -> None:
         solo.open_session("from-0")
         for time in (1, 21):
             solo.deliver(Batch(Records(("k",), (time,), ((time,),)), edge=0), "from-0")
-        what = f"windows(), with elements at 1 and 21 in {kind} windows of 10, lateness {lateness}"
+        what = (
+            f"windows() returned the wrong count for elements at times 1 and 21 in {kind} windows of size 10 "
+            f"with allowed lateness {lateness}."
+        )
         if kind == "tumbling":
             expect(solo.node.probe().windows, 2, what)
         for time in (100, 200):
             solo.deliver(Watermark(time, edge=0), "from-0")
-        expect(solo.node.probe().windows, 0, f"{what}, after the watermarks 100 and 200")
+        expect(
+            solo.node.probe().windows, 0, f"{what} Watermarks 100 and 200 had expired every window."
+        )

@@ -11,7 +11,7 @@ mutant = Mutants("A1")
 
 @mutant("CH-S2")
 class NoCredit(Output):
-    """Sends as soon as there is a session: the receiver's memory is the only bound."""
+    """The output ignores credit and sends every batch immediately, so the receiver's queue grows without bound."""
 
     def ready(self) -> list[Element]:
         self.credit = len(self.queue)
@@ -20,7 +20,9 @@ class NoCredit(Output):
 
 @mutant("CH-S1")
 class ControlOvertakes(Output):
-    """Lets elements that need no credit leave while batches wait: the end of the input arrives before the input."""
+    """The output lets control elements overtake batches that wait for credit, so EndOfInput arrives before the
+    data.
+    """
 
     def ready(self) -> list[Element]:
         leaving = super().ready()
@@ -34,7 +36,7 @@ class ControlOvertakes(Output):
 
 @mutant("CH-S1")
 class LastInFirstOut(Output):
-    """What could not leave is a stack."""
+    """The output sends waiting batches in LIFO order."""
 
     def put(self, element: Element) -> None:
         if isinstance(element, Batch):
@@ -45,7 +47,7 @@ class LastInFirstOut(Output):
 
 @mutant("CH-S1")
 class DropsWithoutCredit(Output):
-    """Drops a batch for which there is no credit: load shedding that nobody asked for."""
+    """The output drops a batch when it has no credit."""
 
     def put(self, element: Element) -> None:
         if self.credit or not self.is_open or not isinstance(element, Batch):
@@ -54,7 +56,7 @@ class DropsWithoutCredit(Output):
 
 @mutant("CH-S2")
 class GrantsOnArrival(Input):
-    """Gives a credit back when the batch arrives, not when it is taken: the queue grows without bound."""
+    """The input grants credit when a batch arrives instead of when it is taken, so its queue grows without bound."""
 
     def put(self, element: Element) -> None:
         super().put(element)
@@ -69,7 +71,7 @@ class GrantsOnArrival(Input):
 
 @mutant("CH-S2")
 class GrantsAllAgain(Input):
-    """Grants all its buffers again whenever a batch was taken."""
+    """The input grants credit for all its buffers whenever one batch is taken."""
 
     def grant(self) -> int:
         return self.buffers if super().grant() else 0
@@ -77,7 +79,7 @@ class GrantsAllAgain(Input):
 
 @mutant("CH-S2")
 class GrantsForWatermarks(Input):
-    """Gives a credit back for whatever it takes. A watermark had cost none: with each of them there is one too many."""
+    """The input grants credit for watermarks too, although they used none, so the sender gets too much credit."""
 
     def take(self) -> Element | None:
         element = super().take()
@@ -87,7 +89,7 @@ class GrantsForWatermarks(Input):
 
 @mutant("CH-L1")
 class WatermarksCostCredit(Output):
-    """Takes a credit for whatever leaves. For a watermark none comes back: after a few of them the channel is dead."""
+    """The output spends credit on watermarks, which the receiver never returns, so the channel stalls."""
 
     def ready(self) -> list[Element]:
         leaving: list[Element] = []
@@ -99,7 +101,7 @@ class WatermarksCostCredit(Output):
 
 @mutant("CH-L1")
 class LosesOne(Input):
-    """Gives nothing back for the batch that empties the queue: each time the queue runs empty, a credit is gone."""
+    """The input grants no credit for the batch that empties its queue, so the channel gradually loses its credit."""
 
     def take(self) -> Element | None:
         element = super().take()
@@ -110,7 +112,7 @@ class LosesOne(Input):
 
 @mutant("CH-L1", kind="cost")
 class StopAndWait(Input):
-    """Grants one batch at a time, whatever room there is: a round trip for each."""
+    """The input grants only one credit at a time, so each batch costs a round trip."""
 
     def grant(self) -> int:
         return min(1, super().grant())

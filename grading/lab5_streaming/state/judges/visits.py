@@ -54,8 +54,9 @@ def state_goes_with_its_key(run: Run) -> Verdict:
             got = [value[1], sorted(map(list, value[2]), key=lambda p: repr(tuple(p))), value[3]]
             if got != expected:
                 return broken(
-                    f"a click of {output.key!r} came to subtask {output.subtask} in life {output.life + 1},"
-                    " and found a state that is not its own",
+                    f"In execution {output.life + 1} of the job, subtask {output.subtask} read keyed "
+                    f"state for key {output.key!r} that differs from what the earlier clicks with that "
+                    "key had written.",
                     output.event.id,
                     expected=expected,
                     got=got,
@@ -84,16 +85,25 @@ def _lists(
                 Counter(map(repr, journal)),
                 Counter(repr(pages[click]) for click in journal),
             ]:
-                reason = f"the items of the split lists, in life {life + 1}"
+                reason = (
+                    f"Items of a split list were lost or duplicated when execution {life + 1} of the job was "
+                    "restored from the savepoint."
+                )
                 return broken(reason, last, expected=sorted(journal), got=shares)
             sizes = [len(share) for share in shares]
             if width != widths[life - 1] and max(sizes) - min(sizes) > 1:
-                reason = f"{len(journal)} items of a split list were dealt to {width} subtasks"
-                return broken(reason, last, expected="shares that differ by at most one", got=sizes)
+                reason = (
+                    f"Rescaling distributed the {len(journal)} items of a split list unevenly over {width} "
+                    "subtasks."
+                )
+                return broken(
+                    reason, last, expected="list sizes that differ by at most one", got=sizes
+                )
             for output in found:
                 if output.value[2] != list(range(widths[life - 1])):
                     return broken(
-                        f"the union list of subtask {output.subtask} in life {life + 1}",
+                        f"Subtask {output.subtask} did not get exactly the items of the whole union list "
+                        f"when execution {life + 1} of the job was restored.",
                         output.event.id,
                         expected=list(range(widths[life - 1])),
                         got=output.value[2],
@@ -146,15 +156,17 @@ def timers_fire_once(run: Run) -> Verdict:
         if isinstance(event.what, Watermark):
             for output in waiting.pop(event.node, []):
                 if output.time > event.what.time:
-                    return _early(output, f"the watermark is {event.what.time}")
+                    return _early(output, f"the watermark was only {event.what.time}")
         for output in outputs_of(event, life, config):
             if output.what == "click":
                 timers.click(output)
             elif output.what != "restored":
                 at = timers.due(output)
                 if at is None or at != output.time:
-                    reason = f"{_timer(output)} was due at {output.time}, and was not set"
-                    return broken(f"{reason}: it had been due before, or was taken back", event.id)
+                    reason = (
+                        f"{_timer(output)} fired for time {output.time}, but no such timer was set."
+                    )
+                    return broken(f"{reason} It may have fired already or been deleted.", event.id)
                 if output.what != "remind":
                     waiting[event.node].append(output)
                 elif (verdict := _rang(run, output, began[life])) is not None:
@@ -163,19 +175,19 @@ def timers_fire_once(run: Run) -> Verdict:
         timer, at = min(timers.set.items(), key=repr)
         click = timers.origin[timer]
         return never(
-            f"the timer {timer[0]!r} of {click.key!r} was never due, and the job is at its end",
+            f"Timer {timer[0]!r} of key {click.key!r} was set, but the job finished without firing it.",
             click.event.id,
-            expected=f"due at {at}, since click {click.value[0]} has set it in life {click.life + 1}",
+            expected=f"a firing at {at} (set by click {click.value[0]} in execution {click.life + 1} of the job)",
         )
     return kept()
 
 
 def _timer(output: Output) -> str:
-    return f"the timer {output.what!r} of {output.key!r}"
+    return f"Timer {output.what!r} of key {output.key!r}"
 
 
 def _early(output: Output, but: str) -> Verdict:
-    reason = f"{_timer(output)} was due before its time: {but}"
+    reason = f"{_timer(output)} fired too early: {but}."
     return broken(reason, output.event.id, expected=f"not before {output.time}")
 
 
@@ -183,11 +195,11 @@ def _rang(run: Run, output: Output, began: int) -> Verdict | None:
     """Broken if an alarm rang too early or too late. One that was due between two lives rings when the next begins."""
     now = output.value[1]
     if now < output.time:
-        return _early(output, f"it is {now}")
+        return _early(output, f"the processing time was only {now}")
     late = now - max(output.time, began)
     if late > SOON and is_fault_free(run, allow_loss=True, allow_duplicates=True):
         return broken(
-            f"{_timer(output)} was due {late / 1000} ms after its time",
+            f"{_timer(output)} fired {late / 1000} ms late in a run without faults.",
             output.event.id,
             expected=f"at most {SOON // MS} ms",
         )
@@ -208,7 +220,10 @@ def same_everywhere(run: Run) -> Verdict:
         for node, state in saved(run, life).items():
             got = {name: state.shared.get(name, {}) for name in expected}
             if got != expected:
-                reason = f"the broadcast state of {node}, at the end of life {life + 1}"
+                reason = (
+                    f"The broadcast state that {node} saved after execution {life + 1} of the job does not "
+                    "match the elements that were broadcast."
+                )
                 return broken(reason, *_save_of(run, node), expected=expected, got=got)
     return _reads_what_it_was_told(run)
 
@@ -236,7 +251,8 @@ def _reads_what_it_was_told(run: Run) -> Verdict:
         click, seen = output.value[0], output.value[4]
         if click in expected and seen != expected[click]:
             return broken(
-                f"what click {click} sees of the broadcast state",
+                f"While processing click {click}, the function read broadcast state that does not match "
+                "the broadcasts received so far.",
                 output.event.id,
                 expected=expected[click],
                 got=seen,
@@ -258,7 +274,8 @@ def nothing_stays(run: Run) -> Verdict:
                 }
                 if cells or timers:
                     return broken(
-                        f"a visitor was gone before the end of life {life + 1}, and {node} saved something of him",
+                        f"The savepoint of {node} after execution {life + 1} of the job still contains "
+                        "state for a key that had been cleared.",
                         *_save_of(run, node),
                         expected="nothing",
                         got=", ".join(sorted(cells | timers)),

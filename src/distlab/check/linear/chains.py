@@ -86,8 +86,8 @@ def _link(
             one = part.entries[chains.writer[chains.following[before]]]
             other = part.entries[chains.writer[version]]
             return Conflict(
-                f"{said(one)} and {said(other)} both took effect on the same {value_words(old)}, "
-                "which was written only once",
+                f"{said(one)} and {said(other)} both succeeded, but {value_words(old)} was written only "
+                "once, so only one of them can have replaced it.",
                 (one, other),
             )
         chains.following[before] = version
@@ -112,7 +112,9 @@ def _circle(chains: Chains) -> Conflict | None:
             entries = tuple(chains.part.entries[writer] for writer in writers)
             names = ", ".join(map(said, entries[:3]))
             return Conflict(
-                f"each needs the value of another, and none can be first: {names}", entries
+                "These compare-and-sets each depend on a value written by another of them, so none can "
+                f"have been first: {names}.",
+                entries,
             )
     return None
 
@@ -125,10 +127,13 @@ def _from_nowhere(part: Part, reader: int, value: Any) -> Conflict:
         wrote = getattr(operation, "value", getattr(operation, "new", UNSAID))
         if wrote == value or getattr(operation, "element", UNSAID) == value:
             return Conflict(
-                f"{said(entry)} saw {value_words(value)}, though {who(failed)}'s write of it certainly failed",
+                f"{said(entry)} observed {value_words(value)}, but {who(failed)}'s write of that value "
+                "had definitely failed.",
                 (failed, entry),
             )
-    return Conflict(f"{said(entry)} saw {value_words(value)}, which nobody wrote", (entry,))
+    return Conflict(
+        f"{said(entry)} observed {value_words(value)}, a value that no client wrote.", (entry,)
+    )
 
 
 # ---------------------------------------------------------------- append list, growing set
@@ -151,7 +156,9 @@ def append_list(part: Part, model: Model) -> Decision:
         elif type(entry.outcome) is Ok:
             value = entry.outcome.value
             if not isinstance(value, tuple | list):
-                return Conflict(f"{said(entry)} is no list", (entry,), "a list", repr(value))
+                return Conflict(
+                    f"{said(entry)} did not return a list.", (entry,), "a list", repr(value)
+                )
             reads.append((i, tuple(value)))
             if longest_by < 0 or len(value) > len(longest):
                 longest, longest_by = tuple(value), i
@@ -159,7 +166,7 @@ def append_list(part: Part, model: Model) -> Decision:
         if longest[: len(value)] != value:
             one, other = part.entries[i], part.entries[longest_by]
             return Conflict(
-                f"{said(one)} and {said(other)}: neither list is the beginning of the other",
+                f"{said(one)} and {said(other)} disagree: neither list is a prefix of the other.",
                 (one, other),
             )
     return _growing(part, appended, longest, longest_by, [(i, len(value)) for i, value in reads])
@@ -183,7 +190,9 @@ def _growing(
         if element in seen:
             entry = part.entries[seen_by]
             return Conflict(
-                f"{said(entry)} has {value_words(element)} twice, which was added once", (entry,)
+                f"{said(entry)} contains {value_words(element)} twice, but that element was added only "
+                "once.",
+                (entry,),
             )
         seen.add(element)
         if element not in added:
@@ -216,7 +225,9 @@ def growing_set(part: Part, model: Model) -> Decision:
             inserted[operation.element] = i
         elif answer is not UNSAID:
             if not isinstance(answer, frozenset):
-                return Conflict(f"{said(entry)} is no set", (entry,), "a set", value_words(answer))
+                return Conflict(
+                    f"{said(entry)} did not return a set.", (entry,), "a set", value_words(answer)
+                )
             reads.append((i, answer))
     reads.sort(key=lambda read: len(read[1]))
     order: list[Hashable] = []
@@ -226,7 +237,9 @@ def growing_set(part: Part, model: Model) -> Decision:
         if not before <= members:
             one, other = part.entries[before_by], part.entries[reader]
             return Conflict(
-                f"{said(one)} and {said(other)}: each has what the other lacks", (one, other)
+                f"{said(one)} and {said(other)} disagree: each contains an element that the other lacks, "
+                "but the set only grows.",
+                (one, other),
             )
         new = members - before
         if strange := sorted(new - inserted.keys(), key=repr):
@@ -259,7 +272,8 @@ def counter(part: Part, model: Model) -> Decision:
             elif answer in consumed:
                 one = part.entries[consumed[answer]]
                 twice = twice or Conflict(
-                    f"{said(one)} and {said(entry)} both added to the same {value_words(answer)}",
+                    f"Lost update: {said(one)} and {said(entry)} both added to the same counter value, "
+                    f"{value_words(answer)}.",
                     (one, entry),
                 )
             else:
@@ -283,7 +297,7 @@ def counter(part: Part, model: Model) -> Decision:
         return Quick.DECLINED
     if strange:
         entry = part.entries[min(strange, key=lambda i: part.returned[i])]
-        return Conflict(f"{said(entry)} saw a number that the counter never had", (entry,))
+        return Conflict(f"{said(entry)} observed a value that the counter never had.", (entry,))
     for i, value in reads:
         chains.read(version_of[value], i)
     chains.want(version)

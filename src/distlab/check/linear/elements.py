@@ -42,12 +42,14 @@ def element(part: Part, model: Model) -> Decision:
             absent.append(i)
         else:
             return Conflict(
-                f"{said(entry)} is neither yes nor no", (entry,), "yes or no", short(entry)
+                f"{said(entry)} did not return a Boolean.", (entry,), "True or False", short(entry)
             )
     if insertion < 0:
         for i in sorted({*present, removal} - {-1}):
             entry = part.entries[i]
-            return Conflict(f"{said(entry)} found what nobody had inserted", (entry,))
+            return Conflict(
+                f"{said(entry)} found an element that no client had inserted.", (entry,)
+            )
         return Quick.ORDERED
     return _three_versions(part, insertion, removal, present, absent)
 
@@ -73,10 +75,11 @@ def _three_versions(
     for i in absent:
         if part.called[i] > part.returned[first] and part.returned[i] < latest:
             entry, one, other = part.entries[i], part.entries[first], part.entries[last]
-            until = f" and returned before {said(other)} was called" if removal >= 0 else ""
+            until = f" and completed before {said(other)} started" if removal >= 0 else ""
             named = (one, other, entry) if removal >= 0 else (one, entry)
             return Conflict(
-                f"{said(entry)} found it absent, but was called after {said(one)} had returned{until}",
+                f"Stale read: {said(entry)} did not find the element, although it started after "
+                f"{said(one)} had completed{until}.",
                 named,
             )
     return Quick.ORDERED

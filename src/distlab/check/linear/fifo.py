@@ -24,7 +24,7 @@ from distlab.check.linear.conflict import Conflict, Decision, Quick
 from distlab.check.linear.model import Model
 from distlab.check.linear.operations import Enqueue
 from distlab.check.linear.parts import NEVER, UNSAID, Part, answer_of
-from distlab.check.linear.words import said, value_words
+from distlab.check.linear.words import said
 
 
 def queue(part: Part, model: Model) -> Decision:
@@ -49,7 +49,8 @@ def queue(part: Part, model: Model) -> Decision:
         elif answer in dequeues:
             one = part.entries[dequeues[answer]]
             twice = twice or Conflict(
-                f"{said(one)} and {said(entry)} took the same value", (one, entry)
+                f"{said(one)} and {said(entry)} returned the same value, which was enqueued at most once.",
+                (one, entry),
             )
         else:
             dequeues[answer] = i
@@ -75,15 +76,14 @@ def _fresh(
             for failed in part.failed:
                 if getattr(failed.operation, "value", UNSAID) == value:
                     return Conflict(
-                        f"{said(entry)}, though {said(failed)} certainly failed", (failed, entry)
+                        f"{said(entry)} succeeded, although {said(failed)} had definitely failed.",
+                        (failed, entry),
                     )
-            return Conflict(
-                f"{said(entry)} took {value_words(value)}, which nobody enqueued", (entry,)
-            )
+            return Conflict(f"{said(entry)} returned a value that no client enqueued.", (entry,))
         put = enqueues[value]
         if part.returned[taken] < part.called[put]:
             return Conflict(
-                f"{said(entry)} returned before {said(part.entries[put])} was called",
+                f"{said(entry)} completed before {said(part.entries[put])} started.",
                 (entry, part.entries[put]),
             )
     return None
@@ -152,15 +152,15 @@ def _overtaken(
     entries = part.entries
     put, later = entries[enqueues[value]], entries[enqueues[overtaker]]
     out = entries[dequeues[overtaker]]
-    before = f"{said(put)} had returned before {said(later)} was called"
+    before = f"FIFO order violated: {said(put)} completed before {said(later)} started"
     if value not in dequeues:
         return Conflict(
-            f"{before}; yet {said(out)} took the later value, and no dequeue can have taken the earlier one",
+            f"{before}, but no dequeue can have removed the earlier value before {said(out)}.",
             (put, later, out),
         )
     late = entries[dequeues[value]]
     return Conflict(
-        f"{before}; yet {said(out)} had returned before {said(late)} was called",
+        f"{before}, but {said(out)} completed before {said(late)} started.",
         (put, later, out, late),
     )
 
@@ -201,12 +201,13 @@ def _empty(
                 if enters < whole and leaves > part.returned[empty]:
                     witness = part.entries[put]
                     return Conflict(
-                        f"{said(entry)} found nothing, though what {said(witness)} had put in was there all the time",
+                        f"{said(entry)} found the queue empty, although the value from {said(witness)} "
+                        "was in it the whole time.",
                         (witness, entry),
                     )
             return Conflict(
-                f"{said(entry)} found nothing, though from the return of {said(witness)} on, and as long as it "
-                "looked, the queue always held something",
+                f"{said(entry)} found the queue empty, although it always held at least one value from "
+                f"the completion of {said(witness)} until the dequeue returned.",
                 (witness, entry),
             )
     return None

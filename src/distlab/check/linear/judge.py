@@ -63,7 +63,7 @@ def examine(
     """:func:`linearizable`, with the evidence."""
     entries = history if isinstance(history, History) else History(history)
     if not len(entries):
-        return Examination(unknown("there is no operation to judge"))
+        return Examination(unknown("The history contains no operations."))
     try:
         return _examine(parts(entries.entries, model), model, budget, evidence)
     except TypeError as error:
@@ -118,9 +118,14 @@ def _broken(conflict: Conflict) -> Verdict:
 def _undecided(open_ones: list[Search], steps: int, model: Model) -> Verdict:
     search = open_ones[0]
     on = f" on {search.part.key!r}" if search.part.key not in ("", None) else ""
-    advice = " Unique values would let it be decided at once." if model.zones is not None else ""
+    advice = (
+        " If every written value is unique, the checker needs no search."
+        if model.zones is not None
+        else ""
+    )
     return unknown(
-        f"no order was found, nor ruled out, for the {len(search.part)} operations{on} in {steps:,} steps.{advice}"
+        f"The search could neither find nor rule out a linearization of the {len(search.part)} "
+        f"operations{on} in {steps:,} steps.{advice}"
     )
 
 
@@ -130,7 +135,9 @@ def _undecided(open_ones: list[Search], steps: int, model: Model) -> Verdict:
 def _first_stuck(search: Search) -> Conflict:
     assert search.stuck_at is not None
     entry = search.part.entries[search.stuck_at]
-    return Conflict(f"no order of the operations gets past {said(entry)}", (entry,))
+    return Conflict(
+        f"Not linearizable: no valid order of the operations explains {said(entry)}.", (entry,)
+    )
 
 
 def _blame(search: Search, model: Model) -> Conflict:
@@ -167,10 +174,15 @@ def _blame(search: Search, model: Model) -> Conflict:
 
 def _blame_words(entries: Sequence[Entry]) -> str:
     if len(entries) == 1:
-        return f"{said(entries[0])}: no order of the operations lets it answer that"
+        return f"Not linearizable: no valid order of the operations explains the result of {said(entries[0])}."
     shown = [said(entry) for entry in entries[-NAMED:]]
-    more = f", and {len(entries) - NAMED} before them" if len(entries) > NAMED else ""
-    return f"no order of the operations has room for {', '.join(shown[:-1])} and {shown[-1]}{more}"
+    more = (
+        f", together with {len(entries) - NAMED} earlier operations" if len(entries) > NAMED else ""
+    )
+    return (
+        f"Not linearizable: no valid order of the operations explains {', '.join(shown[:-1])} and "
+        f"{shown[-1]}{more}."
+    )
 
 
 def longest_order(examination: Examination, model: Model, *, steps: int = 200_000) -> list[Entry]:

@@ -50,5 +50,9 @@ def lock(part: Part, model: Model) -> Decision:
 def both_held(first: Entry | None, last: Entry, other_first: Entry, other_last: Entry) -> str:
     """The reason for two overlapping turns: two clients held the lock at the same time."""
     assert first is not None
-    until = "and never let go" if first is last else "and had not begun to release it"
-    return f"{said(first)} had returned, {until}, when {said(other_first)} returned: two held it at once"
+    until = (
+        "that client never released the lock"
+        if first is last
+        else "that client had not started to release the lock"
+    )
+    return f"Mutual exclusion violated: {said(other_first)} completed after {said(first)}, but {until}."

@@ -73,5 +73,43 @@ def who(entry: Entry) -> str:
 
 
 def said(entry: Entry) -> str:
-    """Who did what: ``c1's (write x = 2)``."""
-    return f"{who(entry)}'s ({short(entry)})"
+    """The operation as a noun phrase for a sentence: ``c1's write of 2 to 'x'``."""
+    return f"{who(entry)}'s {_noun_phrase(entry.operation, answer_of(entry))}"
+
+
+def _noun_phrase(operation: Any, answer: Any) -> str:
+    key = getattr(operation, "key", "")
+
+    def place(preposition: str) -> str:
+        return "" if key in ("", None) else f" {preposition} {key!r}"
+
+    name = type(operation).__name__.lower()
+    value_read = "" if answer is UNSAID else f" of {value_words(answer)}"
+    result = "" if answer is UNSAID or answer is None else f" (result {value_words(answer)})"
+    match operation:
+        case ops.Read() | ops.Members():
+            return f"read{value_read}{place('from')}"
+        case ops.Write(value=value) | ops.Enqueue(value=value) | ops.Push(value=value):
+            return f"{name} of {value_words(value)}{place('to')}"
+        case ops.Append(element=element):
+            return f"append of {value_words(element)}{place('to')}"
+        case ops.Cas(old=old, new=new):
+            change = f"compare-and-set from {value_words(old)} to {value_words(new)}{place('on')}"
+            return (
+                change
+                if answer in (UNSAID, old)
+                else f"failed {change} (found {value_words(answer)})"
+            )
+        case ops.FetchAdd(amount=amount):
+            return f"fetch-and-add of {amount}{place('on')}{result}"
+        case ops.Dequeue() | ops.Pop():
+            return f"{name}{'' if answer is None else value_read}{place('from')}"
+        case (
+            ops.Insert(element=element)
+            | ops.Remove(element=element)
+            | ops.Contains(element=element)
+        ):
+            return f"{name}({value_words(element)}){place('on')}{result}"
+        case ops.Acquire() | ops.Release():
+            return f"{'refused ' if answer is False else ''}{name}{place('of')}"
+    return cut(repr(operation), LONGEST) + result

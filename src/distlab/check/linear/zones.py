@@ -207,12 +207,17 @@ class Chains:
 
     def _too_early(self, before: int, after: int, its_writer: int) -> Conflict:
         one, other = self.part.entries[before], self.part.entries[after]
-        why = "saw its value" if before == its_writer else "is of a later state"
+        why = (
+            "observed that operation's value"
+            if before == its_writer
+            else "must take effect after that operation"
+        )
         return Conflict(
-            f"{said(one)} was called only after {said(other)} had returned, which {why}",
+            f"Real-time order violated: {said(other)} completed before {said(one)} started, although it "
+            f"{why}.",
             (other, one),
             expected=f"{said(one)} takes effect first",
-            got=f"{said(other)} had returned before",
+            got=f"{said(other)} completed first",
         )
 
     def _overlap(self, one: int, other: int, wording: Wording) -> Conflict:
@@ -258,13 +263,13 @@ class Chains:
 
 def stale(first: Entry | None, last: Entry, other_first: Entry, other_last: Entry) -> str:
     """The reason for two overlapping zones: another value was current while the first one still had to be."""
-    late = f"had returned before {said(last)} was called, which still sees what was before it"
+    late = f"Stale read: {said(last)} started after {said(other_first)} had completed"
     if first is None:
-        return f"{said(other_first)} {late}"
-    held = f"after {said(first)} had returned"
+        return f"{late}, but does not reflect it."
+    held = f"after {said(first)} had completed"
     if other_first is other_last:
-        return f"{said(other_first)} was called {held}, and {late}"
+        return f"{late}, superseding {said(first)}."
     return (
-        f"{said(other_last)} was called {held}, and {said(other_first)} returned before {said(last)} was called: "
-        f"neither of the two states can come first"
+        f"Not linearizable: {said(other_last)} started {held}, but {said(last)} started after "
+        f"{said(other_first)} had completed. Each of the two values would have to be newer than the other."
     )

@@ -29,7 +29,9 @@ class Access(Struct, frozen=True):
     def __str__(self) -> str:
         verb = "read" if self.kind == "read" else "wrote"
         what = "nothing" if self.value is None else repr(self.value)
-        return f"{self.entry.client} {verb} {what} {'of' if verb == 'read' else 'to'} {self.key!r}"
+        return (
+            f"{self.entry.client} {verb} {what} {'from' if verb == 'read' else 'to'} {self.key!r}"
+        )
 
 
 class Accesses:
@@ -54,9 +56,9 @@ class Accesses:
                 elif self.out_of_thin_air is None:
                     lost = failed.get(place)
                     why = (
-                        f", which {lost.client} had failed to write"
+                        f", although {lost.client}'s write of that value had failed."
                         if lost
-                        else ", which nobody wrote"
+                        else ", but no client wrote that value."
                     )
                     who = (lost, op.entry) if lost else (op.entry,)
                     self.out_of_thin_air = (f"{op}{why}", who)

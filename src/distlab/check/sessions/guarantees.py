@@ -97,8 +97,10 @@ class Sessions(Struct, frozen=True):
                 return _broken(found)
         for found in self.conflicts:
             if guarantee in found.guarantees:
-                return unknown(f"not all of these held: {found}: {found.reason}")
-        return kept() if self.reads else unknown("nothing was read")
+                return unknown(
+                    f"At least one of these guarantees was violated: {found}. {found.reason}"
+                )
+        return kept() if self.reads else unknown("The history contains no reads.")
 
     @property
     def strongest(self) -> list[Guarantee]:
@@ -129,7 +131,7 @@ def sessions(history: History, *, budget: int = 100_000) -> Sessions:
     if conflicts:
         return Sessions(conflicts, _broken(conflicts[0]), reads)
     if not reads:
-        return Sessions((), unknown("nothing was read"), 0)
+        return Sessions((), unknown("The history contains no reads."), 0)
     return Sessions((), _sequential(found, budget), reads)
 
 
@@ -148,11 +150,15 @@ def _sequential(found: Accesses, budget: int) -> Verdict:
     if stuck is None:
         return kept()
     if not stuck:
-        return unknown(f"no interleaving was found within {budget} steps of the search")
+        return unknown(f"The search found no valid interleaving within {budget} steps.")
     waiting = [found.ops[index] for index in stuck]
     return broken(
-        "no interleaving of the clients explains every read; the longest one ends where "
-        + " and ".join(str(op) for op in waiting),
+        (
+            "Not sequentially consistent: no interleaving of the clients' operations explains every read. "
+            "The longest valid one cannot continue where "
+        )
+        + " and ".join(str(op) for op in waiting)
+        + ".",
         *(event for op in waiting for event in (op.entry.call, op.entry.ret) if event),
         expected="one order of all operations",
     )
@@ -246,7 +252,7 @@ class _Order:
     def _says(self, read: int, write: int) -> Conflict:
         path = self._path(write, read)
         ops = self.found.ops
-        reason = f"{ops[read]}, but {self._words(path)}"
+        reason = f"Stale read: {ops[read]}, but {self._words(path)}."
         return Conflict(self.guarantees, reason, tuple(ops[i].entry for i in path))
 
     def _says_cycle(self, cycle: list[int], reasons: dict[tuple[int, int], int]) -> Conflict:
@@ -263,7 +269,8 @@ class _Order:
                 told = f"{ops[read]} although {self._words(path)}"
                 parts.append(f"{told}, so {ops[older].value!r} is older than {ops[newer].value!r}")
         entries = tuple(ops[i].entry for i in dict.fromkeys(who))
-        return Conflict(self.guarantees, "; but ".join(parts), entries)
+        reason = f"The writes have no consistent order: {'; but '.join(parts)}."
+        return Conflict(self.guarantees, reason, entries)
 
     def _words(self, path: list[int]) -> str:
         ops = self.found.ops

@@ -109,7 +109,7 @@ def _account(function: CodeType, known: dict[str, Any], result: str) -> Iterator
     lines = [
         *(f"{name} = {_in_words(value)}" for name, value in told.items()),
         f"returned {result}",
-        *(f"left self.{name} = {_in_words(value)}" for name, value in state.items()),
+        *(f"afterward, self.{name} = {_in_words(value)}" for name, value in state.items()),
     ]
     return (line for line in lines if " at 0x" not in line and gettempdir() not in line)
 
@@ -133,9 +133,9 @@ def start_of_unset(error: BaseException, solution: Solution) -> tuple[CodeType, 
     if found is None:
         return None
     owner, code = found
-    text = f"{owner.__name__}.on_start has given self.{error.name} no value"
+    text = f"{owner.__name__}.on_start did not initialize self.{error.name}"
     if any("on_start" in vars(above) for above in owner.__mro__[1:] if above is not Node):
-        text += ", or has not called super().on_start()"
+        text += ", or did not call super().on_start()"
     return code, text
 
 

@@ -19,7 +19,7 @@ def first_difference(
     first = perform(part, solution, scenario, record=EVERYTHING).run
     second = perform(part, solution, scenario, record=EVERYTHING).run
     if first is None or second is None:
-        return "the same scenario ended differently when it was run again"
+        return "The same scenario ended differently when it was run a second time."
     for before, after in zip(first.trace.events, second.trace.events, strict=False):
         if (before.kind, before.node, repr(before.what)) != (
             after.kind,
@@ -27,7 +27,8 @@ def first_difference(
             repr(after.what),
         ):
             return (
-                f"event {before.id} was {before.kind} {before.what!r} on {before.node} in one run, "
-                f"and {after.kind} {after.what!r} on {after.node} in the next"
+                f"Two runs of the same scenario diverged: event {before.id} was {before.kind} "
+                f"{before.what!r} on {before.node} in the first run, but {after.kind} {after.what!r} on "
+                f"{after.node} in the second."
             )
-    return "the same scenario gave another result when it was run again"
+    return "The same scenario produced a different result when it was run a second time."

@@ -45,7 +45,7 @@ def search(part: Part, solution: Solution, exhaustive: Exhaustive) -> Searched:
     if solution.is_sandboxed and not exhaustive.is_apart:
         return Searched(
             Answer.UNKNOWN,
-            "sealed, the program is in another process, and its states cannot be copied: grade it plain",
+            "the model checker cannot copy the state of a sandboxed program; grade it without the sandbox",
         )
     with solution.limited(GUARD):
         stage = part.cluster(solution, exhaustive.scenario)
@@ -53,7 +53,9 @@ def search(part: Part, solution: Solution, exhaustive: Exhaustive) -> Searched:
         try:
             result = explore(scope, budget=exhaustive.budget)
         except CannotExplore as error:
-            return Searched(Answer.UNKNOWN, f"it cannot be explored: {error}")
+            return Searched(
+                Answer.UNKNOWN, f"the model checker cannot explore this program: {error}"
+            )
         match result.finding:
             case Finding.EXHAUSTED if not result.unseen:
                 return Searched(Answer.KEPT, result=result)
@@ -61,7 +63,10 @@ def search(part: Part, solution: Solution, exhaustive: Exhaustive) -> Searched:
                 scenario = as_scenario(scope, result, exhaustive.scenario)
                 return Searched(Answer.BROKEN, result.reason, scenario, result)
             case Finding.EXHAUSTED:
-                reason = f"never seen in {result.states:,} states: {', '.join(result.unseen)}"
+                reason = (
+                    f"none of the {result.states:,} explored states reached these required situations: "
+                    f"{', '.join(result.unseen)}"
+                )
             case _:
                 reason = result.reason
     return Searched(Answer.UNKNOWN, reason, result=result)

@@ -27,8 +27,8 @@ SHARED_MEMORY: Final = "shared memory"
 """``Problem.kind`` of a program that fails this check."""
 
 DIFFERENT: Final = (
-    "with every life of a node in a process of its own, the same scenario goes another way: nodes share "
-    "memory, or one remembers what a crash should have taken from it"
+    "The same scenario ran differently when every node got a fresh process at each start. Either nodes "
+    "share memory (a global variable, for example), or a node keeps in-memory state across a crash."
 )
 
 

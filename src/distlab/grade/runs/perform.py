@@ -124,7 +124,7 @@ def _silent(run: Run) -> Problem | None:
     """The problem of a node whose ``probe()`` returns None: a ``return`` is missing."""
     for address, view in run.probes.items():
         if view is None and run.cluster.members[address].program.probe is not Node.probe:
-            text = f"probe() of {address} returned None: what does it have to show?"
+            text = f"probe() of {address} returned None. Is a return statement missing?"
             return Problem(State.CRASHED, text, str(address), kind=f"probe of {address}")
     return None
 
@@ -232,13 +232,19 @@ def problem_of(
         case Stuck() if simulation is not None and simulation.processed > MANY_EVENTS:
             # An endless run on a slow machine: the time is over before ENOUGH_EVENTS.
             state, frames, kind = State.STUCK, (), Runaway.__name__
-            text = "the program keeps itself busy: it has handled events without end"
+            text = (
+                "Livelock: the program kept handling events until the run reached its time limit."
+            )
         case Stuck():
-            state, text, kind = State.STUCK, "a handler did not return", Stuck.__name__
+            state, text, kind = (
+                State.STUCK,
+                "A handler did not return within the time limit. Look for an infinite loop.",
+                Stuck.__name__,
+            )
         case EndlessPrints():  # STUCK, since further runs would take as long
             state, text = State.STUCK, headline(inner)
         case Runaway():
-            state, text = State.STUCK, f"the program keeps itself busy: {inner}"
+            state, text = State.STUCK, f"Livelock: the program keeps generating events ({inner})."
         case SyntaxError():
             state, text = State.CRASHED, f"{type(inner).__name__}: {inner.msg}"
             code = (inner.text or "").strip()
@@ -251,7 +257,8 @@ def problem_of(
             state, text = State.CRASHED, headline(inner)
             if isinstance(inner, SystemExit):
                 text = (
-                    f"{text}. exit() ends more than this node: it ends itself by self.stop(reason)"
+                    f"{text}. exit() terminates the whole process; to stop only this node, call "
+                    "self.stop(reason)."
                 )
         case _:
             problem = None if again is None else blamed(inner, solution, again)
@@ -260,7 +267,7 @@ def problem_of(
             state, text, kind = problem.state, problem.text, "invalid result"
     if (unset := start_of_unset(inner, solution)) is not None:
         start, why = unset
-        text = f"{text}. {why}"
+        text = f"{text.removesuffix('.')}. {why}."
         frames = frames or definition(start, solution)
     return Problem(
         state, text, node, handling, event, frames, kind, isinstance(inner, IsolationBroken)
@@ -275,7 +282,10 @@ def with_last_answer(problem: Problem, solution: Solution, again: Again) -> Prob
     if found is None:
         return problem
     function, answer = found.function, found.result
-    text = f"{problem.text} The last answer before that: {function.co_name}() returned {answer}"
+    text = (
+        f"{problem.text.removesuffix('.')}. The last call into your code was {function.co_name}(), which "
+        f"returned {answer}."
+    )
     frames = definition(function, solution)
     return msgspec.structs.replace(problem, text=text, frames=frames)
 
