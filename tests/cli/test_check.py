@@ -180,7 +180,7 @@ def test_sends_and_polls_are_judged_as_a_log(
     assert "3 acknowledged records, 3 read" in capsys.readouterr().out
     history.write_text(LOG.replace("[[0 7] [1 8]]", "[[1 8]]").replace("{0 [[0 7]], ", "{"))
     assert run(["check", str(history)]) == FAILED
-    assert "lost write: an acknowledged write is read" in capsys.readouterr().out
+    assert "lost write: consumers that read past an acknowledged write" in capsys.readouterr().out
     history.write_text(LOG.replace("[:send 0 [0 7]]", "[:send 0 [0 9]]"))
     assert run(["check", str(history)]) == SETUP
 

@@ -110,7 +110,7 @@ def test_an_endless_loop_ends_at_its_line(page: Page) -> None:
     framing = (REFERENCE / "framing.py").read_text()
     endless = f"{framing}\n\ndef seal(frame: Frame) -> bytes:\n    while True:\n        pass\n"
     assert graded(page, framing=endless) == "0A: 0 of 15 points"
-    assert "a handler did not return" in page.inner_text("#result")
+    assert "A handler did not return" in page.inner_text("#result")
     assert "in seal" in page.inner_text("#result")
 
 

@@ -50,10 +50,10 @@ def test_a_price_that_grows_faster_than_ours_is_told(tmp_path: Path, line: str, 
     result = promise(grade(tree(tmp_path, source)))
     assert result.state is State.FAILED
     assert result.broken is not None
-    assert result.broken.found == "exam: a calm load, and four times as much"
+    assert result.broken.found == "exam: a fault-free workload at 1x and 4x size"
     assert result.broken.found_in == "unit test"
     assert price in result.broken.reason
-    assert result.broken.reason.endswith("at server") or price == "lines executed"
+    assert result.broken.reason.endswith("on server.") or price == "lines executed"
     assert "in our solutions" in result.broken.expected
 
 

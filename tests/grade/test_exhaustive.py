@@ -69,7 +69,7 @@ def test_what_never_occurred_is_unknown(tmp_path: Path) -> None:
     silent = reference().replace("        self.send(sender, Stored(put.id))\n", "")
     result = promise(grade(alone(tmp_path, silent)))
     assert result.state is State.UNKNOWN
-    assert "never seen in" in result.unseen[0]
+    assert "explored states reached these required situations" in result.unseen[0]
     assert "the put was answered" in result.unseen[0]
 
 
@@ -80,7 +80,7 @@ def test_a_program_that_cannot_be_explored_is_unknown_and_told_why(tmp_path: Pat
     )
     result = promise(grade(alone(tmp_path, timed)))
     assert result.state is State.UNKNOWN
-    assert "cannot be explored: Keeper.on_put (keeper.py:" in result.unseen[0]
+    assert "cannot explore this program: Keeper.on_put (keeper.py:" in result.unseen[0]
     assert "now() is compared" in result.unseen[0]
 
 
@@ -98,4 +98,4 @@ def test_an_exception_is_a_crash_with_its_line(tmp_path: Path) -> None:
 def test_sealed_grading_cannot_search_and_says_so(tmp_path: Path) -> None:
     result = promise(grade(alone(tmp_path, reference()), isolation="sealed"))
     assert (result.state, result.earned) == (State.UNKNOWN, 0)
-    assert "states cannot be copied" in result.unseen[0]
+    assert "cannot copy the state of a sandboxed program" in result.unseen[0]

@@ -25,7 +25,7 @@ def test_what_a_full_disk_takes_shows_although_no_schedule_has_one(tmp_path: Pat
     assert result.state is State.FAILED
     assert result.broken is not None
     assert result.broken.found.endswith(", and one more fault")
-    assert "answered Ok, and its effect was lost" in result.broken.reason
+    assert "returned Ok, but its effect was lost" in result.broken.reason
 
 
 def test_the_plan_ends_after_all_its_faults() -> None:
@@ -66,4 +66,4 @@ def test_a_disk_fills_between_two_writes_of_one_handler(tmp_path: Path) -> None:
     result = promise(grade(tree(tmp_path, source.replace(append, careless))))
     assert result.state is State.FAILED
     assert result.broken is not None
-    assert "answered Ok, and its effect was lost" in result.broken.reason
+    assert "returned Ok, but its effect was lost" in result.broken.reason

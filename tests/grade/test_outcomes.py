@@ -122,7 +122,7 @@ def test_timers_that_never_let_time_pass_are_stuck(tmp_path: Path) -> None:
     result = outcome(tmp_path, source)
     assert result.state is State.STUCK
     assert result.broken is not None
-    assert "keeps itself busy" in result.broken.reason
+    assert "Livelock" in result.broken.reason
 
 
 @pytest.mark.parametrize(
@@ -254,7 +254,7 @@ def test_state_that_on_start_has_not_set_is_asked_for_there(tmp_path: Path) -> N
     )
     result = outcome(tmp_path, source)
     assert result.broken is not None
-    assert "Keeper.on_start has given self.kept no value" in result.broken.reason
+    assert "Keeper.on_start did not initialize self.kept" in result.broken.reason
 
 
 def test_a_misspelt_handler_is_reported_at_import(tmp_path: Path) -> None:

@@ -528,7 +528,11 @@ def test_what_only_looks_busy_fails(lab: Lab, name: str) -> None:
 
 @pytest.mark.parametrize(
     ("ahead", "reason"),
-    [(0, "behind watermark"), (3, "its inputs are at"), (-(2**63), "no window has put out")],
+    [
+        (0, "after the task had forwarded watermark"),
+        (3, "input watermark was only"),
+        (-(2**63), "no window had emitted"),
+    ],
 )
 def test_a_task_that_sends_later_must_still_fire_its_windows_in_time(
     lab: Lab, ahead: int, reason: str

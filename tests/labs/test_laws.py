@@ -11,8 +11,8 @@ LAWS = [
     ("2F", "the partition of any key", "abs-for-mask"),
     ("2G1", "every partition has exactly one owner in generated groups", "deals-to-everybody"),
     ("3B", "any container sizes", "asset-fairness"),
-    ("5A1", "key_by with any keys", "modulo-parallelism"),
-    ("5B2", "the windows of any event", "remainder-for-modulo"),
+    ("5A1", "key_by with arbitrary keys", "modulo-parallelism"),
+    ("5B2", "window assignment for arbitrary timestamps", "remainder-for-modulo"),
     ("6A1", "short generated sequences of writes", "still-owns-the-deleted"),
 ]
 

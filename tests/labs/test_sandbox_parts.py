@@ -98,8 +98,8 @@ def test_runs_and_prices_are_the_same_sealed(lab_name: str, code: str) -> None:
             "keeps-who-set",
             "the layer keeps no state for completed operations",
         ),
-        ("lab5", "A1", "CH-C1", "remembers-all-keys", "keys without number"),
-        ("lab6", "B", "ZK-C2", "keeps-the-ended", "a calm load, and four times as much"),
+        ("lab5", "A1", "CH-C1", "remembers-all-keys", "a very large number of distinct keys"),
+        ("lab6", "B", "ZK-C2", "keeps-the-ended", "a fault-free workload at 1x and 4x size"),
     ],
 )
 def test_a_unit_test_that_runs_code_beside_the_program_can_fail_sealed(

@@ -40,8 +40,11 @@ def test_what_is_missing_or_there_twice_is_found() -> None:
 
     rows = sorted(wanted)
     assert verdict((COMMIT, rows[:2]), (ABORT, rows[2:]), (COMMIT, rows[2:])) == ""
-    assert verdict((COMMIT, rows[:2]), (ABORT, rows[2:])) == "results are missing"
-    assert "twice" in verdict((COMMIT, rows), (COMMIT, rows[:1]))
+    assert (
+        verdict((COMMIT, rows[:2]), (ABORT, rows[2:]))
+        == "Some results that a batch job computes from the same log were never committed."
+    )
+    assert "duplicate results" in verdict((COMMIT, rows), (COMMIT, rows[:1]))
 
 
 def test_the_log_is_closed_when_its_last_transaction_is_complete() -> None:

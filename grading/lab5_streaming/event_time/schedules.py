@@ -145,13 +145,13 @@ WATERMARKS = (
         feeds=[[[(10 * n, 3 * n) for n in range(40)], [(30 * n, 8 * n) for n in range(14)]]],
     ),
     schedule(
-        "one of three links is slow",
+        "the link from one of two sources is delayed",
         "watermarks must be tracked per channel",
         Fault(At(120 * MS), Clog("feed-1", "window-0", 200 * MS)),
         feeds=[[[(10 * n, 3 * n) for n in range(30)]], [[(10 * n, 2 * n) for n in range(30)]]],
     ),
     schedule(
-        "the links take turns being slow",
+        "message delays vary widely",
         "each of the two inputs has its own delay",
         feeds=[[[(10 * n, 3 * n) for n in range(30)]], [[(10 * n, 2 * n) for n in range(30)]]],
         noise=Noise(seed=2, delay=(1 * MS, 30 * MS)),

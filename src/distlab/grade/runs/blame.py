@@ -65,7 +65,7 @@ class LastCall(NamedTuple):
     function: CodeType
     result: str
     account: tuple[str, ...]
-    """``number = 0``, ``returned None``, ``left self.time = 5``, and so on: :data:`_LINES` at most."""
+    """``number = 0``, ``returned None``, ``afterward, self.time = 5``, and so on: :data:`_LINES` at most."""
 
 
 def last_returned(solution: Solution, again: Again) -> LastCall | None:

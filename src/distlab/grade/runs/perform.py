@@ -124,7 +124,7 @@ def _silent(run: Run) -> Problem | None:
     """The problem of a node whose ``probe()`` returns None: a ``return`` is missing."""
     for address, view in run.probes.items():
         if view is None and run.cluster.members[address].program.probe is not Node.probe:
-            text = f"probe() of {address} returned None. Is a return statement missing?"
+            text = f"probe() of {address} returned None: is a return statement missing?"
             return Problem(State.CRASHED, text, str(address), kind=f"probe of {address}")
     return None
 
