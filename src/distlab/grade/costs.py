@@ -26,7 +26,7 @@ from distlab.core.errors import headline
 from distlab.core.objects import Objects
 from distlab.core.values import MS
 from distlab.grade.lab import Lab, Stage, UnitTest
-from distlab.grade.limits.meters import Lines
+from distlab.grade.limits.meters import Lines, entries
 from distlab.grade.limits.meters import entries_with_tables as entries_with_tables
 from distlab.grade.runs.perform import set_up
 from distlab.grade.sandbox.errors import IsolationBroken
@@ -58,7 +58,7 @@ _WRITTEN = ("labs.", "distlab.grade.sandbox.")
 """Packages of the classes whose nodes have costs: those of a lab, and stand-ins for sandboxed ones."""
 
 Costs = dict[str, Counter[str]]
-"""Cost -> node -> how much; "" for what belongs to no node."""
+"""For each cost: its amount by place, which is a node and maybe a field, type or file; "" if there is no node."""
 
 
 class CostTest(UnitTest, frozen=True, kw_only=True):
@@ -193,13 +193,23 @@ def _costs(
             longest[""] = max(longest[""], wait)
         elif event.node in nodes:
             for cost, amount in _cost(event):
-                found[cost][event.node] += amount
+                found[cost][_place(event)] += amount
     for address, process in nodes.items():
         files = process.device.files
         found["bytes on disk"][address] = sum(map(files.size, files.files()))
         found["bytes read"][address] = process.device.bytes_read
-        found["entries in memory"][address] = solution.entries(process.node)
+        fields = {} if solution.is_sandboxed else process.node.state()
+        sizes = {f"{address}, in self.{name}": entries(value) for name, value in fields.items()}
+        found["entries in memory"].update(sizes)
+        found["entries in memory"][address] = solution.entries(process.node) - sum(sizes.values())
     return found
+
+
+def _place(event: Event) -> str:
+    """The node of the event, with the type of its message or timer, or its file."""
+    if event.kind in (Kind.SEND, Kind.TIMER):
+        return f"{event.node}, from {type(event.what).__name__}"
+    return f"{event.node}, in {event.what[1]!r}" if event.kind == Kind.WRITE else event.node
 
 
 def _cost(event: Event) -> Iterator[tuple[str, int]]:

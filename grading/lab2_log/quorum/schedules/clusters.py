@@ -196,6 +196,17 @@ PART_D1 = (
         *((At(at * MS), Crash("@leader", 1 * MS, Survival.ALL)) for at in (700, 1000, 1300)),
         heal_at=1_500 * MS,
     ),
+    exact(
+        cluster(
+            "two election timers expire at the same time",
+            "two candidates compete for the third server's vote, and at most one may win",
+            [put(1_500 * MS, "r1", "v1")],
+            *((At(1 * MS), Pause(candidate, 400 * MS)) for candidate in ("s1", "s3")),
+            (At(1 * MS), Pause("s2", 401 * MS + 500)),
+            heal_at=403 * MS,
+            brief=True,
+        )
+    ),
 )
 
 WORK = tuple(

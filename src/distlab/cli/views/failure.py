@@ -7,6 +7,7 @@ lines that remain of :data:`TALLEST`. Only the student's own stack frames are sh
 
 from __future__ import annotations
 
+import os
 from collections.abc import Sequence
 
 from msgspec import Struct
@@ -38,6 +39,8 @@ from distlab.trace.text import diagram
 TALLEST = 40
 """Most lines of a failure screen."""
 LEAST_ROWS = 6
+CONTEXT = 20
+"""The characters that are shown before the first difference of two long values."""
 
 
 class Evidence(Struct, frozen=True):
@@ -154,8 +157,8 @@ class FailureScreen:
             lines += map(styled, wrapped(doing, width, " " * 10, "On:       ")[:2])
         if problem.state is State.NOT_DETERMINISTIC:
             advice = (
-                "A run must be a function of its events. Look for the order of a set, hash(), time or random, and "
-                "state kept outside of the node; warnings above, if there are any, name lines."
+                "The same events must always produce the same run. Look for iteration over a set, calls of hash(), the "
+                "time or random modules, and state outside the node. Any warnings above name the lines."
             )
             lines += map(styled, wrapped(advice, width, " " * 10))
         if self.also or not title:
@@ -168,7 +171,7 @@ class FailureScreen:
                 Source.FIXED_RUN,
                 Source.HYPOTHESIS,
             ):
-                text += ": what should still have happened, and what was being tested"
+                text += ", which this run was testing or could no longer keep"
             lines += [styled(x, "dim") for x in wrapped(text, width, " " * 10)[:2]]
         return lines
 
@@ -211,7 +214,7 @@ class FailureScreen:
         problem = broken.problem
         frames = problem.frames[-3:] if problem is not None else broken.decisive[-3:]
         if broken.standing and self.story is None:
-            title = "What each node did last that it had not done before, numbers aside:"
+            title = "The last action of each node that was not a repetition:"
             return [styled(title), *(styled(cut(f"  {x}", width)) for x in broken.standing)]
         if not frames:
             return []
@@ -219,16 +222,17 @@ class FailureScreen:
         if problem is not None:
             title = "Your code, where it happened:"
         elif broken.source is Source.UNIT_TEST:
-            title = "Your code that was asked last:"
+            title = "The last function of yours that the test called:"
         callers = [f"  {f.file}:{f.line}, in {f.function}: {f.code}" for f in frames[:-1]]
         lines = [styled(title), *(styled(caller[:width], "dim") for caller in callers)]
         lines += quoted(frames[-1], self.evidence.sources, width)
-        return [*lines, *(styled(cut(f"  {x}", width)) for x in broken.asked)]
+        return [*lines, *_listed(broken.asked, width)]
 
     def _expected(self, broken: Break, width: int) -> list[Text]:
+        expected, got = from_the_difference(broken.expected, broken.got, width)
         told = (
-            ("Expected: ", broken.expected, "good"),
-            ("Got:      ", broken.got, "bad"),
+            ("Expected: ", expected, "good"),
+            ("Got:      ", got, "bad"),
             ("Like a known bug: ", self.promise.like, "head"),
         )
         lines = [
@@ -242,8 +246,8 @@ class FailureScreen:
     def _story(self, broken: Break, width: int) -> list[Text]:
         if not broken.story:
             return []
-        title = "What the node was told before, and what it said:"
-        return [Text(), styled(title), *(styled(cut(f"  {x}", width)) for x in broken.story)]
+        title = "The last inputs and outputs of the node:"
+        return [Text(), styled(title), *_listed(broken.story, width)]
 
     def _found(self, broken: Break, width: int) -> list[Text]:
         if not broken.found:
@@ -251,14 +255,18 @@ class FailureScreen:
         seed = "" if broken.source is Source.FIXED_RUN else f" (seed {self.report.seed})"
         text = f"Found: {found_by(broken.found)}{seed}"
         if broken.was and broken.was != broken.size:
-            text += f", cut down from {broken.was}"
+            text += f", minimized from {broken.was}"
         return [Text(), *(styled(x, "dim") for x in wrapped(text + ".", width))]
 
     def _next_steps(self, broken: Break, width: int) -> list[Text]:
         steps: list[tuple[str, str, str]] = []
         if broken.counterexample:
             steps.append(
-                ("replay", f"make replay ID={broken.counterexample}", "one by one: add STEP=1")
+                (
+                    "replay",
+                    f"make replay ID={broken.counterexample}",
+                    "to step through it, add STEP=1",
+                )
             )
             steps.append(("picture", f"make show ID={broken.counterexample}", ""))
         else:
@@ -305,9 +313,9 @@ class FailureScreen:
             Text(),
             *(styled(x, "head") for x in wrapped(promise.title, width, " " * 10, "Promise:  ")),
         ]
-        said = f"Not broken in {plural(promise.runs, 'run')}, and not put to the test either."
+        said = f"Not broken in {plural(promise.runs, 'run')}, but not tested either."
         if promise.unseen:
-            said += " These situations were never reached, and the promise is about them:"
+            said += " The promise is about these situations, which no run reached:"
         lines += [Text(), *map(styled, wrapped(said, width))]
         if promise.unseen:
             lines += [
@@ -316,14 +324,14 @@ class FailureScreen:
                 for x in wrapped(s, width, "      ", "    - ")
             ]
             text = (
-                "A program that stops early, or does nothing, never gets into danger. Does yours go on after the "
-                "faults end? Other promises of this part, if broken, come first."
+                "A program that stops early or does nothing never reaches them. Check that yours continues after the "
+                "faults end, and fix the part's broken promises first."
             )
             lines += [Text(), *map(styled, wrapped(text, width))]
         else:
             lines += map(
                 styled,
-                wrapped("No run came far enough: keep the part's other promises first.", width),
+                wrapped("No run got far enough. Fix the part's other promises first.", width),
             )
         return [*lines, Text(), *_steps(self._help(), width)]
 
@@ -346,6 +354,28 @@ class FailureScreen:
             lines += map(styled, wrapped(what, width, " " * 10, "Write:    "))
         watch = ("watch", f"make watch LAB={self.lab.number}", "grades on every save")
         return [*lines, Text(), *_steps([watch, *self._help()], width)]
+
+
+def from_the_difference(expected: str, got: str, width: int) -> tuple[str, str]:
+    """Both values, without most of their common beginning if it is longer than a line."""
+    same = len(os.path.commonprefix([expected, got]))  # noqa: RUF071 - compares characters
+    if same <= width:
+        return expected, got
+    return f"...{expected[same - CONTEXT :]}", f"...{got[same - CONTEXT :]}"
+
+
+def _listed(items: Sequence[str], width: int) -> list[Text]:
+    """Indented items, each in at most three lines."""
+    lines = (
+        wrapped(
+            cut(item.lstrip(), 3 * width - 30),
+            width,
+            " " * 8,
+            "  " + " " * (len(item) - len(item.lstrip())),
+        )
+        for item in items
+    )
+    return [styled(line) for item in lines for line in item]
 
 
 def _printed(broken: Break, width: int) -> list[Text]:

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from distlab.check.verdict import Finding as Answer
 from distlab.core.errors import HarnessBug, ScenarioError
+from distlab.grade.costs import CostTest
 from distlab.grade.engine.findings import Findings
 from distlab.grade.failures.explain import Found, as_break
 from distlab.grade.failures.prints import printed_in_unit_test
@@ -63,7 +64,7 @@ def run_unit_tests(promise: Promise, solution: Solution, findings: Findings, exp
             elif verdict.is_broken:
                 shown = replace(as_break(verdict, found), printed=printed_in_unit_test())
                 shown = _located(shown, unit_test, solution)
-                if explain:
+                if explain and not isinstance(unit_test, CostTest):  # its last call is arbitrary
                     shown = _with_last_call(shown, unit_test, solution)
                 findings.broken[promise.code] = Found(shown, unit_test=(promise, unit_test))
 

@@ -40,7 +40,7 @@ from distlab.grade.solution import Solution
 EVENTS = 1_000_000
 """Budget of events for minimising one scenario; most need far fewer."""
 
-OTHER_SCHEDULES = 30
+OTHER_SCHEDULES = 70
 """The number of schedules with a smaller cluster that are tried as the starting point for minimizing."""
 
 
@@ -179,9 +179,10 @@ class Explainer:
         if failure is None:
             assert performance.run is not None
             if not shown.decisive and (stop := stopped_before(performance.run)):
-                return msgspec.structs.replace(shown, reason=f"{shown.reason}. Before that {stop}")
+                reason = f"{shown.reason.removesuffix('.')}. Before that, {stop}"
+                return msgspec.structs.replace(shown, reason=reason)
             return shown
-        reason = f"{shown.reason}. Before that a job has raised {failure.text}"
+        reason = f"{shown.reason.removesuffix('.')}. Before that, a job raised {failure.text}"
         return msgspec.structs.replace(
             shown, reason=reason, decisive=failure.frames, standing=(), cause=None
         )

@@ -167,7 +167,7 @@ def stopped_before(run: Run) -> str:
     for event in run.trace.of(Kind.START, Kind.STOP):
         ended.pop(event.node, None)
         if event.kind == Kind.STOP and event.what.partition(":")[0] in faults:
-            ended[event.node] = f"{event.node} has stopped itself: {event.what}"
+            ended[event.node] = f"{event.node} stopped itself: {event.what}"
     return next(iter(ended.values()), "")
 
 
