@@ -98,6 +98,7 @@ class _Telling:
         also: Sequence[int],
     ) -> None:
         self._recording, self._narrator, self._run = recording, narrator, narrator.run
+        self._modules = {f"{solution.lab.package}.{module}" for module in part.modules}
         events, evidence = self._run.trace.events, narrator.evidence
         self._is_absence = narrator.verdict.is_absence or not evidence
         """Whether something failed to happen. Then the whole run matters, and no step is decisive."""
@@ -199,6 +200,8 @@ class _Telling:
         )
         yield from (f"{name}: {change}" for name, change in shown.items())
         said = {change.replace("'", "") for change in shown.values()}
+        if not self._is_students(node):
+            return
         before, after = self._recording.states.get(str(step), ({}, {}))
         if self._narrator.events[step].kind == Kind.START:
             before = self._state_before_restart(node, step) or after
@@ -213,6 +216,11 @@ class _Telling:
         yield from (
             f"self.{name}: {change}" for name, change in own[: max(2, MOST_CHANGES - len(shown))]
         )
+
+    def _is_students(self, node: str) -> bool:
+        """Whether the student wrote the node's class. The fields of a provided node mean nothing to them."""
+        classes = self._run.cluster.members[Address(node)].program.__mro__
+        return not {cls.__module__ for cls in classes}.isdisjoint(self._modules)
 
     def _state_before_restart(self, node: str, start: int) -> dict[str, str]:
         """The node's fields after its last step in the previous incarnation. Empty if there was none."""

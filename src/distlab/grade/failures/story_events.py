@@ -21,7 +21,8 @@ FAULTS = frozenset((Kind.FAULT, Kind.CRASH, Kind.HEAL, Kind.DROP, Kind.SYNC_FAIL
 
 def step_of(event: Event) -> int:
     """The ID of the event whose handler caused this effect; for any other event, its own ID."""
-    return event.cause if event.kind in EFFECTS and event.cause else event.id
+    is_effect = event.kind in EFFECTS or event.kind == Kind.CALL  # a handler may begin an operation
+    return event.cause if is_effect and event.cause else event.id
 
 
 def chosen_steps(
