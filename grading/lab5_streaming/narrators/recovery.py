@@ -6,14 +6,16 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from distlab.grade.narrator import counted, listed, summarized
-from distlab.trace import Event, Kind
-from grading.lab5_streaming.narrators.base import (
+from distlab.grade.narrator import (
     ProtocolNarrator,
+    counted,
     first_of_each,
     labeled,
-    shortened,
+    listed,
+    summarized,
 )
+from distlab.trace import Event, Kind
+from grading.lab5_streaming.narrators.base import shortened
 from grading.lab5_streaming.narrators.streams import Stream, rows_of
 from labs.lab5_streaming import chain, tally, tuples
 from labs.lab5_streaming import checkpoints as c

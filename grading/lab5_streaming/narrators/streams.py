@@ -6,14 +6,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from distlab.grade.narrator import listed, summarized
+from distlab.grade.narrator import ProtocolNarrator, first_of_each, labeled, listed, summarized
 from distlab.trace import Event, Kind
-from grading.lab5_streaming.narrators.base import (
-    ProtocolNarrator,
-    first_of_each,
-    labeled,
-    shortened,
-)
+from grading.lab5_streaming.narrators.base import shortened
 from labs.lab5_streaming import eventtime as t
 from labs.lab5_streaming import stream as s
 from labs.lab5_streaming.functions import Heard

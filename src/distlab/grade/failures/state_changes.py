@@ -11,6 +11,7 @@ from typing import Any
 
 from msgspec import Struct
 
+from distlab.core.errors import Halt
 from distlab.core.node import Node
 from distlab.grade.failures.recording import with_watched_handlers
 from distlab.grade.lab import Part
@@ -71,7 +72,9 @@ def take_probes(
 
 
 def _probe(node: Node) -> Any:
-    with contextlib.suppress(Exception):  # before on_start, or after a crash, it may have no state
+    with contextlib.suppress(
+        Exception, Halt
+    ):  # before on_start, or after a crash, it may have no state
         return copy.deepcopy(node.probe())
     return None
 

@@ -122,7 +122,8 @@ class _Telling:
     def story(self) -> Story:
         rows = tuple(map(self._row, self._steps))
         waiting: list[str] = []
-        if self._narrator.verdict.is_absence:
+        is_liveness = self._narrator.promise.rpartition("-")[2].startswith("L")
+        if self._narrator.verdict.is_absence or (is_liveness and self._is_absence):
             waiting = [*self._narrator.waiting()] or [*_waiting(self._run)][:MOST_WAITING]
         moment = "at the end of the run" if self._is_absence else f"after step {len(rows)}"
         return Story(
