@@ -43,8 +43,7 @@ PART_E = Part(
     promises=(
         Promise(
             "RL-S4",
-            "A leader must be in the ISR and come from the ISR or ELR, unless its election is marked "
-            "unclean.",
+            "A leader must be an in-sync or eligible replica, unless its election is marked as unclean.",
             9,
             "by-right",
             judge=judged_apart(leadership.rightful),
@@ -66,8 +65,7 @@ PART_E = Part(
         ),
         Promise(
             "RL-S9",
-            "The ISR must change by compare-and-set, and a commit must wait for every replica that may "
-            "be in it.",
+            "A leader must not commit a record until every replica in the current or proposed ISR has it.",
             9,
             "compare-and-set",
             judge=judged_apart(durability.changed_by_asking),
@@ -94,8 +92,7 @@ PART_E = Part(
         ),
         Promise(
             "RL-S7",
-            "Each version must have one partition state and each epoch one leader, across controller "
-            "failovers.",
+            "Controllers must never announce conflicting states for a partition, even after a failover.",
             5,
             "one-decision",
             judge=judged_apart(leadership.one_decision),
@@ -110,7 +107,8 @@ PART_E = Part(
         ),
         Promise(
             "RL-S1",
-            "A record acknowledged with acks=all must be in the log of every replica in the ISR or ELR.",
+            "A record acknowledged with acks=all must be stored on every replica that is eligible to "
+            "lead.",
             4,
             "nothing-lost",
             judge=judged_apart(durability.nothing_lost),
@@ -118,8 +116,8 @@ PART_E = Part(
         ),
         Promise(
             "RL-S10",
-            "A record acknowledged with acks=all must be on every possible ISR member, at least "
-            "min_insync of them.",
+            "With acks=all, the leader must wait for all in-sync replicas before it acknowledges a "
+            "record.",
             2,
             "acknowledged",
             judge=judged_apart(durability.acknowledged),
@@ -201,8 +199,7 @@ PART_E = Part(
         ),
         Promise(
             "RL-C2",
-            "The controller must write only decisions to the quorum's log, and must not resend them "
-            "needlessly.",
+            "The controller must not write needless log entries or send needless messages.",
             2,
             "cost-of-deciding",
             judge=liveness.written_seldom,

@@ -93,8 +93,7 @@ PART_G2 = Part(
     promises=(
         Promise(
             "CG-S1",
-            "Within a generation, each member must get one assignment, and no partition may have two "
-            "owners.",
+            "A partition must have at most one owner in each generation of a consumer group.",
             2,
             "one-share",
             judge=each_group(coordinators.one_owner),
@@ -168,7 +167,7 @@ PART_G2 = Part(
         ),
         Promise(
             "CG-L2",
-            "A group change must cause at most one rebalance (two if cooperative), and a failover none.",
+            "A consumer group must not rebalance more often than necessary.",
             1,
             "no-herd",
             judge=each_group(coordinators.few_rebalances),
@@ -233,8 +232,7 @@ PART_G3 = Part(
         ),
         Promise(
             "CG-S3",
-            "At-least-once delivery: members must resume at the committed offset and commit only "
-            "processed records.",
+            "At-least-once delivery: a consumer group must not skip any record.",
             3,
             "nothing-skipped",
             judge=each_group(
@@ -268,8 +266,7 @@ PART_G3 = Part(
         ),
         Promise(
             "CG-L2",
-            "A member must rejoin only when needed, and sticky members must report the partitions that "
-            "they own.",
+            "A consumer must not rejoin its group or give up its partitions needlessly.",
             1,
             "no-herd",
             judge=each_group(all_of(coordinators.joins_once, liveness.keeps_its_share)),

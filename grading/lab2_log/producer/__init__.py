@@ -50,8 +50,7 @@ PART = Part(
     promises=(
         Promise(
             "PR-S1",
-            "Idempotence: a record must be in the log at most once, and a producer's batches must be in "
-            "sequence.",
+            "Idempotence: a record must appear in the log at most once, even if the producer retries it.",
             6,
             "once",
             judge=safety.once_and_in_sequence,
@@ -82,8 +81,7 @@ PART = Part(
         ),
         Promise(
             "PR-S2",
-            "Outcomes must be true: Ok gives the record's offset, and Fail means that it is not in the "
-            "log.",
+            "The producer must report truthfully whether and where each record was written.",
             5,
             "truly-reported",
             judge=safety.truly_reported,
@@ -106,8 +104,7 @@ PART = Part(
         ),
         Promise(
             "PR-S3",
-            "A record with a key must go to that key's partition, and no record may be sent to two "
-            "partitions.",
+            "Each record must be sent to only one partition, which its key determines if it has one.",
             3,
             "where-it-belongs",
             judge=safety.where_it_belongs,
@@ -123,8 +120,7 @@ PART = Part(
         ),
         Promise(
             "PR-S4",
-            "A partition must store a producer's records in send order, and none may follow an "
-            "unreported gap.",
+            "A partition must store a producer's records in the order in which they were sent.",
             4,
             "in-order",
             judge=safety.in_order,

@@ -59,7 +59,7 @@ def _complete(points: int, *needs: Situation) -> Promise:
 def _states(points: int, *needs: Situation) -> Promise:
     return Promise(
         "RF-S5",
-        "State machine safety: servers must apply the same committed entries in order, each command once.",
+        "State machine safety: all servers must apply the same committed commands in the same order.",
         points,
         "same-state",
         judge=judged("RF-S5", follows("one commit"), safety.same_state),
@@ -81,8 +81,7 @@ def _linear(points: int, *needs: Situation) -> Promise:
 def _names(points: int, *needs: Situation) -> Promise:
     return Promise(
         "RF-S8",
-        "An index and term must identify one entry forever, and acknowledged entries must survive "
-        "crashes.",
+        "A server must not lose or change acknowledged log entries when it crashes.",
         points,
         "one-name",
         judge=judged("RF-S8", follows("one name")),
@@ -165,8 +164,7 @@ PART_D2 = Part(
     promises=(
         Promise(
             "RF-S3",
-            "Log matching: logs that share an entry must agree up to it; only a conflict may truncate a "
-            "log.",
+            "Log matching: if two logs contain the same entry, they must be identical up to that entry.",
             6,
             "log-matching",
             judge=judged("RF-S3", follows("one name")),
@@ -289,8 +287,7 @@ PART_D5 = Part(
     promises=(
         Promise(
             "RF-M1",
-            "A leader must change one member at a time, and only after committing an entry of its own "
-            "term.",
+            "A leader must add or remove only one server at a time.",
             2,
             "one-at-a-time",
             judge=judged("RF-M1", follows("firm ground", "one by one")),

@@ -44,8 +44,7 @@ PART_B = Part(
     promises=(
         Promise(
             "RL-S5",
-            "The high watermark must not pass the end of an in-sync replica's log, or decrease within an "
-            "epoch.",
+            "The high watermark must never advance past a record that an in-sync replica lacks.",
             10,
             "high-watermark",
             judge=commits.high_watermark,
@@ -66,8 +65,7 @@ PART_B = Part(
         ),
         Promise(
             "RL-S10",
-            "A batch acknowledged with acks=all must be on all in-sync replicas, at least min_insync of "
-            "them.",
+            "With acks=all, the leader must wait for all in-sync replicas before it acknowledges a batch.",
             9,
             "acknowledged",
             judge=commits.acknowledged,
@@ -89,7 +87,7 @@ PART_B = Part(
         ),
         Promise(
             "LOG-L1",
-            "A waiting fetch or produce request must get its reply as soon as it can complete or times "
+            "A broker must reply to a waiting request as soon as the request can be satisfied or times "
             "out.",
             7,
             "long-poll",
@@ -111,7 +109,7 @@ PART_B = Part(
         ),
         Promise(
             "RL-C1",
-            "A follower must send only one fetch per reply, and must receive each record only once.",
+            "A follower must not send needless fetch requests or fetch the same record repeatedly.",
             3,
             "cost-of-following",
             judge=commits.few_fetches,
@@ -147,8 +145,7 @@ PART_C = Part(
         ),
         Promise(
             "RL-S2",
-            "Strong ISR: below the leader's high watermark, every in-sync replica must match the "
-            "leader's log.",
+            "Every in-sync replica must have the same committed records as the leader.",
             8,
             "strong-isr",
             unit_tests=(
@@ -177,8 +174,7 @@ PART_C = Part(
         ),
         Promise(
             "RL-S7",
-            "Fencing: only the leader may serve requests, and it must reject those from another leader "
-            "epoch.",
+            "Fencing: a broker must serve a request only if it is the leader in that request's epoch.",
             6,
             "fencing",
             judge=elections.only_in_its_epoch,

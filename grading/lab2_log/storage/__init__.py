@@ -58,8 +58,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S3",
-            "Durability: after a crash, the log must be a prefix that has every batch acknowledged with "
-            "acks=all.",
+            "Durability: a crash must not lose any batch that was acknowledged with acks=all.",
             9,
             "prefix",
             judge=judges.judge("LOG-S3"),
@@ -122,7 +121,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S5",
-            "Retention must delete old segments whole, oldest first, and they must never reappear.",
+            "Retention must delete only whole segments, oldest first.",
             4,
             "old",
             judge=judges.judge("LOG-S5"),
@@ -227,7 +226,7 @@ PART_A = Part(
         ),
         Promise(
             "LOG-S8",
-            "End-to-end integrity: a consumer must get exactly the data that the producer's CRC covers.",
+            "End-to-end integrity: a consumer must receive exactly the data that the producer sent.",
             6,
             "end-to-end",
             judge=judges.judge("LOG-S8"),

@@ -179,8 +179,8 @@ class LogOracle:
             )
         if base < self.safe:
             raise Wrong(
-                f"After a crash, a batch {what} at offset {base}, so records that had been acknowledged "
-                "with acks=all are lost.",
+                f"Records acknowledged with acks=all were lost in a crash: afterward, a new batch {what} "
+                f"at offset {base}, which was already in use.",
                 f"offset {self.safe} or higher",
                 base,
                 code="LOG-S3",

@@ -56,8 +56,8 @@ def acknowledged(run: Run) -> Verdict:
         lacking = found.lacking(done.life, state, end, done.at)
         if lacking:
             return broken(
-                f"{done.life[0]} acknowledged offset {end - 1} with acks=all before {lacking[0]}, which "
-                "is or may be in the ISR, had replicated it.",
+                f"{done.life[0]} acknowledged offset {end - 1} with acks=all before {lacking[0]} had "
+                "replicated it. The leader must wait for every replica in the current or proposed ISR.",
                 done.asked.id,
                 done.event.id,
                 expected=f"a fetch by {lacking[0]} at offset {end} before the acknowledgement",

@@ -71,8 +71,8 @@ def _honest(found: Facts) -> Verdict:
     for life in found.unclean_lives():
         if life.previous:
             return broken(
-                f"{life.broker} reported a clean shutdown in Alive.previous, but its previous incarnation "
-                "had crashed.",
+                f"{life.broker} crashed, but after restarting it told the controller that it had shut "
+                "down cleanly.",
                 life.start.id,
                 life.said,
                 expected="Alive with previous=0",
@@ -123,8 +123,8 @@ def _without(found: Facts, life: Lived, state: PartitionState, event: int) -> Ve
     ):
         return kept()
     return broken(
-        f"{life.broker} is still in the ISR or ELR after an unclean shutdown, although no leader has "
-        "asked to add it since it restarted.",
+        f"The controller still treats {life.broker} as in sync or eligible to lead, although "
+        f"{life.broker} crashed and may have lost records. No leader has asked to add it back to the ISR.",
         life.start.id,
         event,
         expected=f"{life.broker} in neither the ISR nor the ELR, because it may have lost the end of its log",

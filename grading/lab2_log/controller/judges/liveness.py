@@ -44,8 +44,8 @@ def led(run: Run) -> Verdict:
     if view is None or (view.leader, view.leader_epoch) != (state.leader, state.leader_epoch):
         return broken(
             (
-                f"The controller's latest state makes {state.leader} the leader in epoch "
-                f"{state.leader_epoch}, but {when}, "
+                f"The partition had no working leader {when}. The controller had elected {state.leader} "
+                f"in epoch {state.leader_epoch}, but "
             )
             + (
                 "that broker was down."
@@ -149,8 +149,8 @@ def written_seldom(run: Run) -> Verdict:
     limit = 20 + 3 * decided + 3 * lives + 3 * terms + 12 * len(run.scenario.plan.faults)
     if len(entries) > limit:
         return broken(
-            f"The quorum's log grew to {len(entries)} entries in {run.time // MS} ms, which is too many "
-            f"for {decided} changes of partition state.",
+            f"The controller wrote too many entries to its Raft log: {len(entries)} in {run.time // MS} "
+            f"ms. The partition state changed only {'once' if decided == 1 else f'{decided} times'}.",
             max(entries.values()),
             expected=f"at most {limit}",
             got=len(entries),
@@ -160,8 +160,8 @@ def written_seldom(run: Run) -> Verdict:
         limit = 4 * decided * len(brokers(run.scenario.shape)) + 12
         if len(told) > limit:
             return broken(
-                f"The controller sent LeaderAndIsr {len(told)} times in a fault-free run, which is too "
-                f"many for {decided} changes of partition state.",
+                f"The controller sent too many LeaderAndIsr messages: {len(told)} in a fault-free run. "
+                f"The partition state changed only {'once' if decided == 1 else f'{decided} times'}.",
                 *told[-2:],
                 expected=f"at most {limit} times",
                 got=len(told),

@@ -124,8 +124,8 @@ def the_operator_waits_in_line(solution: Solution) -> None:
     controller.pass_time(400 * MS)
     for ticket in tickets:
         why = (
-            "An ElectPreferred that arrived while another decision was being committed did not return b1, "
-            "the preferred in-sync replica."
+            "ElectPreferred did not return b1, the preferred in-sync replica. The request arrived while "
+            "the controller was committing another decision."
         )
         expect(controller.outcome(ticket) or "no reply", Ok("b1"), why)
 
@@ -172,8 +172,8 @@ def echoes_keep_nobody_alive(solution: Solution) -> None:
     state = controller.state
     if state is None or state.leader in ("", before.leader):
         why = (
-            f"The controller did not replace the leader, {before.leader}, although for 800 ms its only "
-            "heartbeats came from an earlier incarnation."
+            f"The controller did not replace the leader, {before.leader}, after 800 ms without a valid "
+            "heartbeat. Heartbeats from before a broker's restart must not count."
         )
         raise Wrong(why, "another broker as the leader", state)
 
@@ -239,8 +239,8 @@ def a_second_office(solution: Solution) -> None:
     controller.advance(60 * MS)
     controller.pass_time(120 * MS)
     why = (
-        "k1 changed the partition state when it became active for the second time, although no broker had "
-        "gone more than 100 ms without a heartbeat."
+        "k1 changed the partition state needlessly when it became the active controller again. Every "
+        "broker had sent a heartbeat at least every 100 ms."
     )
     expect(controller.state, before, why)
 

@@ -245,8 +245,9 @@ def elections(solution: Solution) -> None:
         if got != wanted:
             told = ", then ".join(map(repr, commands))
             raise Wrong(
-                f"decisions.apply returned the wrong leader, ISR or ELR ({story}). It started from "
-                f"[{_told(before)}] with min_insync={rules.min_insync} and applied {told}.",
+                f"decisions.apply returned the wrong leader, ISR or ELR in this case: {story}. The "
+                f"initial state was [{_told(before)}] with min_insync={rules.min_insync}. The input was "
+                f"{told}.",
                 _told(wanted),
                 _told(got),
             )
@@ -323,15 +324,15 @@ def compare_and_set(solution: Solution) -> None:
             )
         if not is_granted and new != before.partitions[P]:
             raise Wrong(
-                f"decisions.apply changed the partition state for an AlterPartition {story}, which it must "
-                "reject.",
+                f"decisions.apply accepted an AlterPartition {story}. It must reject that request and "
+                "leave the partition state unchanged.",
                 before.partitions[P],
                 new,
             )
         if is_granted and new.version <= 9:
             raise Wrong(
-                f"decisions.apply did not increase the version for an AlterPartition {story}, so a "
-                "duplicate of the request would be granted too.",
+                "decisions.apply did not increase the version when it accepted an AlterPartition "
+                f"{story}. A duplicate of the request would be accepted too.",
                 "10",
                 new.version,
             )
@@ -375,7 +376,7 @@ def in_time(solution: Solution) -> None:
         got = insync.wanted_isr(state, progress, 10, now, lag)
         if _digits(got) != wanted:
             raise Wrong(
-                f"wanted_isr returned the wrong ISR when b2, an ISR member, {story}.",
+                f"wanted_isr returned the wrong ISR. In this test, b2 is in the ISR and {story}.",
                 f"ISR {', '.join(_named(wanted))}",
                 f"ISR {', '.join(got)}",
             )
@@ -402,7 +403,7 @@ def caught_up(solution: Solution) -> None:
         got = insync.wanted_isr(state, progress, 10, now, lag)
         if _digits(got) != wanted:
             raise Wrong(
-                f"wanted_isr returned the wrong ISR when b2, which is outside the ISR, {story}.",
+                f"wanted_isr returned the wrong ISR. In this test, b2 is outside the ISR and {story}.",
                 f"ISR {', '.join(_named(wanted))}",
                 f"ISR {', '.join(got)}",
             )

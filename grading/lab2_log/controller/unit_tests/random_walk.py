@@ -74,8 +74,8 @@ class Walk:
             self.do(structs.replace(echo, life=life - 100))
             if self.now != before:
                 raise Wrong(
-                    "decisions.apply changed the state for a command about a broker's earlier "
-                    f"incarnation. The last commands were {self.told()}.",
+                    "decisions.apply did not ignore a stale command from before a broker's restart. The "
+                    f"last commands were {self.told()}.",
                     "no change",
                     self.state(),
                 )

@@ -198,9 +198,8 @@ def nobody_in_time_is_out(run: Run) -> Verdict:
                 found, told, before, subscription.member
             ):
                 return broken(
-                    f"The coordinator left {subscription.member} out of generation "
-                    f"{told.answer.generation}, although it was a member of generation "
-                    f"{before.answer.generation} and neither of its timeouts had expired.",
+                    f"The coordinator removed member {subscription.member} from the group in generation "
+                    f"{told.answer.generation}, although that member had not timed out.",
                     before.event.id,
                     found.heard[told.life, subscription.member][-1].id,
                     told.event.id,
@@ -313,8 +312,8 @@ def few_rebalances(run: Run) -> Verdict:
     if len(generations) > allowed:
         first = next(t for t in begun if t.answer.generation == generations[allowed])
         return broken(
-            f"The group rebalanced {len(generations)} times in a fault-free run, although its members or "
-            f"partitions changed at most {changes(run)} times.",
+            f"The group rebalanced too often: {len(generations)} times in a fault-free run. Its members "
+            f"or partitions changed at most {'once' if changes(run) == 1 else f'{changes(run)} times'}.",
             first.event.id,
             expected=f"at most {allowed}",
             got=len(generations),
@@ -347,8 +346,8 @@ def joins_once(run: Run) -> Verdict:
         ids.add(event.what.id)
         if len(ids) > allowed:
             return broken(
-                f"{event.node} joined the group {len(ids)} times, although its members or partitions "
-                f"changed at most {changes(run)} times.",
+                f"{event.node} joined the group too often: {len(ids)} times. The group's members or "
+                f"partitions changed at most {'once' if changes(run) == 1 else f'{changes(run)} times'}.",
                 event.id,
                 expected=f"at most {allowed} times",
                 got=f"{len(ids)} times",

@@ -98,8 +98,8 @@ def is_whole(run: Run) -> Verdict:
         is_surplus = tenure.ended is None and tenure.part not in told.what.partitions
         if is_surplus and told.node in running and run.time > told.time + WHOLE_AGAIN:
             return never(
-                f"{told.node} kept partition {tenure.part}, although its latest assignment no longer "
-                "includes it, so no other member can take it over.",
+                f"{told.node} did not release partition {tenure.part} after it was removed from its "
+                "assignment. No other member can take the partition over.",
                 told.id,
                 expected="a JoinGroup that does not list the partition as owned",
                 got=f"no such JoinGroup in {(run.time - told.time) // MS} ms",
@@ -264,8 +264,8 @@ def keeps_its_share(run: Run) -> Verdict:
     for event, _, gone in facts(run).claims:
         if event.what.assignor in (STICKY, COOPERATIVE) and gone and not _was_stuck(run, event):
             return broken(
-                f"{event.node} was assigned {names(gone)} but omitted that from `owned` when it rejoined, "
-                "so the sticky assignor cannot preserve the assignment.",
+                f"{event.node} rejoined the group without reporting that it owns {names(gone)}. The "
+                "sticky assignor needs that information to keep partitions with their owners.",
                 event.id,
                 expected="all partitions of its latest assignment",
                 got=f"owned: {names(event.what.owned)}",
@@ -292,9 +292,9 @@ def commits_on_the_way(run: Run) -> Verdict:
             before = seen.setdefault((tenure.part, offset), event)
             if before is not event:
                 return broken(
-                    f"The record at offset {offset} of partition {tenure.part} was delivered to "
-                    f"{before.node} and again to {event.node} in a fault-free run. A member must commit "
-                    "before it releases a partition.",
+                    f"The record at offset {offset} of partition {tenure.part} was delivered twice in a "
+                    f"fault-free run, first by {before.node} and then by {event.node}. A member must "
+                    "commit before it releases a partition.",
                     before.id,
                     event.id,
                     expected="one delivery",

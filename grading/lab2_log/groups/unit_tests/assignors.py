@@ -113,8 +113,8 @@ def javadoc_sticky(solution: Solution) -> None:
         for m in ("C0", "C2"):
             require(
                 set(start[m]) <= set(got[m]) and len(got[m]) == 4,
-                f"After C1 left the group, the {name!r} assignor did not give {m} its previous partitions "
-                "plus a fair part of C1's.",
+                f"The {name!r} assignor gave {m} the wrong partitions after C1 left the group. {m} must "
+                "keep its own partitions and get a fair share of C1's.",
                 f"four partitions, including {' '.join(map(str, start[m]))}",
                 " ".join(map(str, got[m])),
             )
@@ -132,15 +132,15 @@ def kafka_7026(solution: Solution) -> None:
         kept = set(m.owned) & set(got[m.member])
         require(
             len(got[m.member]) == 2 and len(kept) == 2,
-            "Member A rejoined with claims from an old generation, and the sticky assignor did not leave "
-            f"{m.member} exactly two of its three partitions (KAFKA-7026).",
+            f"The sticky assignor did not let {m.member} keep exactly two of its three partitions. It "
+            "must ignore the outdated ownership that member A reported when it rejoined (KAFKA-7026).",
             f"two of {' '.join(map(str, m.owned))}",
             " ".join(map(str, got[m.member])),
         )
     got = ask(solution, COOPERATIVE, members, {"t": 6})
     require(
         got["A"] == (),
-        "The cooperative assignor gave member A partitions that B or C still owns. A's claims are from "
+        "The cooperative assignor gave member A partitions that B or C still owns. A owned them only in "
         "an older generation (KAFKA-7026).",
         "A: nothing",
         shown(got),
@@ -345,8 +345,8 @@ def moves_little(solution: Solution) -> None:
         stays = sum(len(mine[m] & set(share)) for m, share in got.items())
         require(
             stays >= best,
-            f"The sticky assignor left only {stays} partitions with their owners, but a balanced "
-            f"assignment can leave {best}.",
+            f"The sticky assignor moved too many partitions. It left {stays} with their owners, but a "
+            f"balanced assignment can leave {best}.",
             best,
             f"{stays}: {shown(got)}, of {[(m.member, m.generation, list(map(str, m.owned))) for m in members]}",
         )
@@ -355,8 +355,8 @@ def moves_little(solution: Solution) -> None:
         )
         require(
             again == got,
-            "The sticky assignor moved partitions when it was given its own previous assignment and an "
-            "unchanged group.",
+            "The sticky assignor moved partitions, although the group had not changed since its previous "
+            "assignment.",
             shown(got),
             shown(again),
         )

@@ -73,8 +73,8 @@ def last_words(solution: Solution) -> None:
     errors = [c.error for c in group.commit("a-1", new, 6)]
     require(
         errors == [REBALANCE_IN_PROGRESS],
-        "a-1 sent a commit while the coordinator was waiting for the leader's assignment, but the reply "
-        "was not REBALANCE_IN_PROGRESS.",
+        "The coordinator did not reply REBALANCE_IN_PROGRESS to a-1's commit, although the group was "
+        "still waiting for its new assignment.",
         REBALANCE_IN_PROGRESS,
         errors,
     )
@@ -147,6 +147,6 @@ def overtaken_in_part(solution: Solution) -> None:
         expect(
             (group.committed(P0), group.committed(P1)),
             (5, 8),
-            f"The coordinator acknowledged a delayed commit for {P0} and {P1} but has the wrong offsets. "
-            f"It must apply the offset for {P0} and keep the newer commit for {P1}.",
+            f"The coordinator stored the wrong offsets after a delayed commit for {P0} and {P1}. It must "
+            f"apply the offset for {P0} and keep the newer commit for {P1}.",
         )

@@ -49,8 +49,9 @@ def a_late_word_of_the_log(solution: Solution) -> None:
     got = [s.partitions for s in group.heard("c-1", Synced) if not s.error]
     require(
         bool(got) and got[-1] == (P0,),
-        f"The leader assigned {P0} to c-1 in generation {second.generation}, but c-1 did not receive it. "
-        "The log had just confirmed the previous generation's assignment late.",
+        f"c-1 did not receive {P0}, which the leader assigned to it in generation {second.generation}. "
+        "The write of the previous generation's assignment had completed late, and must not replace the "
+        "new one.",
         (P0,),
         got,
     )

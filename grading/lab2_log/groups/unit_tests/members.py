@@ -111,8 +111,9 @@ def ignores_stale_fetch(solution: Solution) -> None:
         offsets = group.handed_out()
         require(
             offsets == list(range(new, new + len(offsets))),
-            f"m1 fetched {P0} at offset {old}, lost the partition, and regained it at committed offset "
-            f"{new}. Then the reply to the old fetch arrived, and m1 delivered the wrong records.",
+            f"m1 delivered the wrong records of {P0} after a late reply to an old fetch at offset {old}. "
+            "It had since lost and regained the partition, so it must resume at the committed offset "
+            f"{new}.",
             f"consecutive offsets from {new}",
             offsets,
         )
@@ -132,8 +133,8 @@ def uses_configured_assignor(solution: Solution) -> None:
             shares = {each.member: tuple(sorted(each.partitions)) for each in sync.assignment}
             require(
                 all(shares.get(member, ()) == share for member, share in expected.items()),
-                f"m1 leads a group that uses assignor '{name}', but its SyncGroup has a different "
-                "assignment than that assignor returns.",
+                "m1, the group leader, sent an assignment that differs from the result of the group's "
+                f"'{name}' assignor.",
                 assignors.shown(expected),
                 assignors.shown(shares),
             )

@@ -27,8 +27,8 @@ def speaks_by_commits(solution: Solution) -> None:
         errors = [c.error for c in group.commit("a-1", generation, n)]
         require(
             errors == [""],
-            f"a-1 committed every 40 ms, but its commit at {40 * (n + 1)} ms was not accepted. A commit "
-            "must renew the member's session.",
+            f"The coordinator did not accept a-1's commit at {40 * (n + 1)} ms, although a-1 had "
+            "committed every 40 ms. A commit must renew the member's session.",
             "no error",
             errors,
         )
@@ -48,8 +48,8 @@ def each_its_own_time(solution: Solution) -> None:
         expect(
             group.beat("a-1", first.generation),
             REBALANCE_IN_PROGRESS,
-            "a-1 has a rebalance timeout of 600 ms and kept sending heartbeats, but the coordinator was "
-            f"no longer waiting for it after {40 * (n + 1)} ms.",
+            f"The coordinator stopped waiting for a-1 to rejoin after only {40 * (n + 1)} ms. a-1 kept "
+            "sending heartbeats, and its rebalance timeout is 600 ms.",
         )
 
 
@@ -89,8 +89,8 @@ def echo_while_it_works(solution: Solution) -> None:
         error = group.beat("a-1", generation)
         require(
             error == REBALANCE_IN_PROGRESS,
-            "The coordinator treated a duplicate of a-1's old JoinGroup as a rejoin, although a-1 had "
-            f"sent {said} since that JoinGroup was answered.",
+            "The coordinator treated a duplicate of a-1's old JoinGroup as a new request. It must ignore "
+            f"the duplicate, because a-1 had since sent {said}.",
             f"{REBALANCE_IN_PROGRESS} until a-1 rejoins",
             error,
         )
@@ -171,8 +171,8 @@ def does_not_come(solution: Solution) -> None:
     while (waited := group.time - begun) < 400 * MS - SLACK:
         require(
             len(group.heard("b-1", Joined)) == before,
-            "a-1 has a rebalance timeout of 400 ms and kept sending heartbeats, but the coordinator "
-            f"stopped waiting for it after {waited // MS} ms.",
+            f"The coordinator stopped waiting for a-1 to rejoin after only {waited // MS} ms. a-1 kept "
+            "sending heartbeats, and its rebalance timeout is 400 ms.",
             "no new generation yet",
             "a new generation",
         )
@@ -191,8 +191,8 @@ def does_not_come(solution: Solution) -> None:
     expect(
         (new.leader, [m.member for m in new.members]),
         ("b-1", ["b-1"]),
-        "a-1 did not rejoin in time, so b-1 must be the leader and only member of the new generation, "
-        "but Joined shows otherwise.",
+        "The new generation has the wrong leader or members. a-1 did not rejoin in time, so b-1 must be "
+        "the leader and only member.",
     )
 
 
@@ -232,8 +232,8 @@ def the_answer_is_lost(solution: Solution) -> None:
     group.advance(SOON)
     require(
         group.joined("c-1").generation > old if group.heard("c-1", Joined) else False,
-        "The reply to a-1's JoinGroup was lost, and a-1 retried it during the next rebalance, but the "
-        "coordinator did not count the retry as a rejoin.",
+        "The coordinator did not count a-1's retried JoinGroup in the current rebalance. a-1 retried "
+        "because the reply in the previous rebalance was lost.",
         "a new generation, with a-1",
         "no new generation",
     )
@@ -250,8 +250,8 @@ def answers_again(solution: Solution) -> None:
         answers = group.ask(other, joins[other], Joined)
         require(
             [a for a in answers if (a.error, a.generation) == ("", first.generation)],
-            f"The reply to {other}'s JoinGroup was lost, and {other} retried it {when} the leader's "
-            "SyncGroup, but the coordinator did not repeat its reply.",
+            f"The coordinator did not repeat a lost reply when {other} retried its JoinGroup. The retry "
+            f"arrived {when} the leader's SyncGroup.",
             f"Joined, with generation {first.generation}",
             answers or "nothing",
         )
@@ -316,8 +316,8 @@ def says_what_it_was_told(solution: Solution) -> None:
     expect(
         {m.member: (m.topics, m.owned, m.generation) for m in members},
         dict.fromkeys(("a-1", "b-1"), tuple(now.values())),
-        "Both members rejoined with new topics and owned partitions, but the leader's Joined does not "
-        "carry those subscriptions.",
+        "The coordinator did not pass the members' new subscriptions to the group leader. Both members "
+        "had rejoined with new topics and owned partitions.",
     )
 
 
@@ -338,8 +338,8 @@ def rejects_another_assignor(solution: Solution) -> None:
             errors = [answer.error for answer in group.heard("b-1", Joined)]
             require(
                 set(errors) == {INCONSISTENT_PROTOCOL},
-                f"b-1 joined with assignor '{assignor}' while a group that uses 'range' {state}, but the "
-                "coordinator did not reject it.",
+                "The coordinator did not reject b-1's JoinGroup with the incompatible assignor "
+                f"'{assignor}'. The group used 'range' and {state}.",
                 f"Joined with error {INCONSISTENT_PROTOCOL}",
                 ", ".join(error or "Joined without an error" for error in errors) or "no reply",
             )

@@ -41,8 +41,8 @@ def settled_in_time(run: Run) -> Verdict:
         took = ended - entry.began
         if took > patience + SLACK:
             return broken(
-                f"The producer reported no outcome for record {value!r} for {took // MS} ms, which is "
-                "longer than delivery_timeout.",
+                f"The producer did not report success or failure for record {value!r} for {took // MS} "
+                "ms, which is longer than delivery_timeout.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,
@@ -54,8 +54,8 @@ def settled_in_time(run: Run) -> Verdict:
         is_calm = healed is not None and entry.began >= healed + CALM - SLACK
         if is_calm and not _is_progress(found, entry):
             return broken(
-                f"The producer failed to deliver record {value!r}, and delivered nothing else meanwhile, "
-                f"although the faults had ended at least {(CALM - SLACK) // MS} ms earlier.",
+                f"The producer failed to deliver record {value!r}, although all faults had ended at least "
+                f"{(CALM - SLACK) // MS} ms earlier. It delivered no other record in that time either.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,
@@ -64,8 +64,8 @@ def settled_in_time(run: Run) -> Verdict:
             )
         if took < patience - SLACK and not _is_behind_a_hole(found, entry):
             return broken(
-                f"The producer abandoned record {value!r} after {took // MS} ms, before delivery_timeout "
-                "had expired, although no error was permanent.",
+                f"The producer gave up on record {value!r} after only {took // MS} ms. It must retry "
+                "temporary errors until delivery_timeout expires.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,
@@ -128,8 +128,8 @@ def _flushes(run: Run, found: Facts) -> Verdict:
         last = max((e.ended for e in before if e.ended is not None), default=flush.began)
         if not open_yet and ended > max(last, flush.began) + SLACK:
             return broken(
-                f"A flush was still pending {(ended - last) // MS} ms after all earlier records had their "
-                "outcomes.",
+                f"A flush had still not returned {(ended - last) // MS} ms after all earlier records had "
+                "succeeded or failed.",
                 flush.call,
                 flush.ret,
                 expected=f"Ok within {SLACK // MS} ms",
@@ -252,8 +252,8 @@ def _prompt(run: Run, found: Facts) -> Verdict:
         if entry.began >= 50 * MS and took > found.config.linger + room:
             value = entry.operation.value
             return broken(
-                f"Record {value!r} waited {took // MS} ms for its outcome, which is too long on a fast, "
-                "fault-free network.",
+                f"The producer reported no result for record {value!r} for {took // MS} ms, which is too "
+                "long on a fast, fault-free network.",
                 entry.call,
                 *found.attempts(value),
                 entry.ret,

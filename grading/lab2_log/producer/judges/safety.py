@@ -108,9 +108,9 @@ def _few_under_way(found: Facts) -> Verdict:
                 oldest += 1
             if n - oldest >= MAX_IN_FLIGHT:
                 return broken(
-                    f"{batch.life[0]} sent {n - oldest} more batches while the outcome of the batch with "
-                    f"record {row[oldest].values[0]!r} was still unknown. The broker remembers only "
-                    f"{MAX_IN_FLIGHT} batches, so it might not recognize a retry.",
+                    f"{batch.life[0]} sent {n - oldest} more batches while the batch with record "
+                    f"{row[oldest].values[0]!r} was still pending. The broker remembers only the last "
+                    f"{MAX_IN_FLIGHT} batches, so it could store a retry of that batch twice.",
                     row[oldest].sent[0].id,
                     *[other.sent[0].id for other in row[n - 2 : n]],
                     batch.sent[0].id,
@@ -278,9 +278,9 @@ def _no_silent_hole(found: Facts) -> Verdict:
             is_reported = bool(missing.ret) and missing.ret < entry.call
             if found.life_of(entry) == found.life_of(missing) and not is_reported:
                 return broken(
-                    f"Unreported gap: record {value!r} is not in the log, but {place.value!r} is. The "
-                    f"application sent {place.value!r} later, before the producer had reported the "
-                    f"outcome of {value!r}.",
+                    f"Record {value!r} is missing from the log, but the later record {place.value!r} was "
+                    f"written. The application had not been told that {value!r} failed when it sent "
+                    f"{place.value!r}.",
                     missing.call,
                     entry.call,
                     *found.attempts(place.value)[-1:],

@@ -82,8 +82,8 @@ class Partition(Brokers):
         if got != wanted:
             producer, epoch, sequence, count = batch
             raise Wrong(
-                f"{leader} replied incorrectly to {why} (producer {producer}, epoch {epoch}, sequence "
-                f"{sequence}, record count {count}).",
+                f"{leader} replied incorrectly to {why}. The batch had producer ID {producer}, epoch "
+                f"{epoch}, sequence number {sequence} and record count {count}.",
                 f"offset {offset}" if error == NONE else error,
                 got[0] or f"offset {got[1]}",
                 code,
@@ -231,8 +231,8 @@ def checked_first(solution: Solution) -> None:
         expect(
             None if answer is None else answer.error,
             CORRUPT_MESSAGE,
-            f"b1 did not reply CORRUPT_MESSAGE to a batch in which byte {flipped}, one of the producer "
-            "fields, was corrupted.",
+            f"b1 did not reject a corrupt batch with CORRUPT_MESSAGE. The corrupt byte, {flipped}, is in "
+            "the producer ID, epoch or sequence number.",
             ONCE,
         )
         partition.takes("b1", (7, 2, 1, 1), NONE, 1, "an intact retry of a corrupt batch")
@@ -434,7 +434,7 @@ def repeats_wait(solution: Solution) -> None:
     got = partition.answer(last)
     if got is None or (got.error, got.base_offset) != (NONE, 0):
         raise Wrong(
-            "b1 did not acknowledge the third attempt of a batch with its original offset after b2 had time "
+            "b1 did not acknowledge a retried batch with its original offset, although b2 had had time "
             "to replicate it.",
             "offset 0",
             got,
@@ -463,7 +463,7 @@ def programs(solution: Solution) -> None:
                     batch,
                     error,
                     offset,
-                    f"a batch in random sequence {seed} of batches, restarts and leader changes",
+                    f"a batch in a random test with restarts and leader changes (seed {seed})",
                 )
                 if error == NONE and offset == end:
                     written.append((batch, end))

@@ -202,8 +202,8 @@ def only_where_somebody_leads(solution: Solution) -> None:
     producer.advance(300 * MS)
     if producer.batches:
         raise Wrong(
-            f"The producer sent a record with key {key!r}, although that key's partition, 1, has no leader. "
-            "The record must wait for a leader.",
+            f"The producer sent a record with key {key!r} while that key's partition had no leader. The "
+            "record must wait until partition 1 has a leader.",
             "no batch",
             "a batch",
             "PR-S3",
@@ -278,8 +278,8 @@ def passing_errors(solution: Solution) -> None:
         second = producer.next("PR-L1", what, 600 * MS)
         if (second.partition, second.records) != (first.partition, first.records):
             raise Wrong(
-                f"After the first attempt got {error or 'no reply'}, the producer's retry was not the "
-                "same batch for the same partition.",
+                "The producer changed a batch or its partition when it retried after "
+                f"{error or 'no reply'}. A retry must be identical to the first attempt.",
                 "the same bytes",
                 code="PR-S1",
             )
@@ -287,8 +287,8 @@ def passing_errors(solution: Solution) -> None:
         got = producer.outcome(ticket)
         if not isinstance(got, Ok) or list(got.value) != [0, 41]:
             raise Wrong(
-                f"The first attempt got {error or 'no reply'} and the retry was acknowledged at offset 41, "
-                "but the producer did not report that offset.",
+                "The producer did not report offset 41, at which the broker acknowledged a retried "
+                f"batch. The first attempt got {error or 'no reply'}.",
                 "Ok([0, 41])",
                 got,
                 "PR-L1",
@@ -400,14 +400,15 @@ def _begins_anew(producer: Producer) -> None:
     producer.told(first, UNKNOWN_PRODUCER_ID)
     second = producer.next(
         "PR-L1",
-        f"The producer did not resend a batch whose only attempt got {UNKNOWN_PRODUCER_ID}.",
+        f"The producer did not resend a batch after the broker rejected it with {UNKNOWN_PRODUCER_ID}.",
     )
     old, new = named(first), named(second)
     is_newer = new.producer_id != old.producer_id or new.epoch > old.epoch
     if new.sequence != 0 or not is_newer:
         raise Wrong(
-            f"After a batch's only attempt, in epoch {old.epoch}, got {UNKNOWN_PRODUCER_ID}, the producer "
-            "did not restart its sequence numbers in a new epoch.",
+            f"The producer resent a batch incorrectly after the error {UNKNOWN_PRODUCER_ID}. The broker "
+            "has forgotten this producer, so the producer must restart at sequence number 0 with a new "
+            f"producer ID or an epoch above {old.epoch}.",
             "sequence 0 in a newer epoch, or with a new producer ID",
             f"sequence {new.sequence} in epoch {new.epoch}, with the same producer ID"
             if new.producer_id == old.producer_id
@@ -437,9 +438,9 @@ def forgotten_in_doubt(solution: Solution) -> None:
         for request in producer.batches:
             if values(request) == values(second) and named(request) != named(second):
                 raise Wrong(
-                    f"The producer renumbered a batch after {UNKNOWN_PRODUCER_ID}, although an earlier "
-                    f"attempt got {error or 'no reply'} and may have been appended. This can duplicate "
-                    "the batch.",
+                    "The producer gave a batch a new sequence number or epoch after "
+                    f"{UNKNOWN_PRODUCER_ID}, which can duplicate it. An earlier attempt got "
+                    f"{error or 'no reply'}, so the batch may already be in the log.",
                     "the same epoch and sequence number, or no further attempt",
                     f"epoch {named(request).epoch}, sequence {named(request).sequence}",
                     "PR-S1",
@@ -474,16 +475,16 @@ def others_stay(solution: Solution) -> None:
         for request in producer.batches:
             if request.partition == "orders-1" and request.records != one.records:
                 raise Wrong(
-                    f"After a batch for partition 0 was {how}, the producer changed a batch that was in "
-                    "flight to partition 1. A retry must be identical to the original.",
+                    "The producer changed a batch in flight to partition 1 after a batch for partition 0 "
+                    f"was {how}. A retry must be identical to the original.",
                     f"the same batch: epoch {named(one).epoch}, sequence {named(one).sequence}",
                     f"epoch {named(request).epoch}, sequence {named(request).sequence}",
                     "PR-S1",
                 )
         if producer.outcome(other) is not None:
             raise Wrong(
-                f"After a batch for partition 0 was {how}, the producer also reported an outcome for an "
-                "unacknowledged batch of partition 1, before its delivery_timeout.",
+                "The producer stopped waiting for a batch of partition 1 after a batch for partition 0 "
+                f"was {how}. It must wait for a reply or for delivery_timeout.",
                 "no outcome yet",
                 producer.outcome(other),
                 "PR-L1",
@@ -504,8 +505,8 @@ def _leaves_a_hole(producer: Producer) -> None:
     producer.advance(800 * MS)
     if not isinstance(producer.outcome(lost), Info):
         raise Wrong(
-            "A batch got no reply for 800 ms, with delivery_timeout=600 ms, but the producer did not report "
-            "its outcome as unknown.",
+            "The producer did not report a batch's outcome as unknown after 800 ms without a reply. Its "
+            "delivery_timeout is 600 ms.",
             "Info",
             producer.outcome(lost),
             "PR-S2",
@@ -538,7 +539,8 @@ def fills_and_lingers(solution: Solution) -> None:
     producer.advance(80 * MS)
     if producer.batches:
         raise Wrong(
-            "The producer sent a batch that was not full within 80 ms, although linger is 100 ms.",
+            "The producer sent a partly filled batch within 80 ms. It must wait for more records until "
+            "the linger time of 100 ms has passed.",
             "no batch yet",
             "a batch",
             "PR-C1",
@@ -604,8 +606,8 @@ def lingers_once(solution: Solution) -> None:
     producer.advance(10 * MS)
     if not producer.batches:
         raise Wrong(
-            "With linger=100 ms and a new record every 10 ms, the producer sent no batch in 130 ms. The "
-            "linger time must count from a batch's first record.",
+            "The producer sent no batch for 130 ms while records kept arriving. The linger time of 100 "
+            "ms must count from a batch's first record.",
             "a batch",
             "no batch",
             "PR-C1",

@@ -26,8 +26,8 @@ def sent_batch_is_unknown(solution: Solution) -> None:
         for value, ticket in tickets.items():
             require(
                 value not in sent or not isinstance(producer.outcome(ticket), Fail),
-                f"A batch timed out after every attempt got {error or 'no reply'}, and the producer "
-                "reported Fail although the batch may still be appended.",
+                "The producer reported Fail for a batch that timed out, although the batch may still be "
+                f"appended. Every attempt got {error or 'no reply'}.",
                 "Info, because a duplicate of a request may still be appended",
                 producer.outcome(ticket),
                 "PR-S2",

@@ -92,8 +92,8 @@ def same_state(run: Run) -> Verdict:
                 if items.get(k) != status.state.items.get(k)
             )
             return broken(
-                f"{address} has the wrong value for key {key!r}: applying the first {status.applied} "
-                "committed entries, each command once, gives a different one.",
+                f"{address} has the wrong value for key {key!r}. The value must be the result of applying "
+                f"the first {status.applied} committed entries, each command once.",
                 *last_event(run, address),
                 expected=items.get(key),
                 got=status.state.items.get(key),

@@ -56,8 +56,9 @@ def high_watermark(run: Run, known: Facts | None = None) -> Verdict:
             lacking = found.lacking(served.life, state, mark, served.at)
             if lacking and not found.was_committed(served.life[0], mark, served.at):
                 return broken(
-                    f"{served.life[0]} reported high watermark {mark}, but {lacking[0]}, which is or may "
-                    "be in the ISR, had not fetched up to that offset.",
+                    f"{served.life[0]} advanced its high watermark to {mark} before {lacking[0]} had "
+                    "fetched up to that offset. The leader must wait for every replica in the current or "
+                    "proposed ISR.",
                     served.asked.id,
                     event,
                     expected=f"a fetch by {lacking[0]} at offset {mark} in epoch {epoch}",
@@ -104,8 +105,8 @@ def acknowledged(run: Run) -> Verdict:
             )
         lacking = found.lacking(done.life, state, end, done.at)
         return broken(
-            f"{broker} acknowledged offset {end - 1} with acks=all before {lacking[0]}, which is or may "
-            "be in the ISR, had replicated it.",
+            f"{broker} acknowledged offset {end - 1} with acks=all before {lacking[0]} had replicated it. "
+            "The leader must wait for every replica in the current or proposed ISR.",
             done.asked.id,
             event,
             expected=f"a fetch by {lacking[0]} at offset {end} before the acknowledgement",
@@ -180,8 +181,8 @@ def _refused_is_refused(run: Run, found: Facts) -> Verdict:
             if crc in there and copies[crc] == 1:
                 name, offset = there[crc]
                 return broken(
-                    f"{given.life[0]} rejected a batch with an error that means it was not appended, but "
-                    f"the batch is in {name}'s log at offset {offset}.",
+                    f"{given.life[0]} told the producer that its batch was not appended, but the batch is "
+                    f"in {name}'s log at offset {offset}.",
                     given.asked.id,
                     given.event.id,
                     expected="nothing appended",
@@ -343,8 +344,8 @@ def few_fetches(run: Run) -> Verdict:
         limit = 3 * (run.time // config.fetch_wait) + 4 * batches + 2 * trouble + 20
         if times > limit:
             return broken(
-                f"{follower} sent {times} fetches to {leader} in {run.time // MS} ms, which is too many "
-                f"for {batches} produced batches.",
+                f"{follower} sent too many fetch requests to {leader}: {times} in {run.time // MS} ms. "
+                f"Producers sent {batches} {'batch' if batches == 1 else 'batches'} in that time.",
                 expected=f"at most {limit}",
                 got=times,
             )

@@ -82,8 +82,8 @@ def only_in_its_epoch(run: Run) -> Verdict:
         state = states[0]
         if state is None or state.leader != broker:
             return broken(
-                f"{broker} served a request ({type(question).__name__}) although it was not the leader, "
-                "according to the latest state that it had received.",
+                f"{broker} served a request that only the leader may serve ({type(question).__name__}). "
+                "The controller's latest update had not named it the leader.",
                 given.asked.id,
                 given.event.id,
                 expected=(

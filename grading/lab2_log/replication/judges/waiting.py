@@ -56,8 +56,8 @@ def long_poll(run: Run) -> Verdict:
             is_short = len(answer.records) < request.min_bytes
             if answer.error == NONE and is_short and waited < request.max_wait:
                 return broken(
-                    f"{event.node} replied to a consumer's fetch after {waited // MS} ms with fewer than "
-                    "min_bytes, although max_wait had not expired.",
+                    f"{event.node} replied to a consumer's fetch too early, after {waited // MS} ms. It "
+                    "must wait until it has min_bytes of data or max_wait expires.",
                     event.id,
                     reply.event.id,
                     expected=f"{request.min_bytes} bytes, or a reply after {request.max_wait // MS} ms",

@@ -37,8 +37,8 @@ def each_in_its_time(solution: Solution) -> None:
     late, soon = broker.poll("late", 0, 600 * MS), broker.poll("soon", 0, 200 * MS)
     broker.wait(200 * MS + PROMPT)
     why = (
-        "Two consumers fetched from an empty log, the first with max_wait=600 ms and the second with "
-        "max_wait=200 ms. After 350 ms, b1 must have replied to the second one only."
+        "b1 did not time out two waiting fetches correctly. After 350 ms, it must have replied to the "
+        "second (max_wait=200 ms) but not to the first (max_wait=600 ms)."
     )
     broker.require(broker.answer(soon) is not None, why, "a reply to the second fetch", "no reply")
     broker.require(broker.answer(late) is None, why, "no reply to the first fetch yet", "a reply")
@@ -72,8 +72,8 @@ def one_waits_twice(solution: Solution) -> None:
         answer = broker.answer(request)
         got = "no reply" if answer is None else answer.error or "no record"
         why = (
-            "A record was committed while three fetches were waiting, two of them from the same consumer, "
-            f"but fetch {number} did not receive it."
+            f"b1 did not deliver a newly committed record to waiting fetch {number}. Three fetches were "
+            "waiting, two of them from the same consumer."
         )
         broker.require(answer is not None and answer.records, why, "the record", got)
 
@@ -90,8 +90,8 @@ def each_has_its_own_time(solution: Solution) -> None:
     early = broker.answer(patient)
     broker.require(
         early is None,
-        "b1 replied to a produce request before its batch was committed or its 800 ms timeout had expired. "
-        "Only another request had timed out.",
+        "b1 replied too early to a produce request when a different request timed out. It must wait "
+        "until the batch is committed or its own 800 ms timeout expires.",
         "no reply yet",
         early,
     )
@@ -383,7 +383,7 @@ def an_answer_that_says_nothing(solution: Solution) -> None:
     broker.wait(PROMPT)
     mark = broker.view().high_watermark
     why = (
-        "b1 committed a record that b2 has not replicated, although b1's request to add b2 to the ISR may "
-        "still be granted."
+        "b1 committed a record that b2 has not replicated. b1 had asked to add b2 to the ISR, so it must "
+        "wait for b2 while that request is pending."
     )
     broker.require(mark == 0, why, "high watermark 0", mark)

@@ -129,7 +129,7 @@ class Broker(Bench):
         is_so = given is not None and given.error == error
         self.require(
             is_so,
-            f"Produce request {request} must get {error or 'a successful reply'}, because {why}.",
+            f"Produce request {request} did not get {error or 'a successful reply'}, although {why}.",
             error or "no error",
             got,
         )
@@ -162,8 +162,8 @@ def the_table_of_acks(solution: Solution) -> None:
     end = broker.view().end
     broker.require(
         end == 2,
-        "b1 must append one batch with acks=1 and one with acks=0 whatever the size of the ISR, but its "
-        "log ends at the wrong offset.",
+        "b1's log ends at the wrong offset. It must append batches with acks=1 or acks=0 even if the ISR "
+        "is too small.",
         "log end offset 2",
         f"log end offset {end}",
     )
@@ -245,8 +245,9 @@ def where_the_epoch_began(solution: Solution) -> None:
         asked = any("b3" in m.isr for m in broker.said(AlterPartition))
         broker.require(
             asked == may_come,
-            f"b1's leader epoch began at offset 3, and b3 has replicated up to offset {offset}. b1 must "
-            "propose b3 for the ISR when it reaches the start of the epoch, and not before.",
+            f"b1 {'did not ask' if may_come else 'asked'} to add b3 to the ISR when b3 had replicated up "
+            f"to offset {offset}. b3 must be added once it reaches offset 3, where the leader's epoch "
+            "began.",
             "an AlterPartition that adds b3" if may_come else "no AlterPartition that adds b3",
             "an AlterPartition that adds b3" if asked else "none",
         )
@@ -302,8 +303,8 @@ def keeps_up(solution: Solution) -> None:
         for message in broker.said(AlterPartition):
             broker.require(
                 "b2" in message.isr,
-                "b1 tried to remove b2 from the ISR, although b2 is caught up: at each fetch, it had "
-                "every record that b1 had at its previous fetch, 20 ms earlier.",
+                "b1 tried to remove b2 from the ISR, although b2 was keeping up. At each fetch, b2 had "
+                "every record that b1 had 20 ms earlier, at the previous fetch.",
                 "an ISR with b2",
                 ", ".join(message.isr),
             )
@@ -322,8 +323,8 @@ def falls_behind(solution: Solution) -> None:
         asked = [m.isr for m in broker.said(AlterPartition)]
         broker.require(
             any("b2" not in isr for isr in asked),
-            f"b1 did not try to remove b2 from the ISR, although b2 has had {had} of b1's records for 1.2 "
-            "s. A follower that keeps fetching is not necessarily caught up.",
+            "b1 did not try to remove b2 from the ISR, although b2 lagged behind for 1.2 s. b2 kept "
+            f"fetching, but had {had} of b1's records.",
             "AlterPartition without b2, after lag_time",
             "none",
         )
@@ -424,8 +425,8 @@ def only_fetches(solution: Solution) -> None:
         if parting:
             broker.require(
                 answer is not None and answer.diverging == EpochEnd(0, 3) and not answer.records,
-                f"b3 fetched at offset {offset} with last_epoch={last}, but b1 did not report the "
-                "divergence correctly. In b1's log, epoch 0 ends at offset 3 and the next epoch is 2.",
+                f"b1 did not tell b3 correctly where their logs diverge. b3 fetched at offset {offset} "
+                f"with last_epoch={last}. In b1's log, epoch 0 ends at offset 3 and the next epoch is 2.",
                 "diverging=EpochEnd(0, 3) and no records",
                 got,
             )

@@ -80,7 +80,7 @@ def layout(solution: Solution) -> None:
         got = batch.seal(drawn)
         require(
             got == expected,
-            f"seal() returned bytes that do not follow Kafka's batch format, for {drawn}.",
+            f"seal() returned bytes that do not follow Kafka's batch format. The input was {drawn}.",
             expected.hex(" "),
             got.hex(" "),
         )
@@ -273,8 +273,8 @@ def small_and_old(solution: Solution) -> None:
     storage.fetch(storage.oracle.end)
     require(
         storage.oracle.start > 0,
-        "With segment_age=200 ms and retention_time=500 ms, 2-second-old records were not deleted. An "
-        "old active segment must be rolled so that retention can delete it.",
+        "Retention did not delete 2-second-old records, although retention_time is 500 ms. The active "
+        "segment must be closed after segment_age (200 ms) so that it can be deleted.",
     )
 
 
@@ -307,8 +307,8 @@ def old_records_in_new_files(solution: Solution) -> None:
     storage.fetch(storage.oracle.end)
     require(
         storage.oracle.start > 0,
-        "With retention_time=500 ms, newly appended records with 20-second-old timestamps were not "
-        "deleted. A segment's age depends on its records' timestamps, not on when it was written.",
+        "Retention did not delete records with 20-second-old timestamps, although retention_time is 500 "
+        "ms. A segment's age depends on its records' timestamps, not on when it was written.",
     )
 
 
@@ -333,8 +333,8 @@ def old_though_restarted(solution: Solution) -> None:
     storage.fetch(storage.oracle.end)
     require(
         storage.oracle.start > 0,
-        "With segment_age=400 ms, retention_time=500 ms and a restart every 200 ms, 2-second-old records "
-        "were not deleted. A restart must not reset a segment's age.",
+        "Retention did not delete 2-second-old records, although retention_time is 500 ms. The broker "
+        "restarted every 200 ms, but a restart must not reset a segment's age.",
     )
     config = LogConfig(segment_bytes=700, index_interval=100, retention_time=5 * SECOND)
     storage = CheckedStorage(solution, config, 1)
@@ -575,8 +575,8 @@ def rot(solution: Solution) -> None:
         for batch in storage.oracle.batches[12:]:
             require(
                 storage.fetch(batch.base),
-                "After a bit flipped on disk below offset 9, a read of the intact batch at offset "
-                f"{batch.base} returned nothing.",
+                f"A read of the intact batch at offset {batch.base} returned nothing. Only an earlier "
+                "batch, below offset 9, was corrupted on disk.",
                 code="LOG-S3",
             )
         for batch in storage.oracle.batches[:12]:
@@ -603,8 +603,8 @@ def rot_where_it_grows(solution: Solution) -> None:
                 found = b""
             require(
                 found,
-                "After a bit flipped on disk below offset 5 and the broker restarted, the intact, "
-                f"durable batch at offset {batch.base} was lost.",
+                f"The broker lost the intact batch at offset {batch.base} when it restarted. Only an "
+                "earlier batch, below offset 5, was corrupted on disk.",
                 "all durable batches, or DamagedFile at startup",
                 code="LOG-S3",
             )
@@ -833,8 +833,8 @@ def _same_log(solo: Bench, log: Any, expected: list[bytes], start: int, kind: st
         at = codec.opened(found[-1]).next_offset
     require(
         found == expected and (log.end == end or not expected),
-        f"After a step of kind {kind!r}, the log's batches or end offset do not match what was appended "
-        "and not truncated.",
+        "The log has the wrong batches or end offset after a random series of appends, truncations and "
+        f"crashes. The last step was {kind!r}.",
         [(codec.opened(b).base_offset, codec.opened(b).next_offset) for b in expected],
         [(codec.opened(b).base_offset, codec.opened(b).next_offset) for b in found],
         "LOG-S3",

@@ -77,7 +77,10 @@ def older_than_the_snapshot(script: Script) -> Steps:
     yield from _still_agrees(script, 6, text)
     status = script.look()
     if status is not None and status.last_index != 6:
-        text = "A delayed AppendEntries with entries that s1 had already applied changed the length of its log."
+        text = (
+            "s1 changed the length of its log when a delayed AppendEntries arrived. That message held only "
+            "entries that s1 had already applied."
+        )
         script.complain("RF-S3", text, expected="six entries", got=f"{status.last_index} entries")
 
 
@@ -95,8 +98,8 @@ def after_a_crowd(script: Script) -> Steps:
     status = script.look()
     if status is not None and (text := status.state.items.get("l9", "once ")) != "once ":
         reason = (
-            "s1 applied a duplicate command again after commands from 1,100 other sessions. It must remember "
-            "every session."
+            "s1 applied a retried command twice after 1,100 other clients had sent commands. It must "
+            "remember the last command of every client session."
         )
         script.complain("RF-S5", reason, expected="once", got=text)
 

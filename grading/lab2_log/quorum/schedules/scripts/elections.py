@@ -70,21 +70,21 @@ def voter(log: tuple[int, ...], claim: tuple[int, int], grants: bool, script: Sc
         reply = yield Hear("s3", PreVoteReply, within=100 * MS)
         if reply is not None and not reply.granted:
             text = (
-                "s1 denied a pre-vote to a candidate whose log is at least as up to date. As (term, index), "
-                f"s1's log ends at {_end(log)} and the candidate's at {claim}."
+                "s1 denied a pre-vote to a candidate whose log is at least as up to date as its own. The "
+                f"last (term, index) is {_end(log)} for s1 and {claim} for the candidate."
             )
             script.complain("RF-L1", text, expected="granted=True", got=reply)
     reply = yield from ask_vote(script, "s3", standing, *claim)
     if grants and (reply is None or not reply.granted):
         text = (
-            "s1 did not vote for a candidate whose log is at least as up to date. As (term, index), s1's log "
-            f"ends at {_end(log)} and the candidate's at {claim}."
+            "s1 did not vote for a candidate whose log is at least as up to date as its own. The last "
+            f"(term, index) is {_end(log)} for s1 and {claim} for the candidate."
         )
         script.complain("RF-L1", text, expected="a vote", got=reply)
     if not grants and reply is not None and reply.granted:
         text = (
-            "s1 voted for a candidate whose log is less up to date. As (term, index), s1's log ends at "
-            f"{_end(log)} and the candidate's at {claim}."
+            "s1 voted for a candidate whose log is less up to date than its own. The last (term, index) "
+            f"is {_end(log)} for s1 and {claim} for the candidate."
         )
         script.complain("RF-S4", text, expected="no vote", got=reply)
 
@@ -334,8 +334,8 @@ def longest_log_in_an_old_term(script: Script) -> Steps:
     asked = yield Hear("s3", RequestVote, within=1_200 * MS)
     if asked is None:
         text = (
-            "s3 rejected s1's pre-votes with term 3, but s1 never started an election in a later term, so no "
-            "leader can be elected."
+            "s1 did not move on to a later election after s3 rejected its pre-votes with the newer term "
+            "3. Unless s1 adopts that term, no leader can be elected."
         )
         script.complain("RF-L1", text, expected="a RequestVote of term 4")
 
@@ -365,8 +365,8 @@ def asks_again(script: Script) -> Steps:
     if times < 5:
         script.complain(
             "RF-L1",
-            f"s1 had no leader but requested votes only {times} times in five election timeouts. It must "
-            "retry after every timeout.",
+            "s1 had no leader for five election timeouts but requested votes only "
+            f"{'once' if times == 1 else f'{times} times'}. It must retry after every timeout.",
         )
 
 

@@ -87,7 +87,10 @@ def deposed_with_open_entries(script: Script) -> Steps:
     term = s2.term + 1
     log = (*s2.log, Entry(term))
     if (yield from teach(script, "s2", term, log, tries=10)):
-        text = "s1 created entries as leader, acknowledged them as a follower, and then lost them in a crash."
+        text = (
+            "s1 lost acknowledged entries in a crash. It had created them as leader and later acknowledged "
+            "them as a follower."
+        )
         yield from _outlasts_a_crash(script, term, log, "RF-S3", text)
 
 

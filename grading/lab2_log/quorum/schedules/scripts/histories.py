@@ -32,24 +32,24 @@ def figure_7(name: str, script: Script) -> Steps:
     if not managed:
         script.complain(
             "RF-S3",
-            f"s1 has log ({name}) of Figure 7 in the Raft paper, and the leader could not bring it up to "
-            "date with AppendEntries.",
+            "The leader could not bring s1's log up to date with AppendEntries. s1 started with log "
+            f"({name}) from Figure 7 of the Raft paper.",
         )
         return
     script.say("s2", append(8, leader, 11, commit=11))
     reply = yield Hear("s2", AppendReply, within=100 * MS)
     if reply is None or not reply.success or reply.match != 11:
         text = (
-            f"s1, follower ({name}) of Figure 7 in the Raft paper, received the leader's whole log but did "
-            "not acknowledge the next heartbeat with match=11."
+            "s1 received the leader's whole log but did not acknowledge the next heartbeat with "
+            f"match=11. It started with log ({name}) from Figure 7 of the Raft paper."
         )
         script.complain("RF-S3", text, expected="success, match=11", got=reply)
     yield Rest(20 * MS)
     status = script.look()
     if status is not None and (status.last_index, status.last_term) != (11, 8):
         text = (
-            f"The log of s1, follower ({name}) of Figure 7 in the Raft paper, differs from the leader's after "
-            "replication."
+            f"s1's log still differs from the leader's after replication. s1 started with log ({name}) "
+            "from Figure 7 of the Raft paper."
         )
         got = (status.last_index, status.last_term)
         script.complain("RF-S3", text, expected="11 entries, the last one of term 8", got=got)
@@ -71,9 +71,9 @@ def commit_table(script: Script) -> Steps:
             yield Rest(25 * MS)
             if follower.last_commit or _commit(script):
                 text = (
-                    "The leader of term 3 committed an entry from an earlier term before any entry of "
-                    f"its own term was on a majority (entries on a majority: at most {has}). See §5.4.2 "
-                    "of the Raft paper."
+                    "The leader of term 3 committed an entry from an earlier term too soon. A majority "
+                    "must first store an entry of term 3 (§5.4.2 of the Raft paper), but it had only the "
+                    f"entries up to index {has}."
                 )
                 got = f"commit {_commit(script) or follower.last_commit}"
                 expected = "commit 0 until entry 3, of term 3, is on a majority"
@@ -170,8 +170,8 @@ def matches_what_was_sent(script: Script) -> Steps:
     reply = yield Hear("s2", AppendReply, within=80 * MS)
     if reply is not None and reply.success and reply.match > 2:
         text = (
-            "s1 reported a match index beyond the entries that the AppendEntries covered. Its later entries "
-            "may differ from the leader's."
+            "s1 acknowledged entries beyond the last one in the AppendEntries. Those entries may differ "
+            "from the leader's, so the match index must not include them."
         )
         script.complain("RF-S3", text, expected="match=2", got=reply)
 
@@ -202,8 +202,8 @@ def commit_does_not_go_back(script: Script) -> Steps:
     status = script.look()
     if status is not None and (status.commit < 3 or status.applied < 3):
         text = (
-            "After a delayed AppendEntries with an older commit index, s1's commit index or applied index "
-            "was below 3. Neither may ever decrease."
+            "s1's commit index or applied index was below 3 after a delayed AppendEntries arrived. An "
+            "old message must never lower either index."
         )
         script.complain("RF-S5", text, expected="commit 3", got=status.commit)
 
@@ -348,8 +348,8 @@ def refusals(script: Script) -> Steps:
     yield Rest(250 * MS)
     if _commit(script):
         text = (
-            "The leader counted the retry index in a rejected AppendEntries as replicated, and committed "
-            "entries that no majority has."
+            "The leader committed entries that no majority has. It treated a follower's rejection of an "
+            "AppendEntries as an acknowledgement."
         )
         script.complain("RF-S4", text, expected="commit 0", got=f"commit {_commit(script)}")
 
@@ -370,8 +370,8 @@ def one_refusal(script: Script) -> Steps:
     yield Rest(250 * MS)
     if _commit(script) > 2:
         text = (
-            "The leader stored the retry index of a rejection as that follower's match index, and later "
-            "committed entries that no majority has."
+            "The leader committed entries that no majority has. It had set a follower's match index from "
+            "a rejected AppendEntries."
         )
         script.complain("RF-S4", text, expected="commit 2 at most", got=f"commit {_commit(script)}")
 

@@ -154,8 +154,8 @@ def term_survives(script: Script) -> Steps:
     reply = yield Hear("s3", AppendReply, within=150 * MS)
     if reply is not None and (reply.success or reply.term < 5):
         text = (
-            "s1 was in term 5, but after a restart it did not reject a leader of term 3 with term 5. The "
-            "current term must be persisted."
+            "After a restart, s1 did not send its current term, 5, in a rejection to a stale leader of "
+            "term 3. The current term must be persisted."
         )
         script.complain("RF-S6", text, expected="success=False, term=5", got=reply)
 
@@ -173,13 +173,13 @@ def another_attempt(after: int, script: Script) -> Steps:
     managed = yield from teach(script, "s2", 1, log, tries=3)
     if not managed:
         text = (
-            "s1 crashed while writing one snapshot and later wrote another. After the next restart, it "
-            "did not accept the leader's entries."
+            "s1 did not accept the leader's entries after a restart. Earlier, it had crashed while "
+            "writing a snapshot and then written another one."
         )
         script.complain("RF-S8", text, expected="a successful AppendReply", got="none")
     text = (
-        "s1 crashed while writing one snapshot and later wrote another. After the next restart, acknowledged "
-        "entries were missing."
+        "s1 lost acknowledged entries in a restart. Earlier, it had crashed while writing a snapshot and "
+        "then written another one."
     )
     yield from _has(script, 1, log, "RF-S8", text)
 
