@@ -40,7 +40,7 @@ def test_the_run_on_the_home_page_is_stepped_to_its_broken_promise(site: Path, p
     assert said[-1] == "The front sends Call to the server again. balances = {'a': 2}"
     assert (
         broken.inner_text()
-        == "Broken Account 'a' has the wrong final balance: the balance includes +1 twice."
+        == "Broken Account 'a' has the wrong final balance: the change of +1 was applied twice."
     )
     phone.click(".steps button >> text=Previous")
     assert phone.inner_text(".steps ol") == said[-1]

@@ -32,15 +32,15 @@ PARTS = (
             ),
             Promise(
                 "RPC-S4",
-                "Outcomes must be accurate: Ok if the server applied it, Fail if it never will, and Info "
-                "if unknown.",
+                "A client must report Ok only if the operation took effect, and Fail only if it never "
+                "will.",
                 3,
                 judge=effects.outcomes_are_true,
                 needs=(seen.UNKNOWN_AND_DONE, seen.REFUSED_AGAIN),
             ),
             Promise(
                 "RPC-S5",
-                "A reply must report the balance right after its own operation, even when the call is a "
+                "A reply to a deposit or withdrawal must show the balance right after it, even on a "
                 "retry.",
                 1,
                 judge=effects.answers_are_true,
@@ -56,8 +56,7 @@ PARTS = (
             ),
             Promise(
                 "RPC-C2",
-                "A client must limit its retries, use backoff and jitter, and stop once the operation "
-                "has ended.",
+                "A client must limit its retries and space them out with backoff and jitter.",
                 2,
                 judge=costs.attempts_do_no_harm,
                 needs=(seen.RETRIED_OFTEN, seen.MANY_CLIENTS),

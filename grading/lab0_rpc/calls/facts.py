@@ -27,10 +27,11 @@ def inner(message: Any) -> Any:
 
 
 def name_of(message: Call | Answer) -> str:
-    """``Call 3 of c0``; with the incarnation of the client where it is not the first one."""
+    """``call 3 of client c0``, or the reply to it; with the client's incarnation after a restart."""
     id_ = message.id
     life = f" (incarnation {id_.incarnation})" if id_.incarnation > 1 else ""
-    return f"{type(message).__name__} {id_.number} of {id_.client}{life}"
+    call = f"call {id_.number} of client {id_.client}{life}"
+    return f"the reply to {call}" if isinstance(message, Answer) else call
 
 
 def balances_of(run: Run) -> dict[str, int] | None:

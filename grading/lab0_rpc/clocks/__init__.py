@@ -29,24 +29,22 @@ PARTS = (
         promises=(
             Promise(
                 "RPC-S7",
-                "Clock condition: if one send happened before another, it must have the smaller Lamport "
-                "timestamp.",
+                "If one event happened before another, it must have the smaller Lamport timestamp.",
                 3,
                 judge=judges.numbers_rise,
                 needs=(judges.JUMPED_BACK, judges.CAME_LATE),
             ),
             Promise(
                 "RPC-S8",
-                "One send's vector clock must be less than another's if and only if it happened before "
-                "the other.",
+                "Vector clocks must show exactly which events happened before which others.",
                 3,
                 judge=judges.vectors_agree,
                 needs=(judges.CONCURRENT,),
             ),
             Promise(
                 "RPC-S9",
-                "The clock functions must identify ordered and concurrent events, and must define a "
-                "total order.",
+                "Comparing two timestamps must correctly show whether their events are ordered or "
+                "concurrent.",
                 3,
                 unit_tests=(
                     unit_test(
@@ -80,7 +78,7 @@ PARTS = (
             ),
             Promise(
                 "RPC-L4",
-                "The clock layer must not change the behavior of the program that uses it.",
+                "Adding logical clocks to a program must not change its behavior.",
                 1,
                 judge=is_transparent,
                 needs=(HEALED_UNDER_WAY,),

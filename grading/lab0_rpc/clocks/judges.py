@@ -44,7 +44,7 @@ def sends_with_their_past(run: Run) -> list[tuple[Event, Past]]:
 
 
 def _described(send: Event) -> str:
-    return f"{send.node}'s {name_of(inner(send.what))} to {send.peer}"
+    return f"{send.node} sent {name_of(inner(send.what))} to {send.peer}"
 
 
 def _knows_of(past: Past, other: tuple[Event, Past]) -> bool:
@@ -74,8 +74,8 @@ def numbers_rise(run: Run) -> Verdict:
             first = earlier[0]
             if _knows_of(past, earlier) and first.what.stamp.lamport >= event.what.stamp.lamport:
                 return broken(
-                    f"{_described(first)} happened before {_described(event)}, but the later message does "
-                    "not have a greater Lamport timestamp.",
+                    "One send happened before another, but its Lamport timestamp is not smaller. First, "
+                    f"{_described(first)}. Later, {_described(event)}.",
                     first.id,
                     event.id,
                     expected=f"more than {first.what.stamp.lamport}",
@@ -93,8 +93,8 @@ def vectors_agree(run: Run) -> Verdict:
         strangers = {node for node, _ in event.what.stamp.vector} - set(run.cluster.addresses())
         if strangers:
             return broken(
-                f"The vector clock of {_described(event)} has an entry for {min(strangers)!r}, which is "
-                "not a node.",
+                f"A vector clock has an entry for {min(strangers)!r}, which is not the name of a node. "
+                f"The clock was attached when {_described(event)}.",
                 event.id,
                 expected="entries for nodes only",
                 got=f"an entry for {min(strangers)!r}",
@@ -106,11 +106,13 @@ def vectors_agree(run: Run) -> Verdict:
             said = _less(first.what.stamp.vector, event.what.stamp.vector)
             back = _less(event.what.stamp.vector, first.what.stamp.vector)
             if said != really or back:
-                relation = "happened before" if really else "was concurrent with"
+                relation = (
+                    "One send happened before another" if really else "Two sends were concurrent"
+                )
                 who = (first, event) if really else (event, first)
                 return broken(
-                    f"{_described(who[0])} {relation} {_described(who[1])}, but their vector clocks do "
-                    "not show that.",
+                    f"{relation}, but their vector clocks do not show that. In the first, "
+                    f"{_described(who[0])}. In the second, {_described(who[1])}.",
                     first.id,
                     event.id,
                     expected="the first vector less than the second"

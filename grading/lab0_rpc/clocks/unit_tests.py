@@ -59,7 +59,8 @@ def lamport_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j:
     if i in events[j][2]:
         require(
             a.lamport < b.lamport,
-            f"The event with {a} happened before the event with {b}, but its Lamport timestamp is not smaller.",
+            "One event happened before another, but its Lamport timestamp is not smaller. The earlier "
+            f"event has {a}, and the later one has {b}.",
             f"less than {b.lamport}",
             a.lamport,
         )
@@ -70,12 +71,18 @@ def vector_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: 
     before, after = i in events[j][2], j in events[i][2]
     got = clocks.happened_before(a, b)
     require(
-        bool(got) == before, f"happened_before({a}, {b}) returned the wrong result.", before, got
+        bool(got) == before,
+        f"happened_before() returned {got!r}, but it must return {before} for the timestamps {a} and {b}.",
+        before,
+        got,
     )
     got = clocks.concurrent(a, b)
     expected = i != j and not before and not after
     require(
-        bool(got) == expected, f"concurrent({a}, {b}) returned the wrong result.", expected, got
+        bool(got) == expected,
+        f"concurrent() returned {got!r}, but it must return {expected} for the timestamps {a} and {b}.",
+        expected,
+        got,
     )
 
 
@@ -91,8 +98,8 @@ def order_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: i
     if i in past:
         require(
             first < second,
-            f"The event with {a} happened before the event with {b}, but total_order() does not sort it "
-            "first.",
+            "One event happened before another, but total_order() does not sort it first. The earlier "
+            f"event has {a}, and the later one has {b}.",
             "the first key less than the second",
             (first, second),
         )
@@ -133,7 +140,8 @@ def nothing_is_forgotten(solution: Solution) -> None:
         expect(
             got,
             expected,
-            f"received({a}, {b}, 'e') did not keep the greater of the two vector entries for each other node.",
+            "received() merged two vector clocks incorrectly. It must keep the greater entry for each "
+            f"node. The call was received({a}, {b}, 'e').",
         )
 
 
@@ -152,16 +160,16 @@ def not_listed_is_zero(solution: Solution) -> None:
         got = clocks.happened_before(a, b)
         require(
             bool(got) == before,
-            f"happened_before({a}, {b}) returned the wrong result. A node that is missing from a vector must "
-            "count as 0.",
+            f"happened_before() returned {got!r}, but it must return {before} for the timestamps {a} and "
+            f"{b}. A node that is missing from a vector must count as 0.",
             before,
             got,
         )
         got = clocks.concurrent(a, b)
         require(
             bool(got) == apart,
-            f"concurrent({a}, {b}) returned the wrong result. A node that is missing from a vector must count "
-            "as 0.",
+            f"concurrent() returned {got!r}, but it must return {apart} for the timestamps {a} and {b}. A "
+            "node that is missing from a vector must count as 0.",
             apart,
             got,
         )
@@ -180,8 +188,8 @@ def clock_only_grows(solution: Solution) -> None:
     for earlier, later in pairwise([*seen, clock]):
         require(
             earlier.lamport < later.lamport,
-            f"ticked() or received() changed the clock from {earlier} to {later}, but every event must "
-            "increase the Lamport timestamp.",
+            "An event did not increase the Lamport timestamp. ticked() or received() changed the clock "
+            f"from {earlier} to {later}.",
             f"a timestamp greater than {earlier.lamport}",
             later.lamport,
         )

@@ -55,8 +55,8 @@ PARTS = (
             ),
             Promise(
                 "RPC-L1",
-                "A query must be answered if its packets arrive intact, using one packet in each "
-                "direction.",
+                "A query must be sent once and, unless a packet is lost or corrupted, must get one "
+                "response.",
                 3,
                 judge=judges.whole_packets_work,
                 needs=(judges.LOST, judges.LEFT_OPEN),

@@ -44,8 +44,8 @@ def corruption(received: bytes, sent: Iterable[bytes]) -> str:
         sorted(sent), key=lambda frame: len(_differing_offsets(frame, received)), default=None
     )
     if original is None:
-        return f"The asker never sent {frame_name(received)}."
-    return f"The asker sent {frame_name(original)}; on arrival, {differences(original, received)}."
+        return f"The client never sent {frame_name(received)}."
+    return f"The client sent {frame_name(original)}. In the copy that arrived, {differences(original, received)}."
 
 
 def _differing_offsets(first: bytes, second: bytes) -> list[int]:

@@ -53,8 +53,8 @@ def no_damaged_byte(run: Run) -> Verdict:
     for entry in run.history:
         if entry.is_ok and entry.value not in echoes:
             return broken(
-                f"The asker returned {entry.value!r} for the question {entry.operation.text!r}, but that "
-                "is not the echo of any question that was asked.",
+                f"The client returned the corrupted reply {entry.value!r} for the query "
+                f"{entry.operation.text!r}. The correct reply is the query's text, reversed.",
                 entry.call,
                 entry.ret,
                 expected=_echo_of(entry.operation.text),
@@ -70,8 +70,8 @@ def answers_find_their_questions(run: Run) -> Verdict:
         expected = _echo_of(entry.operation.text)
         if entry.is_ok and entry.value in echoes and entry.value != expected:
             return broken(
-                f"The asker returned {entry.value!r} for the question {entry.operation.text!r}, but that "
-                "is the answer to a different question.",
+                f"The client returned {entry.value!r} for the query {entry.operation.text!r}, but that is "
+                "the reply to a different query.",
                 entry.call,
                 entry.ret,
                 expected=expected,
@@ -88,8 +88,8 @@ def whole_packets_work(run: Run) -> Verdict:
             first = queries.setdefault(_call_of(run, query, queries), query)
             if first is not query:
                 return broken(
-                    f"The asker sent two queries for one question: first {frame_name(first.what.frame)}, then "
-                    f"{frame_name(query.what.frame)}.",
+                    "The client sent two queries for one operation, but it must send only one. It sent "
+                    f"{frame_name(first.what.frame)}, and then {frame_name(query.what.frame)}.",
                     first.id,
                     query.id,
                 )
@@ -97,8 +97,8 @@ def whole_packets_work(run: Run) -> Verdict:
     for entry in run.history:
         if entry.call not in queries and entry.began + MOMENT < run.time:
             return broken(
-                f"The asker was given the question {entry.operation.text!r}, but did not send a query for "
-                "it immediately.",
+                f"The client was asked to send the query {entry.operation.text!r}, but did not send it "
+                "immediately.",
                 entry.call,
             )
     whole = [e for e in run.trace.delivered(Query) if e.node == "echo" and e.what.frame in asked]
@@ -110,14 +110,14 @@ def whole_packets_work(run: Run) -> Verdict:
         answer = _answer_to(query.what.frame)
         if answers[answer] > came[answer]:
             return broken(
-                f"The echo server sent more responses to {frame_name(query.what.frame)} than it received "
-                "copies of that query.",
+                "The echo server replied to a query more often than it received it. The query was "
+                f"{frame_name(query.what.frame)}.",
                 query.id,
             )
         if last.get(answer, 0) < query.id and query.time + MOMENT < run.time:
             return broken(
-                f"The echo server received {frame_name(query.what.frame)} intact, but did not respond with "
-                "the same ID and the reversed body.",
+                "The echo server did not reply correctly to a valid query, "
+                f"{frame_name(query.what.frame)}. The reply must have the same ID and the reversed body.",
                 query.id,
             )
     meant_for = {_answer_to(query.what.frame): call for call, query in queries.items()}
@@ -137,8 +137,8 @@ def whole_packets_work(run: Run) -> Verdict:
         due[text].add(call)
         if by < run.time and sum(end <= by for end in ends[text]) < len(due[text]):
             return broken(
-                f"The asker received the response, {frame_name(response.what.frame)}, intact, but did not "
-                "finish the matching Ask operation with Ok.",
+                "The client received a valid response, but did not finish the matching operation with "
+                f"Ok. The response was {frame_name(response.what.frame)}.",
                 call,
                 response.id,
             )

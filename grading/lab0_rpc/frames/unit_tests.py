@@ -62,15 +62,15 @@ def layout(solution: Solution) -> None:
     expected = bytes.fromhex("7839b31d 03000000 0807060504030201 616263")
     require(
         got == expected,
-        "seal(Frame(id=0x0102030405060708, body=b'abc')) returned the wrong bytes: "
-        f"{differences(expected, got)}.",
+        f"seal() encoded a frame incorrectly: {differences(expected, got)}. The frame was "
+        "Frame(id=0x0102030405060708, body=b'abc').",
         _by_field(expected),
         _by_field(got),
     )
     require(
         framing.unseal(expected) == protocol.Frame(0x0102030405060708, b"abc"),
-        "unseal() did not return Frame(id=0x0102030405060708, body=b'abc') for the correct encoding of that "
-        "frame.",
+        "unseal() did not decode a valid frame correctly. It must return Frame(id=0x0102030405060708, "
+        "body=b'abc').",
     )
 
 
@@ -83,7 +83,8 @@ def round_trip(solution: Solution) -> None:
         expect(
             framing.unseal(framing.seal(frame)),
             frame,
-            f"unseal(seal({frame})) did not return the original frame.",
+            "Encoding a frame with seal() and decoding it with unseal() did not return the original, "
+            f"{frame}.",
         )
 
     holds()
@@ -112,7 +113,7 @@ def damage(solution: Solution) -> None:
             verb = "raised an exception on" if isinstance(got, _Raised) else "accepted"
             require(
                 got is None,
-                f"unseal() {verb} {subject} {what}. It must return None for corrupted data.",
+                f"unseal() {verb} corrupted data, but it must return None. The data was {subject} {what}.",
                 "None",
                 got,
             )
@@ -191,8 +192,8 @@ def wrong_length(solution: Solution) -> None:
         got = _unsealed(framing, data)
         require(
             got is None,
-            f"unseal() did not return None for a frame (ID 7, body b'body') whose length field is {length}, "
-            "although its body has 4 bytes.",
+            f"unseal() did not reject a frame with a wrong length field. The field is {length}, but the "
+            "body has 4 bytes, so unseal() must return None.",
             "None",
             got,
         )
@@ -206,7 +207,7 @@ def hostile_bytes(solution: Solution) -> None:
         got = _unsealed(framing, data)
         require(
             got is None,
-            f"unseal({data!r}) did not return None, although these bytes are not a valid frame.",
+            f"unseal() did not return None for bytes that are not a valid frame: {data!r}.",
             "None",
             got,
         )

@@ -53,8 +53,7 @@ PARTS = (
             ),
             Promise(
                 "OP-S2",
-                "A log level change must apply immediately, without a restart, to one subsystem of one "
-                "node.",
+                "Changing a subsystem's log level must take effect immediately, without a restart.",
                 2,
                 judge=levels.levels_are_obeyed,
                 needs=(seen.LOWERED, seen.RAISED),

@@ -62,8 +62,8 @@ def a_timer_is_moved(solution: Solution) -> None:
     requests = [said.span.request for said in node.said(protocol.Traced)]
     require(
         requests[-1:] == ["second"],
-        "One request set a timer and a second request set it again, but the timer's handler did not run "
-        "as part of the second request.",
+        "A timer fired with the wrong request ID. Two requests set the same timer in turn, so it must "
+        "carry the ID of the second one.",
         "a message for the second request",
         f"a message for the {requests[-1]} request" if requests else "no traced message",
     )
@@ -83,8 +83,8 @@ def a_timer_of_nobody(solution: Solution) -> None:
     )
     require(
         all(said.span.request != "first" for said in node.said(protocol.Traced)),
-        "A timer was set at startup, outside any request, but its handler ran as part of the most recent "
-        "request.",
+        "A timer's handler ran with the ID of an unrelated request. The timer was set at startup, so it "
+        "belongs to no request.",
         "a message that belongs to no request",
         "a message that belongs to the request 'first'",
     )

@@ -26,14 +26,14 @@ _same_bytes = partial(
 _one_output_of_each = partial(
     Promise,
     "MR-S4",
-    "A committed reduce task must have read exactly one accepted output of each map task.",
+    "A reduce task must read each map task's output exactly once, from an attempt the master accepted.",
     section="one-output-of-each",
     judge=work.one_output_of_each_map,
 )
 _counters = partial(
     Promise,
     "MR-S7",
-    "A job's counters must be the sum over exactly one accepted attempt of each map task.",
+    "A job's counters must count each map task exactly once, even if the task ran several times.",
     section="counters",
     judge=work.counters_of_accepted,
 )
@@ -176,7 +176,7 @@ PARTS = (
             ),
             Promise(
                 "MR-C4",
-                "Reducers must not request pieces of map output much more often than necessary.",
+                "Reducers must not send too many requests when they fetch map output.",
                 3,
                 "few-fetches",
                 judge=work.fetches_few,
@@ -231,8 +231,7 @@ PARTS = (
             ),
             Promise(
                 "MR-S3",
-                "Only one attempt of each task must count, and only that attempt's output may become "
-                "visible.",
+                "If a task runs more than once, the results of only one attempt must be used.",
                 8,
                 "first-wins",
                 judge=all_of(commits.one_attempt_counts, work.no_record_counts_twice),
@@ -248,7 +247,7 @@ PARTS = (
             _one_output_of_each(5, needs=(seen.LOST_OUTPUT,)),
             Promise(
                 "MR-S5",
-                "Lost work must be re-executed, and completed work that is still available must not be.",
+                "A task must be re-executed if its work is lost, and must not be re-executed otherwise.",
                 9,
                 "done-stays-done",
                 judge=all_of(
@@ -302,8 +301,7 @@ PARTS = (
         promises=(
             Promise(
                 "MR-L2",
-                "A worker that is 10x slower must not make a job take over 1.5x as long or add over 5% "
-                "more work.",
+                "One worker that is 10 times slower must not make a job take more than 1.5 times as long.",
                 12,
                 "stragglers",
                 judge=liveness.stragglers_cost_little,
@@ -335,8 +333,7 @@ PARTS = (
         promises=(
             Promise(
                 "MR-S8",
-                "Only one master must record a job's outcome, which must be final and the same on all "
-                "nodes.",
+                "A job's outcome must be recorded only once, and all nodes must agree on it.",
                 7,
                 "one-end",
                 judge=commits.one_master_ends_the_job,

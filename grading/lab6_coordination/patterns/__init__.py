@@ -48,8 +48,7 @@ ELECTING = Part(
         ),
         Promise(
             "PT-S8",
-            "Each leader's fencing token must be greater than the tokens of all other pods that led "
-            "before it.",
+            "A new leader's fencing token must be greater than the tokens of all earlier leaders.",
             1,
             "tokens",
             judge=electing.tokens_rise,
@@ -96,7 +95,7 @@ QUEUEING = Part(
     promises=(
         Promise(
             "PT-S5",
-            "An item's effect must be applied at most once, and before the item is reported as done.",
+            "A work item must take effect at most once, and must not be reported as done before it has.",
             3,
             "one-effect",
             judge=queueing.effect_once,
@@ -104,7 +103,7 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-L4",
-            "Every item must eventually have its effect applied or be moved to the dead-letter queue.",
+            "Every work item must eventually be completed or moved to the dead-letter queue.",
             2,
             "none-lost",
             judge=queueing.none_lost,
@@ -120,8 +119,8 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-L1",
-            "An item must be attempted up to the configured limit, and no more, before it becomes a dead "
-            "letter.",
+            "A failing work item must be moved to the dead-letter queue after the configured number of "
+            "attempts.",
             2,
             "poison",
             judge=queueing.attempts_bounded,
@@ -129,8 +128,7 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-L5",
-            "Without faults, a healthy item must take one attempt and must not wait while a worker is "
-            "idle.",
+            "When nothing fails, each work item must be processed once, as soon as a worker is free.",
             1,
             "no-idle-workers",
             judge=queueing.keeps_moving,
@@ -138,7 +136,7 @@ QUEUEING = Part(
         ),
         Promise(
             "PT-C2",
-            "The cost of an item must not grow with the number of items before it.",
+            "The cost of processing a work item must not grow with the number of items already processed.",
             1,
             "the-price-of-an-item",
             unit_tests=(under_load("E2", cluster.queueing, schedules.items),),
@@ -161,8 +159,8 @@ GATHERING = Part(
     promises=(
         Promise(
             "PT-S6",
-            "A search result must name the shards that did not reply and contain the best scores of the "
-            "rest.",
+            "A search must return the best results from the shards that replied, and list the shards "
+            "that did not.",
             3,
             "says-what-is-missing",
             judge=gathering.honest,
@@ -178,8 +176,7 @@ GATHERING = Part(
         ),
         Promise(
             "PT-L7",
-            "Hedged requests: the root must retry a shard that has not replied, trying each of its "
-            "leaves.",
+            "Hedged requests: if a shard is slow to reply, the query must be sent to its other replicas.",
             2,
             "hedging",
             judge=gathering.persistent,
@@ -187,7 +184,8 @@ GATHERING = Part(
         ),
         Promise(
             "PT-C3",
-            "The root must not send unnecessary queries or keep any state for a finished search.",
+            "The server that coordinates a search must not send unnecessary queries or keep state "
+            "afterward.",
             1,
             "the-price-of-a-search",
             judge=gathering.sparing,
@@ -218,7 +216,8 @@ ENDING = Part(
         ),
         Promise(
             "PT-S10",
-            "Every request must be either completed with Ok, or rejected or aborted with Fail.",
+            "A pod must reply to every request: with Ok if the request completed, and with Fail "
+            "otherwise.",
             2,
             "done-or-handed-back",
             judge=ending.accounted,

@@ -55,8 +55,8 @@ CHILDREN_WATCH = Part(
     promises=(
         Promise(
             "ZK-S14",
-            "Each reported list of children must have existed, and must not be older than the previous "
-            "one.",
+            "A client that watches a znode must report only real lists of its children, from oldest to "
+            "newest.",
             5,
             "true-lists",
             judge=all_of(views.true_words(views.lists), views.only_wanted),
@@ -64,14 +64,14 @@ CHILDREN_WATCH = Part(
         ),
         Promise(
             "ZK-S4",
-            "No lost wake-ups: every change to the children must soon be reflected in a reported list.",
+            "A client that watches a znode must promptly report the latest list of its children.",
             7,
             "no-lost-wake-up",
             judge=views.no_lost_change(views.lists),
         ),
         Promise(
             "ZK-C4",
-            "ChildrenWatch must not poll the server while nothing changes.",
+            "A client that watches a znode's children must not poll the server while nothing changes.",
             3,
             "no-polling",
             judge=views.no_polling("c"),
@@ -95,8 +95,7 @@ LOCK = Part(
     promises=(
         Promise(
             "ZK-S7",
-            "Only the owner of the first znode may hold the lock, and each new holder's token must be "
-            "greater.",
+            "Mutual exclusion: only the client that is first in the lock's queue may hold the lock.",
             6,
             "one-holder",
             judge=lock.one_holder,
@@ -158,7 +157,8 @@ ELECTION = Part(
     promises=(
         Promise(
             "ZK-S16",
-            "An observer must announce only actual leaders, in the order in which they led.",
+            "An election observer must announce only real leaders, in the order in which they were "
+            "elected.",
             3,
             "true-leaders",
             judge=views.true_words(views.leaders),

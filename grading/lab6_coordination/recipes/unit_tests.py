@@ -19,8 +19,9 @@ def answers_each_use(solution: Solution) -> None:
             expect(
                 set(resource.said(Used)[before:]),
                 {wanted},
-                f"Fence did not send the correct Used reply to a Use with token {token}. It must accept a "
-                "token unless it has accepted a greater one, even before a crash.",
+                f"The resource replied incorrectly to a request with fencing token {token}. It must "
+                "reject a token if and only if it has accepted a greater one, and must remember that "
+                "across crashes.",
             )
             if crashes:
                 resource.crash()

@@ -63,8 +63,7 @@ PART_A2 = Part(
         ),
         Promise(
             "ZK-L3",
-            "A request must wait only for its client's earlier requests and, if it is a write, its own "
-            "log entry.",
+            "A server must process each request without unnecessary delay.",
             2,
             "no-waiting",
             judge=answers.prompt,
@@ -103,8 +102,8 @@ PART_B = Part(
         ),
         Promise(
             "ZK-S11",
-            "A server must serve only a session's newest connection, and only after catching up with the "
-            "log.",
+            "After a client reconnects, only its newest connection must be served, by an up-to-date "
+            "server.",
             7,
             "one-connection",
             judge=all_of(
@@ -114,7 +113,7 @@ PART_B = Part(
         ),
         Promise(
             "ZK-S12",
-            "A session must not expire until the leader has had no sign of its client for a full timeout.",
+            "A session must not expire until its client has been silent for the full session timeout.",
             7,
             "not-too-early",
             judge=all_of(sessions.not_too_early, sessions.trees_agree(Expire)),
@@ -159,8 +158,7 @@ PART_C1 = Part(
     promises=(
         Promise(
             "ZK-S3",
-            "A watch must fire once, for the change that it watches, before any reply reveals that "
-            "change.",
+            "A watch must notify its client exactly once, before the client can read the changed data.",
             7,
             "event-first",
             judge=watches("order"),
@@ -168,8 +166,8 @@ PART_C1 = Part(
         ),
         Promise(
             "ZK-S13",
-            "A watch that is restored on a new connection must fire if the tree shows that it missed a "
-            "change.",
+            "When a client reconnects, its watches must fire for changes that it missed while "
+            "disconnected.",
             4,
             "watches-that-move",
             judge=watches("restored"),

@@ -56,8 +56,9 @@ def memory_is_bounded(run: Run) -> Verdict:
         view = run.probes.get(server)
         if view is not None and view.entries > bound:
             return broken(
-                f"{server} stores {view.entries} values after {len(run.history.of_type(Add))} operations, "
-                f"which exceeds the memory limit for {clients} client(s) with a window of {window}.",
+                f"{server} uses too much memory: it stores {view.entries} values after "
+                f"{len(run.history.of_type(Add))} operations. Its memory must not grow with the number of "
+                "operations.",
                 expected=f"at most {bound}",
                 got=f"{view.entries}",
             )
@@ -77,8 +78,8 @@ def _windows_are_kept(run: Run) -> Verdict:
             newest[id_.client, id_.incarnation] = event
         elif id_.number <= last.what.id.number - window:
             return broken(
-                f"{id_.client} sent call {id_.number} after it had already sent call "
-                f"{last.what.id.number}, but both cannot be in flight with a window of {window}.",
+                f"{id_.client} had too many calls in flight: it sent call {id_.number} after call "
+                f"{last.what.id.number}. Its window allows only {window} consecutive calls at a time.",
                 last.id,
                 event.id,
                 expected=(
@@ -106,7 +107,7 @@ def attempts_do_no_harm(run: Run) -> Verdict:
         if len(sends) > MOST_ATTEMPTS:
             took = (sends[-1].time - sends[0].time) / SECOND
             return broken(
-                f"{id_.client} retried too often: it sent call {id_.number} {len(sends)} times in "
+                f"{id_.client} retried too often: it made {len(sends)} attempts at call {id_.number} in "
                 f"{took:.1f} s.",
                 sends[0].id,
                 sends[-1].id,
@@ -169,8 +170,8 @@ def _waits_grow(run: Run, attempts: dict[Any, list[Event]]) -> Verdict:
     first, third = (sum(s[n + 1].time - s[n].time for s in patient) for n in (0, 2))
     if 2 * third < 3 * first:
         return broken(
-            "Too little backoff: on average, clients waited less than 1.5 times as long after the third "
-            "attempt as after the first.",
+            "Too little backoff: the clients' waits between retries grew too slowly. On average, the "
+            "third wait must be at least 1.5 times as long as the first.",
             *[send.id for send in patient[0][:4]],
             expected=f"at least {first * 3 / 2 / len(patient) / MS:.0f} ms on average",
             got=f"{third / len(patient) / MS:.0f} ms",
@@ -300,8 +301,8 @@ def _answers_are_handed_on(run: Run) -> Verdict:
             answer = requests.answered_at.get(id_)
             if answer is not None and answer.time + MOMENT < (entry.ended or 0):
                 return broken(
-                    f"{entry.client} reported the outcome of {entry.operation!r} as unknown, although "
-                    "your layer had received the reply.",
+                    f"{entry.client} reported the outcome of {entry.operation!r} as unknown, although the "
+                    "reply had reached that node.",
                     answer.id,
                     entry.ret,
                     expected="Ok or Fail",
@@ -331,8 +332,9 @@ def _none_turned_away(run: Run) -> Verdict:
         under_way = len(is_open) - is_open.index(True) if any(is_open) else 0
         if under_way < window:
             return broken(
-                f"{entry.client} rejected {entry.operation!r} without sending it, although only "
-                f"{under_way} of the {window} slots in its window were in use.",
+                f"{entry.client} rejected {entry.operation!r} without sending it, although it had room "
+                f"for another call. It was using only {under_way} of its {window} slots for calls in "
+                "flight.",
                 entry.call,
                 entry.ret,
                 expected="an attempt",

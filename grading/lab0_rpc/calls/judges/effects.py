@@ -81,7 +81,7 @@ def _explained(ok: list[Entry], doubtful: set[int], excess: int) -> tuple[str, E
                     some[-1],
                 )
             if excess - amount in doubtful:
-                return f"the balance includes {names} twice", some[-1]
+                return f"the change of {names} was applied twice", some[-1]
     return "no combination of the requested operations adds up to it", ok[-1] if ok else None
 
 
@@ -220,8 +220,8 @@ def answers_are_true(run: Run) -> Verdict:
             gap = entry.value - entry.operation.amount - balance
             if gap not in open_sums:
                 return broken(
-                    f"{entry.operation!r} returned the balance {entry.value}, which cannot have been the "
-                    f"balance of account {account!r} right after that operation.",
+                    f"{entry.operation!r} returned the wrong balance, {entry.value}. A reply must show "
+                    f"the balance of account {account!r} right after the operation.",
                     *([before.ret] if before else []),
                     entry.ret,
                     expected=f"{balance + entry.operation.amount}, plus any deposits whose outcome is unknown",

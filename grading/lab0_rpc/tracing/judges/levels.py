@@ -46,7 +46,8 @@ def levels_are_obeyed(run: Run) -> Verdict:
             changed[node, event.what.subsystem] = event.id
             if event.id not in cut_short and _is_unanswered(run, event):
                 return broken(
-                    f"{node} received SetLevel, but did not acknowledge it with a matching LevelSet.",
+                    f"{node} did not acknowledge a request to change its log level. It must reply to "
+                    "SetLevel with a matching LevelSet.",
                     event.id,
                     expected="a LevelSet with the same fields, not wrapped in Traced",
                     got=[e.what for e in sent_by[event.id]],
@@ -56,8 +57,8 @@ def levels_are_obeyed(run: Run) -> Verdict:
             subsystem, level = line.what.subsystem, line.what.level
             if subsystem in SPAN_TEXTS and level < levels[node, subsystem]:
                 return broken(
-                    f"{node} logged a {_name(level)} line in subsystem {subsystem!r}, although that "
-                    f"subsystem's log level is {_name(levels[node, subsystem])}.",
+                    f"{node} logged a line at level {_name(level)} in subsystem {subsystem!r}, although "
+                    f"that subsystem's log level is {_name(levels[node, subsystem])}.",
                     *_since(changed, node, subsystem),
                     line.id,
                     expected="no such line",
@@ -77,9 +78,9 @@ def levels_are_obeyed(run: Run) -> Verdict:
             if found.count(level) < times:
                 others = sorted({_name(each) for each in found if each != level})
                 return broken(
-                    f"{node} logged too few {text!r} lines at level {_name(level)} when it handled "
-                    f"{described(event)}. The log level of subsystem {subsystem!r} is "
-                    f"{_name(levels[node, subsystem])}, so these lines are required.",
+                    f"{node} omitted a required {text!r} log line when it handled {described(event)}. "
+                    f"Subsystem {subsystem!r} is set to {_name(levels[node, subsystem])}, so the line "
+                    f"must be logged at level {_name(level)}.",
                     *_since(changed, node, subsystem),
                     event.id,
                     expected=f"{times}",

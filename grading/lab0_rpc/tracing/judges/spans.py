@@ -75,7 +75,8 @@ def logs_tell_the_story(run: Run) -> Verdict:
         line = found[0]
         if (sent := first_sent.get(event.id)) is not None and sent.id < line.id:
             return broken(
-                f"{what} and sent a message before it logged the handler's span.",
+                f"{event.node} sent a message before it logged the current span. It must log the span "
+                f"first when it handles {described(event)}.",
                 event.id,
                 sent.id,
                 line.id,
@@ -92,7 +93,8 @@ def logs_tell_the_story(run: Run) -> Verdict:
             )
         if span in names:
             return broken(
-                f"{what} in span {span!r}, but that span ID was already used.",
+                f"{event.node} reused the span ID {span!r} when it handled {described(event)}. Every span "
+                "must have a new ID.",
                 names[span].id,
                 line.id,
                 expected="a new span ID",
@@ -109,8 +111,8 @@ def logs_tell_the_story(run: Run) -> Verdict:
             roots.add(request)
         elif (request, parent) not in seen:
             return broken(
-                f"{what} and logged the parent span {parent!r}, but no span with that ID was logged "
-                f"earlier for request {request!r}.",
+                f"{event.node} logged a span with an unknown parent when it handled {described(event)}. "
+                f"Request {request!r} has no earlier span with the ID {parent!r}.",
                 line.id,
                 expected="a parent that was logged earlier for the same request",
                 got=fields_of(line),

@@ -21,8 +21,8 @@ def whole_or_absent(run: Run) -> Verdict:
                 verb = event.what[0]
                 if first is not None:
                     return broken(
-                        f"{event.node} modified the output {key!r} (with {verb}) after it had become "
-                        "visible in the store.",
+                        f"{event.node} modified the output {key!r} after it had become visible in the "
+                        f"store. A visible output must never change, but the node called {verb}.",
                         first.id,
                         event.id,
                         expected="an output that appears atomically and never changes",
@@ -56,9 +56,9 @@ def _one_attempt_commits(run: Run) -> Verdict:
             # The attempt may have looked whether the output exists, but time has passed since.
             for other, attempt in _under_way(run, key, event):
                 return broken(
-                    f"The output {key!r} was appended to by {by} while attempt {attempt.number} of the "
-                    f"same task was running on {other.node}. An append never fails, so both attempts "
-                    "could write the output.",
+                    f"Two attempts of one task could both write the output {key!r}, because it was not "
+                    f"committed atomically. The append came from {by}, while attempt {attempt.number} was "
+                    f"running on {other.node}.",
                     other.id,
                     event.id,
                     expected="rename or put_if_absent, which fail if the key exists",
@@ -141,8 +141,8 @@ def one_master_ends_the_job(run: Run) -> Verdict:
         if len(ends) > 1:
             first, second = ends[:2]
             return broken(
-                f"The outcome record of job {name!r} was modified twice in the store, first by "
-                f"{first.node} and then by {second.node}.",
+                f"The outcome of job {name!r} was written to the store by {first.node} and then changed "
+                f"by {second.node}. It must be written only once.",
                 first.id,
                 second.id,
                 expected="one record, written once",
@@ -173,7 +173,7 @@ def one_master_ends_the_job(run: Run) -> Verdict:
         for told in run.trace.sent(JobOver):
             if told.what.record.job == name and told.what.record != record:
                 return broken(
-                    f"{told.node} sent a JobOver for job {name!r} that does not match the outcome "
+                    f"{told.node} announced an outcome for job {name!r} that differs from the outcome "
                     "recorded in the store.",
                     *[step.id for step in steps],
                     told.id,
@@ -205,8 +205,8 @@ def no_work_after_the_end(run: Run) -> Verdict:
         over = ends[attempt.job]
         if told is not None and event.id > told:
             return broken(
-                f"{event.node} assigned a task of job {attempt.job!r} after it had sent JobOver for that "
-                "job.",
+                f"{event.node} assigned a task of job {attempt.job!r} after it had announced that the job "
+                "was finished.",
                 told,
                 event.id,
                 expected="no new attempt",

@@ -43,7 +43,7 @@ def ends_in_time(run: Run) -> Verdict:
                 got=job.entry.outcome,
             )
         verdict = bounded_liveness(
-            job.entry.ended, deadline, f"The completion of job {job.spec.name!r}"
+            job.entry.ended, deadline, f"the result of job {job.spec.name!r}"
         )
         if verdict.is_broken:
             events = (job.entry.call, *([job.entry.ret] if job.entry.ended is not None else []))
@@ -86,8 +86,8 @@ def _poison_is_skipped(run: Run) -> Verdict:
         skipped = job.entry.value.get("skipped", 0)
         if skipped != poison:
             return broken(
-                f"The job skipped {skipped} record(s), but its input contains {poison} poison record(s) "
-                "that crash the program.",
+                f"The job skipped the wrong number of records: {skipped} instead of {poison}. It must "
+                "skip only the records that crash the program, and all of them.",
                 job.entry.ret,
                 expected=poison,
                 got=skipped,
@@ -114,8 +114,8 @@ def _few_deaths(run: Run) -> Verdict:
         for (_, task), count in deaths.items():
             if count > 1 + 2 * poison + forgotten:
                 return broken(
-                    f"Map task {task} crashed {count} times on {poison} poison record(s), but a record "
-                    "must be skipped after it has caused two crashes.",
+                    f"Map task {task} crashed {count} times on bad input records, which is too often. A "
+                    "record must be skipped after it has caused two crashes.",
                     expected=f"at most {1 + 2 * poison} crashes",
                     got=count,
                 )

@@ -175,9 +175,8 @@ def done_stays_done(run: Run) -> Verdict:
                 )
             if not master.may_be_lost(done, event.time, lease, starts):
                 return broken(
-                    f"{event.node} assigned the completed {phase_of(attempt)} again, although "
-                    f"{done.holder}, which holds its output, still had a lease and no reducer had "
-                    "reported the output lost.",
+                    f"{event.node} assigned the completed {phase_of(attempt)} again, although its output "
+                    f"was not lost. The output is on {done.holder}, whose lease had not expired.",
                     done.event.id,
                     event.id,
                     expected="no new attempt unless the output is lost",
@@ -268,8 +267,8 @@ def noted_is_remembered(run: Run) -> Verdict:
             )
             if attempt.phase == "reduce" or not is_lost:
                 return broken(
-                    f"{event.node} acknowledged the completion of {phase_of(attempt)} with Noted, but "
-                    "assigned the task again after a restart.",
+                    f"{event.node} assigned {phase_of(attempt)} again after a restart, although it had "
+                    "already acknowledged that the task was complete.",
                     noted.event.id,
                     event.id,
                     expected="the completion restored from the master's checkpoint",
@@ -285,8 +284,8 @@ def names_are_new(run: Run) -> Verdict:
         before = first.setdefault(event.what.attempt, event)
         if before.incarnation != event.incarnation:
             return broken(
-                f"{event.node} restarted and then reused the name of an attempt that it had assigned "
-                "before the restart.",
+                f"{event.node} reused a task attempt's ID after a restart. Attempt IDs must be unique "
+                "across restarts.",
                 before.id,
                 event.id,
                 expected="a new epoch at each start, persisted before it is used",

@@ -36,8 +36,8 @@ def known_jobs_are_remembered(run: Run) -> Verdict:
                 for job, said in lives.get(event.node, {}).items():
                     if job not in jobs and not any(end.id < event.id for end in over[job]):
                         return broken(
-                            f"{event.node} acknowledged job {job!r} with Working, but after a restart it "
-                            "no longer lists the job in Idle.",
+                            f"{event.node} forgot job {job!r} when it restarted, although it had "
+                            "acknowledged the job. Its Idle reply no longer lists the job as running.",
                             said.id,
                             event.id,
                             expected=f"{job!r} among the running jobs",
@@ -77,8 +77,9 @@ def what_nobody_needs_is_stopped(run: Run) -> Verdict:
                 vain[*master, event.peer, attempt] += 1
                 if vain[*master, event.peer, attempt] > BEATS:
                     return broken(
-                        f"{event.peer} keeps sending heartbeats for {phase_of(attempt)}, which another "
-                        f"attempt has completed, but {event.node} does not reply with Abandon.",
+                        f"{event.node} did not tell {event.peer} to stop {phase_of(attempt)}, which "
+                        "another attempt had already completed. It must reply to the worker's heartbeats "
+                        "with Abandon.",
                         event.id,
                         expected="Abandon",
                         got=f"no reply to {BEATS} heartbeats",
@@ -89,8 +90,8 @@ def what_nobody_needs_is_stopped(run: Run) -> Verdict:
                 end = ended.get(start.id) if start is not None else None
                 if end is not None and end.time > event.time + LEASE:
                     return broken(
-                        f"{event.node} received Abandon for {name_of(attempt)}, but kept running it for "
-                        "longer than a lease.",
+                        f"{event.node} was told to abandon {name_of(attempt)}, but kept running it for "
+                        "more than a lease period.",
                         event.id,
                         end.id,
                         expected="a canceled attempt",
@@ -121,8 +122,8 @@ def who_works_says_so(run: Run) -> Verdict:
                 and not any(e.what.node == start.node for e in _pauses(run))
             ):
                 return broken(
-                    f"{start.node} worked on {phase_of(attempt)} for longer than a lease without sending "
-                    f"{attempt.master} a heartbeat for that attempt.",
+                    f"{start.node} sent {attempt.master} no heartbeat for {phase_of(attempt)}, although "
+                    "it worked on the task for more than a lease period.",
                     first.id,
                     end.id,
                     expected="a heartbeat that names the attempt",

@@ -85,8 +85,8 @@ def one_output_of_each_map(run: Run) -> Verdict:
                 values_of = consumed.get(name, [])
                 if len(values_of) != 1:
                     return broken(
-                        f"Reduce task {part} read {len(values_of)} outputs of the map task for input "
-                        f"{name.decode()!r}, but it must read exactly one.",
+                        f"Reduce task {part} read {len(values_of)} copies of a map task's output, but it "
+                        f"must read exactly one. The map task's input was {name.decode()!r}.",
                         job.entry.ret,
                         *_how_it_came(run, key, job.maps),
                         expected="exactly one",
@@ -94,8 +94,8 @@ def one_output_of_each_map(run: Run) -> Verdict:
                     )
                 if int(values_of[0]) not in numbers:
                     return broken(
-                        f"Reduce task {part} read the output of a map attempt (for input "
-                        f"{name.decode()!r}) that no master had accepted.",
+                        f"Reduce task {part} read output from a map attempt that no master had accepted. "
+                        f"The map task's input was {name.decode()!r}.",
                         job.entry.ret,
                         *_how_it_came(run, key, job.maps),
                         expected=f"one of the accepted attempts: {sorted(n for n in numbers if n is not None)}",
@@ -146,8 +146,8 @@ def counters_of_accepted(run: Run) -> Verdict:
             sums = {sum(choice) for choice in product(*(c[-4:] for c in choices))}
             if job.entry.value.get("number", 0) not in sums:
                 return broken(
-                    "The job's counter 'number' is not the sum over one accepted attempt of each map "
-                    "task.",
+                    "The job's counter 'number' has the wrong total. It must count each map task once, "
+                    "using the attempt that the master accepted.",
                     job.entry.ret,
                     expected=sorted(sums)[:2],
                     got=job.entry.value.get("number"),
@@ -217,8 +217,8 @@ def fetches_few(run: Run) -> Verdict:
     most = 3 * needed + 3 * lost + silence // (20 * MS) + 10
     if asked > most:
         return broken(
-            f"The reducers sent too many Fetch requests: {asked} for {needed} pieces of map output, with "
-            f"{lost} requests or replies lost.",
+            f"The reducers sent too many requests for map output: {asked} requests to fetch {needed} "
+            f"pieces. The network lost {lost} of the requests and replies.",
             run.trace.sent(Fetch)[-1].id,
             expected=f"at most {most} requests",
             got=asked,

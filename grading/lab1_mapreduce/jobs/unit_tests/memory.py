@@ -80,8 +80,8 @@ def _run_metered(job: Any, solo: Solo, what: str, weight: int) -> None:
         )
     if meter.most > _MOST:
         raise Wrong(
-            f"{what} held {meter.most:,} bytes in memory (read but not yet written), although "
-            f"limits.memory is {_LIMITS.memory:,} bytes.",
+            f"{what} used too much memory. It held {meter.most:,} bytes that it had read but not yet "
+            f"written, and limits.memory is {_LIMITS.memory:,} bytes.",
             f"at most {_MOST:,} bytes",
             f"{meter.most:,} of the input's {weight:,} bytes",
         )
@@ -99,8 +99,8 @@ def few_words_are_combined(solution: Solution) -> None:
     size = solo.disk.size(f"{attempt.path}/0")
     require(
         size <= len(text) // 4,
-        f"A map attempt of WordCount wrote too much output for {len(text):,} bytes of input with only "
-        "five distinct words. It must apply the program's combiner.",
+        f"A map attempt of WordCount wrote too much output. The input has {len(text):,} bytes but only "
+        "five distinct words, so the attempt must shrink it with the combiner.",
         f"at most {len(text) // 4:,} bytes",
         f"{size:,}",
     )

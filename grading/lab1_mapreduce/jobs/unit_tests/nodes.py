@@ -121,8 +121,8 @@ def missed_output_is_made_again(solution: Solution) -> None:
         if isinstance(answer, p.RunReduce):
             master.report(worker, p.OutputLost(answer.attempt, output))
     raise Wrong(
-        "Reducers repeatedly sent OutputLost for a map output whose worker still sends heartbeats, but "
-        "the master never re-executed the map task.",
+        "The master never re-executed a map task, although reducers repeatedly reported its output as "
+        "lost. It must do so even if the worker that holds the output is alive.",
         "a RunMap for the lost output",
         "no RunMap",
     )
@@ -146,8 +146,9 @@ def any_message_renews_the_lease(solution: Solution) -> None:
             answer = master.answer(worker)
             require(
                 not isinstance(answer, p.RunMap) or answer.attempt.task != held.task,
-                f"The master re-executed map task {held.task}, although worker-1, which holds its output, "
-                f"kept sending {type(report).__name__}. Any message must renew a worker's lease.",
+                f"The master re-executed map task {held.task}, although the worker that holds its output "
+                f"was alive. That worker kept sending {type(report).__name__}, and any message must renew "
+                "its lease.",
                 "no new attempt of the task",
                 f"a new attempt on {worker}",
             )
@@ -163,8 +164,8 @@ def returning_worker_gets_work(solution: Solution) -> None:
         while not isinstance(answer := master.answer("worker-1"), p.RunMap):
             require(
                 master.time < deadline,
-                f"The only worker returned after its lease had expired {expiries} time(s), but the master "
-                "did not assign it a task.",
+                "The master assigned no task to its only worker, which had returned after its lease "
+                f"expired. This was expiry number {expiries} for that worker.",
                 f"RunMap within {BOUND // MS} ms",
                 answer,
             )
@@ -191,8 +192,8 @@ def rejected_counters_are_ignored(solution: Solution) -> None:
             total = dict(over.record.counters).get("matches")
             require(
                 total in accepted,
-                f"Two attempts of one map task completed, first on {order[0]} and then on {order[1]}. The "
-                "job's counter 'matches' does not have the value that the accepted attempt reported.",
+                "The job's counter 'matches' differs from the value that the accepted attempt reported. "
+                f"Two attempts of one map task completed, first on {order[0]} and then on {order[1]}.",
                 " or ".join(map(str, sorted(accepted))),
                 total,
             )
@@ -234,8 +235,8 @@ def late_reports_are_noted(solution: Solution) -> None:
             master.tick()
         require(
             any(noted.attempt == report.attempt for noted in master.said(p.Noted)[before:]),
-            f"A worker resent {type(report).__name__} for a second after the job had finished, but the "
-            "master never acknowledged it with Noted.",
+            f"The master never acknowledged a worker's {type(report).__name__} message after the job had "
+            "finished. It must reply with Noted, or the worker keeps resending the message.",
             "Noted",
             "none",
         )
@@ -251,8 +252,8 @@ def ended_job_is_not_listed(solution: Solution) -> None:
         if isinstance(answer, p.Idle) and not answer.jobs:
             return
     raise Wrong(
-        "The only job finished more than a second ago, but the master still does not reply to Ask with an "
-        "Idle that lists no jobs.",
+        "The master did not tell a worker that its only job had finished. Within a second, it must reply "
+        "to Ask with an Idle message that lists no jobs.",
         "an Idle that lists no jobs",
         answer,
     )
@@ -327,8 +328,8 @@ def files_of_ended_jobs_are_deleted(solution: Solution) -> None:
     worker.listed = ()
     require(
         worker.comes_to(lambda: not worker.disk.files(f"{attempt.path}/")),
-        "A worker kept its map output for a second after the master's Idle replies had stopped listing "
-        "the job.",
+        "A worker did not delete the map output of a finished job within a second. A job has finished "
+        "when the master's Idle replies no longer list it.",
         "no files of the finished job",
         worker.disk.files(f"{attempt.path}/"),
     )
@@ -345,8 +346,8 @@ def late_abandon_stops_nothing(solution: Solution) -> None:
         worker.tick()
     before = len(worker.said(p.Heartbeat))
     situation = (
-        "A worker received a late Abandon for its previous attempt, and then did not continue with its "
-        "current attempt."
+        "A worker stopped its current attempt when it received a late Abandon message for its previous "
+        "attempt."
     )
     require(
         worker.comes_to(lambda: p.Heartbeat(second) in worker.said(p.Heartbeat)[before:]),

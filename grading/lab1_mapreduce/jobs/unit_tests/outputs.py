@@ -56,7 +56,7 @@ def mean_of_means(solution: Solution) -> None:
         expect(
             list(mean.reduce(b"x", list(combined))),
             [b"x\t40"],
-            f"Mean computed the wrong mean of 10, 20 and 90 when {how}.",
+            f"The Mean program returned the wrong average of 10, 20 and 90. In this test, {how}.",
         )
 
 
@@ -77,7 +77,8 @@ def every_line_in_one_split(solution: Solution) -> None:
                 (
                     len(text),
                     Wrong(
-                        f"Sorting the input {text!r} {how} did not output each line exactly once, in order.",
+                        "The Sort job did not output each line exactly once, in order. It ran on the "
+                        f"input {text!r} {how}.",
                         expected,
                         lines_of(got),
                     ),
@@ -117,8 +118,8 @@ def lines_longer_than_a_read(solution: Solution) -> None:
     expect(
         sizes,
         sorted(map(len, lines)),
-        "Sorting lines of up to 150,000 bytes with a split size of 20,000 bytes produced lines of the wrong "
-        "lengths.",
+        "The Sort job output lines of the wrong lengths. Its input had lines of up to 150,000 bytes, "
+        "longer than the split size of 20,000 bytes.",
     )
 
 
@@ -238,8 +239,8 @@ def no_record_is_blamed_for_the_disk(solution: Solution) -> None:
             progress = progress if reported is None else reported
         require(
             progress != 2 or not io.has_synced,
-            f"A careful map attempt of {app} did not yield NO_RECORD before it synced its output, so a "
-            "crash during the sync would be blamed on its last record.",
+            f"A crash while a map attempt of {app} syncs its output would be blamed on the last input "
+            "record. In careful mode, the attempt must yield NO_RECORD before it syncs.",
             "NO_RECORD, yielded after the last record is mapped",
             f"record number {progress} as the last value yielded",
         )
@@ -282,24 +283,26 @@ def rows_are_dealt(solution: Solution) -> None:
     for memory in (300, 100_000):
         outputs, _ = run_alone(spec, {"in/0": b"\n".join(rows)}, Limits(50, memory, 4))
         dealt = [lines_of(output) for output in outputs]
-        how = f"Repartitioning 60 rows, half of them identical, with {memory} bytes of memory"
+        how = (
+            f"The job repartitioned 60 rows, half of them identical, with {memory} bytes of memory."
+        )
         expect(
             [len(hand) for hand in dealt],
             [20, 20, 20],
-            f"{how} did not put the same number of rows in each output.",
+            f"The outputs do not all have the same number of rows. {how}",
         )
         expect(
             sorted(row for hand in dealt for row in hand),
             sorted(rows),
-            f"{how} lost or duplicated rows.",
+            f"Rows were lost or duplicated. {how}",
         )
     spec = JobSpec("job", "Repartition", ("in/0",), 1, 4)
     outputs, _ = run_alone(spec, {"in/0": b"one row\n"}, Limits(50, 100_000, 4))
     expect(
         b"".join(outputs),
         b"one row\n",
-        "Repartitioning one row produced the wrong output when the input had two splits, one of which "
-        "contained no row.",
+        "Repartitioning a single row produced the wrong output. The input had two splits, and one of "
+        "them contained no row.",
     )
 
 

@@ -101,7 +101,10 @@ def under_lease(run: Run) -> Verdict:
             else:
                 break
         if end > (due := after(run, pod, last.time, last.lease.duration)):
-            text = f"The app of {pod} had not stopped when the lease written at {ms(last.time)} expired."
+            text = (
+                f"{pod} was still running its app when its lease expired. The lease was last written at "
+                f"{ms(last.time)}."
+            )
             return never(text, start.id, last.event, expected=f"by {ms(due)}", got=ms(end))
     return kept()
 
@@ -110,8 +113,8 @@ def respected(run: Run) -> Verdict:
     for old, new in pairwise(writes(run)):
         due = old.time + old.lease.duration
         if old.lease.holder not in ("", new.by) and new.time < due:
-            text = f"{new.by} overwrote the lease that {old.by} had written at {ms(old.time)}"
-            text += f", before its duration of {ms(old.lease.duration)} had passed."
+            text = f"{new.by} overwrote {old.by}'s lease before it had expired."
+            text += f" The lease was written at {ms(old.time)} and was valid for {ms(old.lease.duration)}."
             expected = f"not before {ms(due)}"
             return broken(text, old.event, new.event, expected=expected, got=ms(new.time))
     return kept()
@@ -121,8 +124,8 @@ def tokens_rise(run: Run) -> Verdict:
     for (old, _), (new, _) in combinations(terms(run), 2):
         if new.what.token < (least := old.what.token + (old.node != new.node)):
             text = (
-                f"{new.node} started its app with a fencing token that is too small, given that an earlier "
-                f"leader, {old.node}, used token {old.what.token}."
+                f"{new.node} became the leader with a fencing token that is too small. An earlier leader, "
+                f"{old.node}, had already used token {old.what.token}."
             )
             return broken(text, old.id, new.id, expected=f"at least {least}", got=new.what.token)
     return kept()
@@ -172,8 +175,8 @@ def somebody_leads(run: Run) -> Verdict:
         ]
         if due < until and willing and not any(s.time <= due and since < t for s, t in terms(run)):
             text = (
-                f"No app was running for too long after {ms(since)}, although {willing[0]} was available to "
-                "become the leader."
+                f"No pod became the leader in time, although {willing[0]} had been available since "
+                f"{ms(since)}."
             )
             return never(text, held.event, expected=f"a leader by {ms(due)}")
     return kept()

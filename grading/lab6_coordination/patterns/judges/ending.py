@@ -156,8 +156,8 @@ def serves(run: Run) -> Verdict:
         aborted = _first(run, p.Task, ticket=ticket, state=p.ABORTED)
         if aborted is not NEVER and (done := began.time + call.what.takes) <= last_call:
             text = (
-                f"The pod aborted a request that would have finished at {ms(done)}, early enough for a "
-                "graceful shutdown."
+                "The pod aborted a request that had enough time to finish before shutdown. The request "
+                f"would have finished at {ms(done)}."
             )
             return broken(text, began.id, aborted.id)
     return kept()

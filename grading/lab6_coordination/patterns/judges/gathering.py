@@ -72,7 +72,7 @@ def honest(run: Run) -> Verdict:
             or (n in got.missing and end.time <= after(run, "root", one.time, MOMENT))
         )
         if got.missing != missing:
-            text += " does not list exactly the shards that had not replied as missing."
+            text += " lists the wrong shards as missing. It must list exactly the shards that did not reply."
             return broken(text, call.id, end.id, expected=missing, got=got.missing)
         found = (scores_of(n, call.what.term) for n in range(len(heard)) if n not in missing)
         best = tuple(sorted(sum(found, ()), reverse=True)[: call.what.limit])
@@ -119,8 +119,8 @@ def persistent(run: Run) -> Verdict:
                 for since, then in [*pairwise(times)][: only_first or None]:
                     if min(then, over) > (due := after(run, "root", since, gap)):
                         text = (
-                            f"The root waited too long after {ms(since)} to send {whom} a query for "
-                            f"{call.what.term!r}, although the shard had not replied."
+                            f"The root server was too slow to send the query {call.what.term!r} to "
+                            f"{whom}. It had been waiting for that shard's reply since {ms(since)}."
                         )
                         return never(text, call.id, expected=f"a Query by {ms(due)}")
     return kept()
@@ -130,7 +130,7 @@ def sparing(run: Run) -> Verdict:
     for call, _, until, asked, heard in fans(run):
         for shard, (queries, one) in enumerate(zip(asked, heard, strict=True)):
             for n, query in enumerate(queries):
-                text = f"The root sent shard {shard} a query for {call.what.term!r}"
+                text = f"The root server sent the query {call.what.term!r} to shard {shard}"
                 if query.time < (least := call.time + n * config(run, "root").hedge - MOMENT):
                     expected = f"not before {ms(least)}"
                     return broken(

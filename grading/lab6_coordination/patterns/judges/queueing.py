@@ -63,8 +63,8 @@ def effect_once(run: Run) -> Verdict:
         if (first := made.setdefault(item, effect)) is not effect:
             keys = f"keys {first.what.key!r} and {effect.what.key!r}"
             return broken(
-                f"The effect of item {item!r} was applied twice, because two Apply messages for it had "
-                "different keys.",
+                f"Item {item!r} took effect twice, because its two Apply messages had different "
+                "idempotency keys.",
                 first.id,
                 effect.id,
                 got=keys,
@@ -72,8 +72,8 @@ def effect_once(run: Run) -> Verdict:
     for done in run.trace.delivered(Done):
         if made.get(done.what.item, done).id >= done.id:
             return broken(
-                f"{done.peer} sent Done for item {done.what.item!r} before the sink had applied its "
-                "effect.",
+                f"{done.peer} reported item {done.what.item!r} as done before the item's result had been "
+                "applied.",
                 done.cause,
                 done.id,
             )

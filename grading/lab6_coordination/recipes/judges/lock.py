@@ -70,20 +70,20 @@ def _wrong_grants(run: Run) -> Iterator[Verdict]:
     known, grants = facts(run), list[tuple[int, Note]]()
     for story in stories_of(run, "c"):
         for note in story.of(Granted):
-            grants_it = f"{story.name} called granted()"
+            grants_it = f"{story.name} reported that it held the lock"
             steps = known.log[: known.committed_before(note.event.id) + 1]
             zxid = max((step.zxid for step in steps if note.session in step.sessions), default=0)
             path, stat = next(iter(_queues(run)[zxid]), ("no znode", None))
             if note.status != CONNECTED:
                 yield broken(
-                    f"{grants_it} while its status was {note.status}, so it could not know that it held the "
-                    "lock.",
+                    f"{grants_it} while its connection was {note.status}. It may call granted() only "
+                    "while CONNECTED.",
                     note.event.id,
                 )
             elif stat is None or stat.owner != note.session:
                 why = (
-                    f"{grants_it}, but the first znode in the lock's queue is not an ephemeral znode of its "
-                    f"session ({note.session})."
+                    f"{grants_it}, but its session does not own the first znode in the lock's queue. That "
+                    f"znode must be an ephemeral znode of session {note.session}."
                 )
                 got = f"{path}, owner {stat.owner}" if stat else path
                 yield broken(why, note.event.id, expected=f"owner {note.session}", got=got)
@@ -143,8 +143,8 @@ def interrupted_in_doubt(run: Run) -> Verdict:
     """A holder that is not CONNECTED any more tells its program."""
     return first(
         broken(
-            f"{story.name} became {note.status} while holding the lock, but did not call interrupted() "
-            "immediately.",
+            f"{story.name} lost its connection while holding the lock, but did not notify its program "
+            f"immediately. It must call interrupted() when its status becomes {note.status}.",
             note.event.id,
             expected=f"interrupted() by {ms(due)}",
             got=f"a program that kept using the lock until {ms(end)}",
@@ -172,7 +172,10 @@ def _stalls(run: Run, story: Story) -> Iterator[Verdict]:
         for zxid in zxids:
             mine = [path for path, stat in queues[zxid] if stat.owner == note.session != 0]
             if phase == "idle" and mine and known.log[zxid].time <= end:
-                why = f"{story.name} called released(), but its znode {mine[0]!r} is in the lock's queue."
+                why = (
+                    f"{story.name} reported that it had released the lock, but its znode {mine[0]!r} is still "
+                    "in the lock's queue."
+                )
                 yield broken(why, note.event.id, known.log[zxid].commit)
             duty = (
                 "did not call released() in time after its program called release()"
@@ -183,8 +186,8 @@ def _stalls(run: Run, story: Story) -> Iterator[Verdict]:
                 duty = "is waiting for the lock, but did not create a znode in the lock's queue in time"
             elif phase == "waiting" and mine[0] == queues[zxid][0][0]:
                 duty = (
-                    f"owns the first znode in the lock's queue, {mine[0]!r}, but did not call granted() in "
-                    "time"
+                    "was first in the lock's queue, but did not take the lock in time. It must call "
+                    f"granted(), because it owns the first znode, {mine[0]!r}"
                 )
             if not spans or spans[-1][0] != duty:
                 spans.append((duty, max(note.event.time, known.log[zxid].time), zxid))
@@ -230,8 +233,8 @@ def _herding(run: Run, story: Story) -> Iterator[Verdict]:
                     allowed |= {path, queue[max(0, place - 1)][0]}
         if operation.path not in allowed:
             yield broken(
-                f"{watches}, which has never been the znode immediately before its own in the lock's "
-                "queue.",
+                f"{watches}, which is the wrong znode. A client that waits for the lock must watch the "
+                "znode just before its own in the queue.",
                 note.event.id,
             )
 

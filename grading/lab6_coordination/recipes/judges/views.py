@@ -92,20 +92,28 @@ def true_words(subscriptions: Callable[[Run], list[Subscription]]) -> Judge:
     return lambda run: first(v for one in subscriptions(run) for v in _untrue(facts(run), one))
 
 
+def _in_words(view: tuple[str, ...] | str | None) -> str:
+    """A list of children or a leader, as a failure message shows it."""
+    if view is None:
+        return "'no leader'"
+    return repr(list(view) if isinstance(view, tuple) else view)
+
+
 def _untrue(known: Facts, one: Subscription) -> Iterator[Verdict]:
     least, before = next((note.session for note in one.story.of(Became)), 0), None
     for note, word in one.words:
-        tells = f"{one.story.name} reported {word!r} as {one.about}"
+        tells = f"{one.story.name} reported {_in_words(word)} as {one.about}"
         if note.status != CONNECTED:
             yield broken(
-                f"{tells} while its status was {note.status}, but it may report only while CONNECTED.",
+                f"{one.story.name} reported {one.about} while its connection was {note.status}. It may "
+                "report only while CONNECTED.",
                 note.event.id,
             )
         most = known.committed_before(note.event.id)
         fits = (z for z in range(least, most + 1) if one.view(known.log[z].nodes) == word)
         if (zxid := next(fits, None)) is None:
             why = (
-                f"{tells}, which is stale or wrong: the tree was never in that state between zxid {least} and "
+                f"{tells}, which is stale or wrong. That was not true at any point from zxid {least} to "
                 f"zxid {most}."
             )
             yield broken(
@@ -122,8 +130,8 @@ def _untrue(known: Facts, one: Subscription) -> Iterator[Verdict]:
 def only_wanted(run: Run) -> Verdict:
     return first(
         broken(
-            f"{note.event.node} reported the children of {note.what.path!r}, but its program is not "
-            "following that path.",
+            f"{note.event.node} reported the children of {note.what.path!r} to a program that was not "
+            "subscribed to that path.",
             note.event.id,
         )
         for note in _lists(run)[1]
@@ -147,8 +155,8 @@ def _untold(known: Facts, one: Subscription) -> Iterator[Verdict]:
             if (time := max(next(true, until), note.event.time, since)) <= end:
                 until = min(until, time)
         why = (
-            f"{one.story.name} did not report {views[zxid]!r} (the state at zxid {zxid}) or any later state "
-            f"as {one.about} in time."
+            f"{one.story.name} did not report an up-to-date value for {one.about} in time. At zxid "
+            f"{zxid}, the value was {_in_words(views[zxid])}."
         )
         yield from one.story.late(known, why, known.log[zxid].commit, since, until, TOLD_IN)
 
@@ -199,8 +207,8 @@ def woken_by_leaders_only(run: Run) -> Verdict:
         most = 3 * (changes + sum(note.status == CONNECTED for note in story.of(Became)))
         if len(events) > most:
             why = (
-                f"{story.name} received {len(events)} watch events, although the leader changed only "
-                f"{changes} time(s)."
+                f"{story.name} was woken by too many watch events: {len(events)}. It must be woken only "
+                f"when the leader changes, and the number of changes was {changes}."
             )
             return broken(
                 why,

@@ -78,8 +78,8 @@ def _wrong_results(run: Run) -> Iterator[Difference]:
                 wanted = looked_up(step.nodes, operation)
             if reply.what.result != wanted:
                 why = (
-                    f"{stay.server} replied to {operation} with a result that does not match the log at zxid "
-                    f"{zxid}."
+                    f"{stay.server} returned the wrong result for {operation}. The result must match the "
+                    f"state of the tree at zxid {zxid}."
                 )
                 verdict = broken(why, request.id, reply.id, expected=wanted, got=reply.what.result)
                 path = getattr(operation, "path", "")
@@ -95,8 +95,8 @@ def _wrong_trees(run: Run) -> Iterator[Difference]:
                 wanted = looked_up(nodes, p.GetData(path))
                 if (got := status.nodes.get(path, p.Result(p.NO_NODE))) != wanted:
                     why = (
-                        f"At the end of the run, the state of znode {path!r} on {server} does not match the "
-                        f"log, which that server has applied up to zxid {status.zxid}."
+                        f"{server} ended the run with the wrong state for znode {path!r}. The state must "
+                        f"match the log entries that it has applied, up to zxid {status.zxid}."
                     )
                     yield Difference(
                         "tree", path, status.zxid, never(why, expected=wanted, got=got)
@@ -130,13 +130,13 @@ def _wrong_writes(run: Run) -> Iterator[Verdict]:
         if isinstance(change, Write):
             if change not in asked:
                 yield broken(
-                    f"{event.node} proposed {change}, which does not match any write that a client sent "
-                    "on that connection.",
+                    f"{event.node} proposed a write that no client had sent on that connection: {change}.",
                     event.id,
                 )
             if change in proposed:
                 yield broken(
-                    f"{event.node} proposed {change} twice, so the write could be executed twice.",
+                    f"{event.node} proposed the same write to the log twice, so it could be executed "
+                    f"twice. The write was {change.operation}.",
                     proposed[change],
                     event.id,
                 )
@@ -191,8 +191,9 @@ def _disorder(known: Facts, stay: Stay) -> Iterator[Verdict]:
         elif isinstance(request.what.operation, p.WriteOperation):
             if index and zxid <= least:
                 why = (
-                    f"{answers}, a write at zxid {zxid}, but the reply to an earlier request already "
-                    "reflected that write."
+                    f"{stay.server} executed the requests of {stay.client} out of order. Request {xid} is "
+                    f"a write at zxid {zxid}, but the reply to an earlier request already included its "
+                    "effect."
                 )
                 yield broken(
                     why,
@@ -235,7 +236,8 @@ def _delays(run: Run, stay: Stay) -> Iterator[Verdict]:
             and proposed.get(request.what.xid, end) > due < end
         ):
             why = (
-                f"{stay.server} received the write {operation}, but did not propose it immediately."
+                f"{stay.server} received a write, but did not propose it to the replicated log "
+                f"immediately. The write was {operation}."
             )
             yield never(why, request.id, expected=f"by {ms(due)}", got="later, or never")
     replies = {reply.what.xid: reply for reply in stay.of(p.Reply)}
@@ -249,8 +251,8 @@ def _delays(run: Run, stay: Stay) -> Iterator[Verdict]:
         due, reply = after(known.run, stay.server, ready, MOMENT), replies.get(request.what.xid)
         if (reply.time if reply else end) > due < end:
             why = (
-                f"{stay.server} could have replied to {request.what.operation} at {ms(ready)}, but did "
-                "not reply immediately."
+                f"{stay.server} delayed its reply to {request.what.operation}. It had everything that it "
+                f"needed to reply at {ms(ready)}."
             )
             yield never(
                 why, request.id, expected=f"by {ms(due)}", got=ms(reply.time) if reply else "never"

@@ -82,19 +82,17 @@ def one_connection(run: Run) -> Verdict:
 
 def _wrong_connections(known: Facts) -> Iterator[Verdict]:
     for stay in known.stays:
-        welcomes = (
-            f"{stay.server} sent Welcome for connection {stay.number} of session {stay.session}"
-        )
+        welcomes = f"{stay.server} accepted connection {stay.number} of session {stay.session}"
         if stay.began is None or stay.began.server != stay.server:
             why = (
-                f"{welcomes}, but no Attach proposed by this server has made it the newest connection of a "
-                "live session."
+                f"{welcomes} without a valid Attach entry in the log. The server must first commit its "
+                "own Attach, which moves the session to that connection."
             )
             yield broken(why, stay.welcome.id)
         elif (zxid := known.fetched_before(stay.welcome)[0]) < stay.began.zxid:
             why = (
-                f"{welcomes} before applying its Attach entry, so the client could read older data than it "
-                "has already seen."
+                f"{welcomes} before catching up with the log, so the client could read stale data. It "
+                "must apply the connection's Attach entry before it sends Welcome."
             )
             yield broken(why, stay.welcome.id, expected=f"zxid {stay.began.zxid}", got=zxid)
         if stay.ended is None or (applied := known.applied(stay.life, stay.ended.zxid)) is None:
@@ -129,8 +127,8 @@ def _early_ends(known: Facts) -> Iterator[Verdict]:
     for event in known.run.trace.sent(p.Ended):
         if event.what.session in known.log[known.committed_before(event.id)].sessions:
             why = (
-                f"{event.node} sent Ended to {event.peer}, but session {event.what.session} is still alive "
-                "according to the log."
+                f"{event.node} told {event.peer} that session {event.what.session} had ended, but the "
+                "session is still alive according to the log."
             )
             yield broken(why, event.id)
     goodbyes = {(stay.session, stay.number) for stay in known.stays if stay.of(p.Goodbye)}
@@ -186,10 +184,10 @@ def _signs_of_life(
         if isinstance(step.change, Lead):
             yield "becoming the leader", applied, 0
         elif isinstance(step.change, Attach) and step.has_effect and step.session == session:
-            yield "applying the session's Attach", applied, MOMENT if step.change.session else 0
+            yield "the client connected", applied, MOMENT if step.change.session else 0
     for event in known.run.trace.delivered(Touch):
         if (event.node, event.incarnation) == life and session in event.what.sessions:
-            yield f"receiving a Touch for it from {event.peer}", event, MOMENT
+            yield f"{event.peer} reported that the client was alive", event, MOMENT
     for stay in known.stays:
         if (stay.life, stay.session) == (life, session):
             yield from (
@@ -225,8 +223,9 @@ def _unreported(known: Facts) -> Iterator[Verdict]:
                 for touch in touches
             ):
                 why = (
-                    f"{stay.server} replied to a Ping from {stay.client}, but did not report it to the "
-                    f"leader, {step.leader}, with a Touch in time."
+                    f"{stay.server} did not tell the leader, {step.leader}, in time that client "
+                    f"{stay.client} was alive. After it replies to a ping, it must send the leader a "
+                    "Touch message."
                 )
                 yield broken(
                     why, ping.id, pong.id, expected=f"a Touch by {ms(due)}", got="later, or never"
@@ -258,8 +257,8 @@ def _late_expiries(known: Facts) -> Iterator[Verdict]:
         for since, until in pairwise([*sorted(time for time in signs if time <= end), end]):
             if until > (due := max(since, known.stable_from) + timeout + EXPIRED_IN):
                 why = (
-                    f"Session {session} has been inactive since {ms(since)}, but it did not expire in time "
-                    f"after its timeout of {ms(timeout)}."
+                    f"Session {session} did not expire in time. It has been inactive since {ms(since)}, "
+                    f"and its timeout is {ms(timeout)}."
                 )
                 yield never(
                     why,
@@ -290,8 +289,8 @@ def _late_words(known: Facts) -> Iterator[Verdict]:
             is_linked = due < min(end_of(known.run, stay.life), stay.broke or known.run.time)
             if is_linked and not any(event.time <= due for event in stay.of(p.Ended)):
                 why = (
-                    f"{stay.server} applied the log entry that ended session {stay.session}, but did not send "
-                    f"Ended to {stay.client} immediately."
+                    f"{stay.server} ended session {stay.session}, but did not notify its client, "
+                    f"{stay.client}, immediately."
                 )
                 yield never(why, applied.id, expected=f"Ended by {ms(due)}", got="later, or never")
 
@@ -318,9 +317,9 @@ def _wrong_pongs(known: Facts) -> Iterator[Verdict]:
                 and known.fetched_before(pong)[1] is word
             ):
                 why = (
-                    f"{stay.server} sent a Pong to {stay.client} after receiving nothing from the log for "
-                    f"{ms(silence)}. A server without a quorum must not reply to pings, so that its clients "
-                    "move to another server."
+                    f"{stay.server} replied to a ping from {stay.client}, although it had been cut off "
+                    f"from the quorum for {ms(silence)}. It must stay silent, so that its clients move to "
+                    "another server."
                 )
                 yield broken(why, word.id, pong.id)
             is_owed = due < word.time + SERVER.patience and due < open_until(known, stay)
@@ -347,8 +346,8 @@ def _unserved(known: Facts) -> Iterator[Verdict]:
             stable = max((known.stable_from, *(time for time in leads if time <= until)))
             if status != CONNECTED and until > (due := max(event.time, stable) + CONNECTED_IN):
                 why = (
-                    f"{event.node} has had no connection since {ms(event.time)}, and did not get one within a "
-                    "second once the system was stable."
+                    f"{event.node} did not connect to a server within a second after the system became "
+                    f"stable. It has had no connection since {ms(event.time)}."
                 )
                 yield never(why, event.id, expected=f"a Welcome by {ms(due)}", got="none")
             is_stable = not stable or event.time > stable + CONNECTED_IN

@@ -70,10 +70,12 @@ def _wrong_events(known: Facts, stay: Stay) -> Iterator[Complaint]:
         if missed := min(
             (one for one in owed.values() if one.zxid <= event.what.zxid), default=None
         ):
-            answers = f"{stay.server} sent {stay.client} a reply at zxid {event.what.zxid}"
+            answers = (
+                f"{stay.server} replied to {stay.client} before sending it a pending watch event."
+            )
             why = (
-                f"{answers} without first sending the watch event {missed.kind} {missed.path}, which was due "
-                f"at zxid {missed.zxid}."
+                f"{answers} The {missed.kind} event for {missed.path!r} has zxid {missed.zxid}, so it "
+                f"must come before a reply with zxid {event.what.zxid}."
             )
             got = f"the reply to {operation}"
             yield (
@@ -90,8 +92,8 @@ def _wrong_events(known: Facts, stay: Stay) -> Iterator[Complaint]:
         applied = known.applied(stay.life, one.zxid)
         if applied and after(known.run, stay.server, applied.time, MOMENT) < end:
             why = (
-                f"{stay.server} applied zxid {one.zxid}, but never sent {stay.client} the watch event "
-                f"{one.kind} {one.path}."
+                f"{stay.server} never sent {stay.client} the {one.kind} watch event for {one.path!r}, "
+                f"although it had applied that change at zxid {one.zxid}."
             )
             topic = one.topic if end == known.run.time else "late"  # it might have come
             yield topic, never(why, one.request, applied.id, expected="an Event", got="none")
@@ -102,7 +104,7 @@ def _misplaced(
 ) -> Iterator[Complaint]:
     """Complaints about one event; takes the watches that it ends out of ``owed``."""
     kind, path = event.what.kind, event.what.path
-    tells = f"{stay.server} sent {stay.client} the watch event {kind} {path}"
+    tells = f"{stay.server} sent {stay.client} the {kind} watch event for {path!r}"
     fitting = [one for one in owed.values() if (one.kind, one.path) == (kind, path)]
     one = min(fitting, default=None)
     if one is None or one.zxid > known.committed_before(event.id):
@@ -112,8 +114,8 @@ def _misplaced(
             if other.path == path and other.zxid <= known.committed_before(event.id)
         )
         why = (
-            f"{tells}, but no watch on this connection was due to fire with that event. A watch fires once, "
-            "and only after the reply to the read that set it."
+            f"{tells}, but the client had no watch that should have triggered it. A watch must fire only "
+            "once, and only after the server has confirmed it."
         )
         yield (
             "restored" if path in restored else "order",
@@ -122,8 +124,8 @@ def _misplaced(
         return
     if (earlier := min(owed.values())).zxid < one.zxid:
         why = (
-            f"{tells} (zxid {one.zxid}) before the earlier event {earlier.kind} {earlier.path} (zxid "
-            f"{earlier.zxid})."
+            f"{tells} out of order. That event has zxid {one.zxid}, so it must follow the {earlier.kind} "
+            f"event for {earlier.path!r} at zxid {earlier.zxid}."
         )
         yield earlier.topic, broken(why, earlier.request, event.id)
     for watch in [watch for watch, other in owed.items() if other[:3] == one[:3]]:
