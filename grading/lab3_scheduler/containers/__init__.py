@@ -52,8 +52,7 @@ PART_A = Part(
     promises=(
         Promise(
             "SC-S1",
-            "Containers must never exceed a node's capacity, and a node must not report a running one as "
-            "ended.",
+            "A node must never be over capacity, and it must never report a running container as ended.",
             6,
             "capacity",
             judge=safety.fits_the_node,
@@ -118,8 +117,7 @@ PART_A = Part(
         ),
         Promise(
             "SC-L1",
-            "Valid applications must complete soon after the system is stable, and invalid ones must be "
-            "rejected.",
+            "Every valid application must complete soon after the last fault has been fixed.",
             5,
             "every-application-ends",
             judge=liveness.ends_in_time,
@@ -159,7 +157,7 @@ PART_A = Part(
         ),
         Promise(
             "SC-C1",
-            "An application must not be granted more containers than it can use.",
+            "An application must not be granted more containers than its tasks need.",
             3,
             "no-surplus",
             judge=liveness.no_surplus,
@@ -181,8 +179,8 @@ PART_A = Part(
         ),
         Promise(
             "SC-C2",
-            "Data locality: a container must go to a waiting task whose data is on that node, if there "
-            "is one.",
+            "Data locality: a container must go to a task whose data is on the same node, if one is "
+            "waiting.",
             2,
             "late-binding",
             judge=liveness.late_binding,
@@ -197,8 +195,8 @@ PART_A = Part(
         ),
         Promise(
             "SC-C3",
-            "Nodes and ApplicationMasters must send the ResourceManager at most two messages per "
-            "heartbeat interval.",
+            "A node or application must send the ResourceManager at most two messages per heartbeat "
+            "interval.",
             1,
             "no-chatter",
             judge=liveness.few_messages,
@@ -226,8 +224,7 @@ PART_E1 = Part(
     promises=(
         Promise(
             "SC-S7",
-            "Containers in use must survive a ResourceManager failover, and their exits must be reported "
-            "correctly.",
+            "Running containers must survive a ResourceManager failover.",
             7,
             "work-goes-on",
             judge=failover.work_goes_on,
@@ -267,8 +264,7 @@ PART_E1 = Part(
         ),
         Promise(
             "SC-S2",
-            "A node must start a container at most once, and must reject leases from an epoch it knows "
-            "is stale.",
+            "A container must be started at most once and only with a valid lease, even after a failover.",
             4,
             "no-word-of-the-old-rm",
             judge=safety.once_with_a_live_lease,

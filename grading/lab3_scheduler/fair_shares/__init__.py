@@ -61,7 +61,7 @@ PART_B = Part(
         ),
         Promise(
             "SC-S3",
-            "A queue must not use more resources than its max or its quota allows.",
+            "A queue must not use more resources than its configured limits allow.",
             6,
             "max",
             judge=JUDGES.judge("SC-S3"),
@@ -75,8 +75,8 @@ PART_B = Part(
         ),
         Promise(
             "SC-S5",
-            "Dominant resource fairness: the queue or application with the lowest dominant share must go "
-            "next.",
+            "Dominant resource fairness: the user with the lowest dominant share must get the next "
+            "container.",
             10,
             "turns",
             judge=JUDGES.judge("SC-S5"),
@@ -93,8 +93,8 @@ PART_B = Part(
         ),
         Promise(
             "SC-L1",
-            "Work conservation: the scheduler must grant every request that fits on the node and within "
-            "its limits.",
+            "Work conservation: the scheduler must not leave resources idle that a waiting request may "
+            "use.",
             4,
             "what-fits",
             judge=JUDGES.judge("SC-L1"),
@@ -103,7 +103,7 @@ PART_B = Part(
         ),
         Promise(
             "SC-L4",
-            "The scheduler must fill a cluster of 200 nodes within the time limit.",
+            "The scheduler must be fast enough to fill 200 nodes with containers within the time limit.",
             3,
             "in-time",
             unit_tests=(

@@ -54,7 +54,8 @@ PART_D = Part(
         ),
         Promise(
             "SC-S8",
-            "Only backfill containers may be preempted for a job, and each preemption must be necessary.",
+            "The scheduler must preempt only low-priority backfill containers, and no more than "
+            "necessary.",
             4,
             "backfill",
             judge=JUDGES.judge("SC-S8"),
@@ -70,8 +71,7 @@ PART_D = Part(
         ),
         Promise(
             "SC-L1",
-            "No starvation: the oldest waiting job must be placed once the containers ahead of it have "
-            "ended.",
+            "No starvation: newer jobs must not keep the oldest waiting job from starting.",
             5,
             "the-oldest",
             judge=JUDGES.judge("SC-L1"),

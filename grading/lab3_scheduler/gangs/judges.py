@@ -117,7 +117,7 @@ class GangOracle(FairnessOracle):
         members = tuple(grant.ask for grant in placement.grants)
         job = Job(app, ask.gang, members)
         what = (
-            f"The scheduler placed {len(members)} containers of {app}'s gang {ask.gang!r}"
+            f"The scheduler placed {app}'s gang {ask.gang!r}"
             if ask.gang
             else f"The scheduler placed a container of {ask.capability} for {app}"
         )
@@ -160,7 +160,7 @@ class GangOracle(FairnessOracle):
                     app, ask
                 ):
                     raise Wrong(
-                        f"{what} and used {grant.node}, which is reserved for another job.",
+                        f"{what} on {grant.node}, although that node is reserved for another job.",
                         f"only {reserved.app}'s job or backfill on that node",
                         code="SC-S14",
                     )
@@ -177,7 +177,8 @@ class GangOracle(FairnessOracle):
         elif not waiting or Counter(waiting[0].members) != Counter(job.members):
             whole = len(waiting[0].members) if waiting else 0
             raise Wrong(
-                f"{what}, but a placement must contain exactly the gang's requested containers.",
+                f"{what} with missing or extra containers. All containers that a gang requests must be "
+                "placed together.",
                 f"all {whole} together, or none",
                 len(job.members),
                 "SC-S6",
@@ -228,8 +229,8 @@ class GangOracle(FairnessOracle):
             )
             if need.fits(room):
                 raise Wrong(
-                    f"{what} and preempted container {number} on {node}, although the job fits without "
-                    "preempting that container.",
+                    f"{what} and needlessly preempted container {number} on {node}. The job fits without "
+                    "that preemption.",
                     "only necessary preemptions",
                     placement.kills,
                     "SC-S8",
@@ -254,8 +255,8 @@ class GangOracle(FairnessOracle):
         if oldest is None or name_of(oldest.app, oldest.members[0]) not in names:
             shown = f"{oldest.app}'s {oldest.members[0]}" if oldest else "none"
             raise Wrong(
-                f"The scheduler reserved nodes for {min(map(str, names))}, which is not the oldest "
-                "waiting job that can fit in the cluster.",
+                f"The scheduler reserved nodes for the wrong job, one of {self.reserved[0].app}'s. It may "
+                "reserve nodes only for the oldest waiting job that can fit in the cluster.",
                 f"the oldest waiting job: {shown}",
                 self.reserved,
                 "SC-S14",
@@ -267,8 +268,8 @@ class GangOracle(FairnessOracle):
             or not fits(sizes(oldest), rooms)
         ):
             raise Wrong(
-                f"The scheduler reserved {nodes} for {oldest.app}'s job of {len(oldest.members)} "
-                "containers, but those nodes are too many, repeated, or too small for the job.",
+                f"The scheduler reserved the wrong nodes, {nodes}, for {oldest.app}'s job. It must "
+                "reserve enough nodes to hold the job, but at most one per container and none twice.",
                 "at most one node per container, and enough to hold the job when empty",
                 code="SC-S14",
             )
@@ -284,12 +285,12 @@ class GangOracle(FairnessOracle):
         names = {name_of(job.app, job.members[0]) for job in self.jobs()}
         old = [r for r in before if name_of(r.app, r.ask) in names]
         for job in self.jobs():
-            what = f"{job.app}'s job of {' and '.join(map(str, sizes(job)))} is still waiting after the round"
+            what = f"The scheduler left {job.app}'s job of {' and '.join(map(str, sizes(job)))} waiting"
             if job.is_backfill:
                 for node in self.nodes:
                     if job.members[0].capability.fits(self.free(node)):
                         raise Wrong(
-                            f"{what}, although it is backfill and fits into the free resources of {node}.",
+                            f"{what}, although it fits into the free resources of {node}.",
                             f"a placement on {node}",
                             f"{self.free(node)} left idle",
                             "SC-L5",
@@ -300,8 +301,8 @@ class GangOracle(FairnessOracle):
             rooms = {node: self.could_hold(node) for node in self.nodes if node not in closed}
             if fits(sizes(job), rooms):
                 raise Wrong(
-                    f"{what}, although it fits on the available nodes once any backfill there is "
-                    "preempted.",
+                    f"{what}, although there is room for it. Resources that preemptible backfill "
+                    "containers use count as available.",
                     "a placement",
                     {n: str(r) for n, r in rooms.items()},
                     "SC-L5",
@@ -314,10 +315,9 @@ class GangOracle(FairnessOracle):
         if key is not None and key == self.head:
             if not self.before_it & self.running.keys():
                 raise Wrong(
-                    f"Starvation: {key[0]}'s job of {' and '.join(str(m.capability) for m in key[2])} is "
-                    "still waiting, although every non-preemptible container that was running when it "
-                    "became the oldest job has ended.",
-                    "a placement",
+                    f"Starvation: {key[0]}'s job is the oldest waiting job, but it was not placed even "
+                    "after the containers ahead of it had ended.",
+                    f"a placement of {' and '.join(str(m.capability) for m in key[2])}",
                     "no placement",
                     "SC-L1",
                 )

@@ -32,8 +32,7 @@ PART_E2 = Part(
     promises=(
         Promise(
             "SC-S9",
-            "Only one ApplicationMaster attempt may act at a time, and all results must come from a "
-            "single commit.",
+            "An application must have at most one active ApplicationMaster at a time.",
             4,
             "one-master-one-commit",
             judge=safety.one_master_one_commit,
@@ -64,8 +63,7 @@ PART_E2 = Part(
         ),
         Promise(
             "SC-S16",
-            "Failed ApplicationMaster attempts must count toward the attempt limit, but preempted ones "
-            "must not.",
+            "An ApplicationMaster's failures must count toward its retry limit, but preemptions must not.",
             2,
             "who-counts",
             judge=attempts.attempts_count,

@@ -39,7 +39,7 @@ PART_F = Part(
     promises=(
         Promise(
             "ME-S1",
-            "Running tasks and outstanding offers together must never exceed a machine's capacity.",
+            "The master must not offer resources that are already in use or on offer.",
             4,
             "nobody-elses",
             judge=judge("ME-S1"),
@@ -59,7 +59,7 @@ PART_F = Part(
         ),
         Promise(
             "ME-S2",
-            "A task attempt must be launched at most once, and only by accepting an outstanding offer.",
+            "Each task attempt must be launched at most once, using resources from an accepted offer.",
             3,
             "only-on-an-offer",
             judge=judge("ME-S2"),
@@ -83,8 +83,7 @@ PART_F = Part(
         ),
         Promise(
             "ME-S3",
-            "Running tasks must survive a master failover, and a task must be reported LOST only if it "
-            "is lost.",
+            "Running tasks must survive a master failover and must not be reported as lost.",
             3,
             "only-what-is-lost",
             judge=judge("ME-S3"),
@@ -100,8 +99,8 @@ PART_F = Part(
         ),
         Promise(
             "ME-S5",
-            "A framework must get its guaranteed share in time, and must never be preempted below that "
-            "share.",
+            "A framework must receive its guaranteed share of the cluster promptly and be allowed to "
+            "keep it.",
             1,
             "guaranteed",
             judge=judges.guaranteed,
@@ -163,8 +162,7 @@ PART_F = Part(
         ),
         Promise(
             "ME-C1",
-            "Frameworks must answer offers promptly, and the master must not send offers that they have "
-            "refused.",
+            "A framework must answer resource offers promptly, and the master must respect its refusals.",
             1,
             "left-alone",
             judge=judge("ME-C1"),
@@ -172,8 +170,8 @@ PART_F = Part(
         ),
         Promise(
             "ME-C2",
-            "The job scheduler must follow its placement rules under both resource offers and resource "
-            "requests.",
+            "A job's scheduler must follow the rules for placing tasks, such as priority and data "
+            "locality.",
             2,
             "one-job-two-clusters",
             judge=judges.apart_on_both,

@@ -50,8 +50,8 @@ def ends_in_time(run: Run) -> Verdict:
         ]
         if entry.value != len(tasks) or left:
             return broken(
-                f"{entry.client} finished its job with {entry.outcome!r}, but it must return the number "
-                "of tasks, and only after all of them have completed.",
+                f"{entry.client} finished its job too early or with the wrong result, {entry.outcome!r}. "
+                "It must wait for all tasks to complete and then return how many there were.",
                 entry.ret,
                 expected=f"Ok({len(tasks)}), after every task has completed",
                 got=f"not done: {', '.join(left) or 'none'}",
@@ -108,7 +108,7 @@ def asked_in_turn(run: Run) -> Verdict:
                     gap = max(b - a for a, b in pairwise(edges))
                     if gap > TURN:
                         return broken(
-                            f"Starvation: {entry.client} received no usable offer of {node} for "
+                            f"Starvation: {entry.client} was not offered enough resources on {node} for "
                             f"{gap // MS} ms, although that machine had room for its waiting task "
                             f"{task.name!r}.",
                             entry.call,

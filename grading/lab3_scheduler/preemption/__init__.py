@@ -33,8 +33,8 @@ PART_C = Part(
     promises=(
         Promise(
             "SC-S3",
-            "The plan must claim room for a waiting queue below its guaranteed minimum, if room can be "
-            "made.",
+            "The scheduler must free up resources for a waiting queue that has less than its guaranteed "
+            "share.",
             6,
             "owed",
             judge=JUDGES.judge("SC-S3"),
@@ -42,8 +42,8 @@ PART_C = Part(
         ),
         Promise(
             "SC-S8",
-            "Preemption victims must be preemptible, necessary, and from queues above their guaranteed "
-            "minimum.",
+            "The scheduler must preempt only when necessary, and only from queues above their guaranteed "
+            "share.",
             9,
             "victims",
             judge=JUDGES.judge("SC-S8"),
@@ -51,7 +51,8 @@ PART_C = Part(
         ),
         Promise(
             "SC-S11",
-            "A plan must claim room only for pending requests of queues below their guaranteed minimum.",
+            "The scheduler must reserve resources only for waiting queues that are below their "
+            "guaranteed share.",
             5,
             "claims",
             judge=JUDGES.judge("SC-S11"),
@@ -59,7 +60,7 @@ PART_C = Part(
         ),
         Promise(
             "SC-S12",
-            "A container must be warned for the full grace period before it is preempted.",
+            "After a preemption warning, a container must get its full grace period before it is killed.",
             5,
             "warned",
             judge=JUDGES.judge("SC-S12"),
@@ -67,7 +68,8 @@ PART_C = Part(
         ),
         Promise(
             "SC-L1",
-            "A queue for which the plan claims room must get a container within 150 ms.",
+            "Once the scheduler reserves resources for a queue, that queue must get a container within "
+            "150 ms.",
             5,
             "served",
             judge=JUDGES.judge("SC-L1"),
@@ -75,8 +77,7 @@ PART_C = Part(
         ),
         Promise(
             "SC-L2",
-            "Preemption must not push a queue below its minimum, and a plan must change only if the "
-            "cluster does.",
+            "Preemption must not push a queue below its guaranteed share.",
             5,
             "ping-pong",
             judge=JUDGES.judge("SC-L2"),

@@ -99,8 +99,7 @@ class PreemptionOracle(FairnessOracle):
         state.nobody_is_left_out()
         if self.is_same and unordered(claims) != unordered(self.last_claims):
             raise Wrong(
-                "The plan's claims changed, although nothing in the cluster had changed since the "
-                "previous plan.",
+                "The scheduler changed its preemption plan, although nothing in the cluster had changed.",
                 self.last_claims,
                 claims,
                 "SC-L2",
@@ -125,14 +124,15 @@ class PreemptionOracle(FairnessOracle):
             since = self.named.get(number)
             if since is None:
                 raise Wrong(
-                    f"The plan kills container {number}, but none of its claims names that container as a "
-                    "victim.",
+                    f"The scheduler killed container {number}, although its preemption plan does not list "
+                    "that container as a victim.",
                     "a claim that names it",
                     code="SC-S12",
                 )
             if now - since < GRACE:
                 raise Wrong(
-                    f"The plan kills container {number} before its grace period has elapsed.",
+                    f"The scheduler killed container {number} before the grace period after its "
+                    "preemption warning had ended.",
                     f"at least {GRACE // MS} ms after the warning",
                     f"{(now - since) // MS} ms",
                     "SC-S12",
@@ -148,8 +148,8 @@ class PreemptionOracle(FairnessOracle):
             if now - began > SERVED:
                 mine = [claim for claim in state.claims if claim.queue == queue]
                 raise Wrong(
-                    f"Queue {queue!r} is below its min and has had a claim for more than {SERVED // MS} "
-                    "ms, but it still has not received a container.",
+                    f"The scheduler reserved resources for queue {queue!r} more than {SERVED // MS} ms "
+                    "ago, but the queue still has not received a container.",
                     f"at most {SERVED // MS} ms",
                     f"{(now - began) // MS} ms: {mine[0]}",
                     "SC-L1",
@@ -180,10 +180,10 @@ class PlanCheck:
     def check(self, claim: Claim) -> None:
         """Check one claim, before it is added."""
         oracle, size = self.oracle, claim.capability
-        what = f"The plan claims {size} on {claim.node} for {claim.app}"
+        what = f"The scheduler reserved {size} on {claim.node} for {claim.app}"
         if oracle.apps.get(claim.app) != claim.queue:
             raise Wrong(
-                f"{what}, but the claim names the wrong queue for that application.",
+                f"{what}, but its Claim names the wrong queue for that application.",
                 oracle.apps.get(claim.app),
                 claim.queue,
                 "SC-S11",
@@ -191,14 +191,14 @@ class PlanCheck:
         mine = [c for c in self.claims if (c.app, c.capability) == (claim.app, size)]
         if oracle.waits(claim.app, size) <= len(mine):
             raise Wrong(
-                f"{what}, but that application has no further pending request of that size.",
+                f"{what}, but that application is not waiting for another container of that size.",
                 "no claim",
                 code="SC-S11",
             )
         if not self.is_owed(claim.queue):
             raise Wrong(
-                f"{what}, but queue {claim.queue!r} has already reached its min, counting the plan's earlier "
-                "claims.",
+                f"{what}, but its queue {claim.queue!r} needs no more. The queue's containers and earlier "
+                "reservations already cover its guaranteed share.",
                 "no claim",
                 code="SC-S11",
             )
@@ -208,8 +208,7 @@ class PlanCheck:
             free = free.plus(oracle.running[number].ask.capability)
         if not size.fits(free):
             raise Wrong(
-                f"{what}, but the container would not fit there even after the claim's victims are "
-                "preempted.",
+                f"{what}, but that much would not be free there even after the planned preemptions.",
                 size,
                 free,
                 "SC-S11",
@@ -218,7 +217,8 @@ class PlanCheck:
             return
         if node := self.room(size):
             raise Wrong(
-                f"{what} and names victims, although {node} has enough free resources without preemption.",
+                f"The scheduler chose to preempt containers on {claim.node} for {claim.app}, although "
+                f"{node} already has the requested {size} free.",
                 "no victims",
                 claim.victims,
                 "SC-S8",
@@ -226,8 +226,8 @@ class PlanCheck:
         for number in claim.victims:
             if size.fits(free.minus(oracle.running[number].ask.capability)):
                 raise Wrong(
-                    f"{what} and names container {number} as a victim, although the claim fits without "
-                    "preempting it.",
+                    f"The scheduler needlessly chose to preempt container {number} on {claim.node}. "
+                    f"{claim.app}'s request for {size} fits without that preemption.",
                     "only necessary victims",
                     claim.victims,
                     "SC-S8",
@@ -237,21 +237,22 @@ class PlanCheck:
         victim = self.oracle.running.get(number)
         if victim is None or victim.node != claim.node:
             raise Wrong(
-                f"A claim on {claim.node} names container {number} as a victim, but that container is not "
-                "running on that node.",
+                f"The scheduler chose to preempt container {number} on {claim.node}, but that container "
+                "is not running on that node.",
                 "a container on that node",
                 victim,
                 "SC-S8",
             )
         if number in self.gone or claim.victims.count(number) > 1:
             raise Wrong(
-                f"The plan names container {number} as a victim more than once.",
+                f"The scheduler listed container {number} more than once among the containers to preempt.",
                 "each victim named once",
                 code="SC-S8",
             )
         if not victim.ask.preemptible:
             raise Wrong(
-                f"The plan names container {number} as a victim, but that container is not preemptible.",
+                f"The scheduler chose to preempt container {number}, but that container is not "
+                "preemptible.",
                 "a preemptible container",
                 "a non-preemptible container",
                 "SC-S8",
@@ -259,8 +260,8 @@ class PlanCheck:
         queue = self.oracle.apps[victim.app]
         if self.oracle.is_owed(queue, self.oracle.used(queue, "")):
             raise Wrong(
-                f"The plan names container {number} as a victim, but its queue {queue!r} is itself below "
-                "its min.",
+                f"The scheduler chose to preempt container {number}, although its queue {queue!r} has "
+                "less than its guaranteed share.",
                 "a victim from a queue above its min",
                 f"a victim from queue {queue!r}",
                 "SC-S8",
@@ -284,7 +285,7 @@ class PlanCheck:
             before = self.oracle.used(queue, "")
             if used != before and self.oracle.is_owed(queue, used):
                 raise Wrong(
-                    f"Preempting all of the plan's victims would push queue {queue!r} below its min.",
+                    f"The planned preemptions would push queue {queue!r} below its guaranteed share.",
                     f"at least {self.oracle.least[queue]}",
                     used,
                     "SC-L2",
@@ -302,8 +303,8 @@ class PlanCheck:
                 if any(claim.node == node for claim in self.claims):
                     continue
                 what = (
-                    f"Queue {queue!r} is below its min and its application {app} is waiting for {size}, but "
-                    "the plan has no claim for that request."
+                    f"The scheduler reserved no resources for {app}'s request for {size}, although its "
+                    f"queue {queue!r} has less than its guaranteed share."
                 )
                 if size.fits(self.free[node]):
                     raise Wrong(what, f"a claim on {node}, which has free room", code="SC-S3")

@@ -55,8 +55,8 @@ PARTS = (
             ),
             Promise(
                 "SM-L1",
-                "Without faults, a message must complete as soon as its Init and Acks arrive, in any "
-                "order.",
+                "Without faults, a message must be reported as done as soon as all of its tuples are "
+                "acknowledged.",
                 2,
                 "done-at-once",
                 judge=judges.done_without_delay,
@@ -73,8 +73,7 @@ PARTS = (
             ),
             Promise(
                 "SM-C1",
-                "Bolts must ack a tuple at most once, spouts must not replay early, and ackers must drop "
-                "old trees.",
+                "Tracking tuples must not cause extra acknowledgements, early replays or memory leaks.",
                 2,
                 "ackers-forget",
                 judge=judges.costs_little,

@@ -39,8 +39,8 @@ def done_means_done(run: Run) -> Verdict:
             op: Emit = entries[event.id].operation
             if missing := tree_of(op.message, op.fan) - worked[op.message]:
                 return broken(
-                    f"Message {op.message} was reported as done, but no bolt had processed tuple "
-                    f"{min(missing)} of its tuple tree.",
+                    f"Message {op.message} was reported as done before all tuples derived from it had "
+                    f"been processed. No bolt had processed tuple {min(missing)}.",
                     entries[event.id].call,
                     event.id,
                     expected=f"{len(tree_of(op.message, op.fan))} tuples",
@@ -57,9 +57,9 @@ def ids_are_long(run: Run) -> Verdict:
             bits[event.node].append(event.what.id.bit_length())
             if len(bits[event.node]) == 8 and max(bits[event.node]) <= 32:
                 return broken(
-                    f"The first eight tuple IDs that {event.node} sent have at most "
-                    f"{max(bits[event.node])} bits. Such short IDs can XOR to zero by chance, so an "
-                    "incomplete tree could be reported as done.",
+                    f"{event.node} uses tuple IDs that are too short: its first eight have at most "
+                    f"{max(bits[event.node])} bits. Short IDs can XOR to zero by chance, so a message "
+                    "could be reported as done too early.",
                     event.id,
                     expected="random 64-bit IDs",
                     got=event.what.id,
@@ -72,7 +72,9 @@ def no_message_is_lost(run: Run) -> Verdict:
     deadline = run.notes["deadline"]
     for entry in run.history:
         done_at = entry.ended if entry.is_ok else None
-        verdict = bounded_liveness(done_at, deadline, f"the completion of {entry.operation}")
+        verdict = bounded_liveness(
+            done_at, deadline, f"the completion of message {entry.operation.message}"
+        )
         if not verdict.is_kept:
             return verdict
     return kept()
@@ -86,7 +88,7 @@ def done_without_delay(run: Run) -> Verdict:
         op: Emit = entry.operation
         hops = len(op.fan) + 3
         limit = entry.began + hops * run.scenario.noise.delay[1] + 5 * MS
-        verdict = bounded_liveness(entry.ended, limit, f"the completion of {op}")
+        verdict = bounded_liveness(entry.ended, limit, f"the completion of message {op.message}")
         if not verdict.is_kept:
             return verdict
     return kept()
@@ -106,8 +108,8 @@ def costs_little(run: Run) -> Verdict:
             acks[event.node] += 1
             if acks[event.node] > came[event.node]:
                 reason = (
-                    f"{event.node} sent {acks[event.node]} Acks but received only {came[event.node]} tuples. "
-                    "A bolt must send at most one Ack per tuple."
+                    f"{event.node} sent more Acks than it received tuples, {acks[event.node]} versus "
+                    f"{came[event.node]}. A bolt must send at most one Ack per tuple."
                 )
                 return broken(reason, event.id, expected=f"at most {came[event.node]}")
         elif event.kind == Kind.SEND and isinstance(what, Tuple) and event.node == "spout":
@@ -127,8 +129,7 @@ def costs_little(run: Run) -> Verdict:
         view = run.probes.get(address)
         if view is not None and view.pending and all(entry.is_ok for entry in run.history):
             return broken(
-                f"{address} still tracks {view.pending} tuple trees long after all messages have "
-                "completed.",
+                f"Memory leak: {address} still tracks tuple trees long after all messages have completed.",
                 expected="0",
                 got=view.pending,
             )

@@ -35,9 +35,9 @@ def every_order(solution: Solution) -> None:
             expected = "spout" if number == len(TREE) else ""
             if got != expected:
                 raise Wrong(
-                    f"The Ledger received a tree's Init (0) and Acks (1 to 3) in the order {order}, and "
-                    f"returned the wrong result for call {number} of 4. Only the last call must complete "
-                    "the tree.",
+                    f"The Ledger returned the wrong result for call {number} of 4 on one tuple tree. Only "
+                    f"the last call must complete the tree. The calls came in the order {order}, where 0 "
+                    "is the Init and 1 to 3 are the Acks.",
                     expected or "not done",
                     got or "not done",
                 )
@@ -59,9 +59,8 @@ def its_time(solution: Solution) -> None:
         expect(
             [[tuple(pair) for pair in ledger.rotate()] for _ in range(4)],
             [[], [], [(ROOT, "spout")], []],
-            "Four calls of rotate() on a Ledger with 3 buckets returned the wrong failed trees. A tree "
-            "must fail at the third rotation after its Init, and a root without an Init must not be "
-            "reported.",
+            "Ledger.rotate() reported the wrong tuple trees as timed out. With 3 buckets, a tree must "
+            "time out at the third rotation after its Init. A tree without an Init must not be reported.",
         )
         if ledger.pending():
             raise Wrong(
@@ -90,8 +89,8 @@ def begins_twice(solution: Solution) -> None:
             ledger.rotate()
         if told(ledger, 0):
             reason = (
-                f"The Ledger reported a tree as done when a duplicate Init arrived after {age} rotations, "
-                "although no Ack had arrived."
+                "The Ledger reported a tuple tree as done after a duplicate Init, although no Ack had "
+                f"arrived. The number of rotations between the two Inits was {age}."
             )
             raise Wrong(reason, "not done", "done")
 
@@ -112,8 +111,8 @@ def apart(solution: Solution) -> None:
     ledger.ack(1, 5)
     if ledger.init(1, 6, "a"):
         raise Wrong(
-            "After a tuple tree had timed out, the Ledger reported it as done on a late Ack and a new Init "
-            "whose values do not XOR to zero."
+            "The Ledger reported an incomplete tuple tree as done. The tree had timed out, and then a "
+            "late Ack and a new Init arrived whose values do not XOR to zero."
         )
 
 
@@ -124,7 +123,7 @@ def counts_its_roots(solution: Solution) -> None:
         told(ledger, number)
         if not (got := ledger.pending()):
             raise Wrong(
-                f"pending() did not count the root that the Ledger must track after {what}.",
+                f"pending() did not count a tuple tree after {what}.",
                 "1 pending root",
                 str(got),
             )

@@ -52,7 +52,8 @@ PART_D1 = Part(
         ),
         Promise(
             "CP-S1",
-            "A restored task must resume with the state, timers and finished inputs of its checkpoint.",
+            "After a crash, a task must resume exactly where its checkpoint left off, including its "
+            "timers.",
             6,
             "on-where-it-was",
             judge=cut.goes_on_where_it_was,
@@ -60,8 +61,8 @@ PART_D1 = Part(
         ),
         Promise(
             "CP-S2",
-            "A task must block a channel only for alignment, and must promptly acknowledge or decline "
-            "checkpoints.",
+            "A task must block an input channel only while it waits for checkpoint barriers on other "
+            "channels.",
             3,
             "nobody-waits",
             judge=cut.nobody_waits,
@@ -93,8 +94,8 @@ PART_D2 = Part(
         ),
         Promise(
             "CP-S4",
-            "Atomicity: a checkpoint must complete only with every task's snapshot, all from the same "
-            "cut.",
+            "Atomicity: a checkpoint must be marked complete only after every task has stored its "
+            "snapshot.",
             4,
             "whole-or-nothing",
             judge=all_of(
@@ -104,8 +105,7 @@ PART_D2 = Part(
         ),
         Promise(
             "ST-L3",
-            "A job must restart from the latest completed checkpoint, and checkpoints must continue "
-            "until it ends.",
+            "After a failure, a job must restart from the latest completed checkpoint.",
             4,
             "one-interval-at-most",
             judge=coordinator.back_to_the_newest,
@@ -113,8 +113,7 @@ PART_D2 = Part(
         ),
         Promise(
             "CP-L1",
-            "Each checkpoint must complete or be aborted within its timeout, and all tasks must be "
-            "notified.",
+            "The coordinator must either complete or abort each checkpoint within the timeout.",
             2,
             "none-hangs",
             judge=coordinator.none_hangs,

@@ -69,14 +69,16 @@ def _compare(alignment: Any, steps: tuple[Step, ...], channels: int) -> None:
         )
         if whole != wanted:
             raise Wrong(
-                f"Alignment({channels}).barrier() reported the wrong checkpoints as aligned for this "
-                f"sequence: {told}.",
+                f"Alignment({channels}).barrier() reported the wrong checkpoints as aligned. A checkpoint "
+                "is aligned once its barrier has arrived on every channel, unless it was aborted or "
+                f"superseded. The events were: {told}.",
                 f"checkpoints {wanted}",
                 whole,
             )
         if (got := {channel.peer for channel in alignment.came}) != waiting:
             raise Wrong(
-                f"Alignment({channels}).came holds the wrong blocked channels after this sequence: {told}.",
+                f"Alignment({channels}) blocks the wrong channels. Its `came` must hold exactly the "
+                f"channels that have delivered the pending checkpoint's barrier. The events were: {told}.",
                 sorted(waiting) or "no channels",
                 sorted(got) or "no channels",
             )

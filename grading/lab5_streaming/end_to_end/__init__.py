@@ -64,7 +64,7 @@ PART_E1 = Part(
         ),
         Promise(
             "EE-C1",
-            "A sink must commit or abort every transaction that it begins, and must then forget it.",
+            "A sink must either commit or abort every transaction that it begins.",
             4,
             "nothing-left-behind",
             judge=promises.nothing_left_behind,
@@ -88,8 +88,8 @@ PART_E2 = Part(
     promises=(
         Promise(
             "ST-S9",
-            "A source must switch from history to log without skipping or repeating records, despite "
-            "crashes.",
+            "A source must switch from historical data to live data without skipping or repeating "
+            "records.",
             11,
             "no-gap-no-overlap",
             judge=promises.read_in_order,
@@ -97,7 +97,8 @@ PART_E2 = Part(
         ),
         Promise(
             "ST-L2",
-            "A source must mark itself idle when its logs are silent, and active before it emits again.",
+            "A source must mark itself as idle while no new records arrive, and as active when they "
+            "resume.",
             3,
             "silence-is-said",
             judge=promises.idle_when_silent,

@@ -108,8 +108,7 @@ PART_B2 = Part(
     promises=(
         Promise(
             "ST-S5",
-            "A window must emit all its elements once it is complete; late elements must go to the side "
-            "output.",
+            "A window must emit all of its elements when the watermark reaches the end of the window.",
             11,
             "in-its-windows-or-aside",
             judge=windows.in_its_windows_or_aside,
@@ -125,7 +124,7 @@ PART_B2 = Part(
         ),
         Promise(
             "ST-S6",
-            "Each timer must fire once, in timestamp order, unless it is deleted.",
+            "Timers must fire in timestamp order, and each pending timer must fire exactly once.",
             5,
             "timers-in-order",
             judge=windows.in_order,

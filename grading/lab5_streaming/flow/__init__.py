@@ -33,8 +33,7 @@ PARTS = (
         promises=(
             Promise(
                 "CH-S1",
-                "Each record must reach the sinks exactly once per copy, in FIFO order, before the end "
-                "of input.",
+                "Records must reach the sinks in FIFO order, without loss or duplication.",
                 3,
                 "each-once-in-order",
                 judge=judges.each_once_in_order,
@@ -68,8 +67,7 @@ PARTS = (
             ),
             Promise(
                 "CH-S2",
-                "Flow control: a task must not send a batch without credit or accept more than it can "
-                "buffer.",
+                "Flow control: a task must send a batch only when the receiver has granted credit for it.",
                 3,
                 "credit",
                 judge=judges.credit_is_kept,
@@ -81,8 +79,7 @@ PARTS = (
             ),
             Promise(
                 "CH-L1",
-                "The job must finish once the system is stable, at a third or more of the rate its "
-                "credit allows.",
+                "Once the system is stable, the job must finish without stalling on flow control.",
                 2,
                 "to-the-end",
                 judge=judges.all_is_written_in_time,
@@ -109,8 +106,8 @@ PARTS = (
             ),
             Promise(
                 "CH-C1",
-                "A task must send one batch per target and one Credit per input batch at most, and bound "
-                "key caches.",
+                "For each batch that it receives, a task must send at most one batch to each downstream "
+                "task.",
                 1,
                 "batches-stay-batches",
                 judge=judges.costs_little,

@@ -119,8 +119,8 @@ def each_once_in_order(run: Run) -> Verdict:
         for record in sorted(ids):
             if came[record] < copies:
                 return never(
-                    f"Record {record} was lost: a source read it, but the sinks finished without writing "
-                    "every copy of it.",
+                    f"Record {record} was lost: a source read it, but it did not reach every sink that "
+                    "should have received it.",
                     max(event.id for event in ended.values()),
                     expected=f"{copies} in total",
                     got=came[record],
@@ -158,8 +158,9 @@ def goes_where_it_must(run: Run) -> Verdict:
             before = arrival.route[: hop + 1]
             if not _may_go(how, arrival, hop, parallelism):
                 return broken(
-                    f"The {how} partitioner sent record {arrival.id} (key {arrival.key!r}) from subtask "
-                    f"{before[-1]} to subtask {there} of {parallelism}, which is the wrong target.",
+                    f"The {how} partitioner sent record {arrival.id} with key {arrival.key!r} to the "
+                    f"wrong subtask. It went from subtask {before[-1]} to subtask {there} of "
+                    f"{parallelism}.",
                     arrival.event,
                 )
             choices[arrival.key].add(there)
@@ -297,18 +298,19 @@ def costs_little(run: Run) -> Verdict:
             targets = sum(len(end.targets) for end in configs[Address(event.node)].outputs)
             if batches[event.node] > taken[event.node] * targets:
                 return broken(
-                    f"{event.node} sent {batches[event.node]} batches for {taken[event.node]} input "
-                    "batches, so it splits batches into more pieces than it has targets.",
+                    f"{event.node} split its input into too many batches and sent {batches[event.node]} "
+                    "of them. It may send only one batch to each target per input batch.",
                     event.id,
-                    expected=f"at most {targets} per input batch (one per target)",
+                    expected=f"at most {taken[event.node] * targets} batches",
                 )
         elif event.kind == Kind.SEND and isinstance(what, Credit):
             channel = (event.node, event.peer)
             told[channel] += 1
             if told[channel] > came[channel] + 2:
                 return broken(
-                    f"{event.node} sent {told[channel]} Credit messages to {event.peer} after receiving "
-                    f"only {came[channel]} batches. It must send at most one Credit per batch.",
+                    f"{event.node} sent {told[channel]} Credit messages to {event.peer}, which is too "
+                    "many. It must send at most one per batch received, and it had received "
+                    f"{came[channel]}.",
                     event.id,
                 )
     return kept()

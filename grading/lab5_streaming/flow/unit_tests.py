@@ -282,8 +282,8 @@ def by_its_tag(solution: Solution) -> None:
         expect(
             sorted(e.to for e in effects if isinstance(e, Sent) and isinstance(e.message, Batch)),
             expected,
-            f"The task sent a record with tag {tag!r} to the wrong targets. Its untagged outputs lead to "
-            "one-0 and (by broadcast) to two-0 and two-1, and its output with tag 'bad' leads to bad-0.",
+            f"The task sent a record with tag {tag!r} to the wrong targets. Untagged records must go to "
+            "one-0, two-0 and two-1. Records with tag 'bad' must go to bad-0.",
         )
 
 
@@ -338,8 +338,8 @@ def every_channel_in_turn(solution: Solution) -> None:
                 since[channel] = len(taken)
             if len(taken) - since[channel] > most and channel not in taken[-most:]:
                 raise Wrong(
-                    "Starvation: a slow sink with four input channels (two edges from two tasks) kept "
-                    f"reading the other channels while a batch from {peer} on edge {edge} was waiting.",
+                    "Starvation: a slow sink kept reading its other three input channels while a batch "
+                    f"from {peer} on edge {edge} was waiting.",
                     f"at most {most} other batches first",
                     "more than that",
                 )
@@ -358,8 +358,8 @@ def costs_nothing(solution: Solution) -> None:
         output.put(element)
     if (got := list(output.ready())) != line:
         raise Wrong(
-            "An Output with one credit did not release two watermarks, a batch and a third watermark in "
-            "that order. Only batches need credit.",
+            "An Output with one credit held back or reordered elements. It must release all three "
+            "watermarks and the one batch in order, because only batches need credit.",
             "all four elements, in order",
             f"{len(got)} elements",
         )

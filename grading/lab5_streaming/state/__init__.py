@@ -71,8 +71,7 @@ PART_C1 = Part(
         ),
         Promise(
             "ST-S6",
-            "Each timer must fire once and on time unless it is deleted, even across savepoints and "
-            "rescaling.",
+            "Each pending timer must fire exactly once and on time, even after the job is rescaled.",
             5,
             "timers-have-several-lives",
             judge=visits.timers_fire_once,
@@ -80,8 +79,7 @@ PART_C1 = Part(
         ),
         Promise(
             "ST-S8",
-            "Broadcast state must be identical on all subtasks, and only the broadcast side may modify "
-            "it.",
+            "Broadcast state must be identical on all parallel instances of an operator.",
             3,
             "the-same-everywhere",
             judge=visits.same_everywhere,
@@ -114,8 +112,7 @@ PART_C2 = Part(
     promises=(
         Promise(
             "JN-S1",
-            "The join must emit each matching order and payment once, immediately, and each unpaid order "
-            "once.",
+            "The join must emit each matching pair of an order and a payment exactly once.",
             6,
             "each-pair-once",
             judge=joins.each_pair_once,
@@ -123,8 +120,8 @@ PART_C2 = Part(
         ),
         Promise(
             "JN-S2",
-            "Each request must be answered once, using the latest model version that its subtask has "
-            "received.",
+            "Each prediction request must be answered once, using the latest model version received so "
+            "far.",
             6,
             "the-newest-model-answers",
             judge=joins.newest_model_answers,
@@ -132,8 +129,8 @@ PART_C2 = Part(
         ),
         Promise(
             "JN-C1",
-            "Expired orders and payments, answered requests and old model versions must be removed from "
-            "state.",
+            "An operator must delete state that it no longer needs, such as expired orders and old "
+            "models.",
             2,
             "of-no-use-any-more",
             judge=joins.nothing_is_kept_in_vain,

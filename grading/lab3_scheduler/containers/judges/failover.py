@@ -34,8 +34,8 @@ def work_goes_on(run: Run) -> Verdict:
             met = inherited.get((event.what.epoch, container))
             if container >> 40 < event.what.epoch and not _has_spoken(run, event, container):
                 return broken(
-                    f"The new RM ordered {_name(container)} killed before that container's "
-                    "ApplicationMaster had registered with it.",
+                    f"The new ResourceManager ordered a node to kill {_name(container)} too early. It "
+                    "must first wait for the container's ApplicationMaster to register.",
                     event.id,
                     expected="no kill until the AM has reported its containers",
                     got=f"a kill in epoch {event.what.epoch}",
@@ -52,7 +52,8 @@ def work_goes_on(run: Run) -> Verdict:
             if any(each is not None and each.id < event.id for each in (end, given_back, before)):
                 continue
             return broken(
-                f"The RM ordered {_name(container)} killed, although its ApplicationMaster still holds it.",
+                f"The ResourceManager ordered a node to kill {_name(container)}, although the application "
+                "still needs that container.",
                 told[0].id if met is None else met.id,
                 event.id,
                 expected="no kill",
@@ -101,8 +102,8 @@ def _lives_go_on(run: Run) -> Verdict:
             before = asked.pop(event.node, None)
             if before is not None and what.life != before.what.life:
                 return broken(
-                    f"{event.node} started a new incarnation, which kills its containers, because of a "
-                    "Resync about a different epoch than the one that it follows.",
+                    f"{event.node} killed its containers and started over because of a Resync message for "
+                    "a different epoch. Only a Resync for the node's current epoch may cause that.",
                     before.id,
                     event.id,
                     expected=f"incarnation {before.what.life}, with its containers still running",
@@ -128,8 +129,8 @@ def _lost_in_time(run: Run) -> Verdict:
                 and not (told is not None and _is_known_to_be_over(run, event, told[1]))
             ):
                 return broken(
-                    f"The new RM reported {_name(completed.container)} as LOST before its recovery period "
-                    "had ended.",
+                    f"The new ResourceManager reported {_name(completed.container)} as LOST too early. "
+                    "After a failover, it must first give the nodes time to register.",
                     begun.id,
                     event.id,
                     expected=f"a wait of {p.ManagerConfig(b'').recovery // MS} ms for nodes to register",
@@ -161,7 +162,8 @@ def _granted_in_time(run: Run) -> Verdict:
             continue
         if event.time - begun.time < PATIENCE:
             return broken(
-                "The new RM granted containers before its recovery period had ended.",
+                "The new ResourceManager granted containers too soon after a failover. It must first "
+                "wait for nodes and applications to register again.",
                 begun.id,
                 event.id,
                 expected=f"a wait of {p.ManagerConfig(b'').recovery // MS} ms for nodes and AMs to register",
@@ -200,8 +202,8 @@ def _given_up_is_killed(run: Run) -> Verdict:
                 spared[epoch, container] = spared.get((epoch, container), 0) + 1
                 if spared[epoch, container] > ANSWERS_BEFORE_KILL:
                     return broken(
-                        f"The new RM did not order {event.peer} to kill {_name(container)}, although its "
-                        "ApplicationMaster has registered and does not hold it.",
+                        f"The new ResourceManager did not order {event.peer} to kill {_name(container)}, "
+                        "although the application no longer uses that container.",
                         event.id,
                         expected="an order to kill it",
                         got="no such order",
@@ -241,8 +243,8 @@ def _only_the_silent_die(run: Run) -> Verdict:
             key = event.node, event.peer, what.life, what.epoch
             if key in first and key not in silent:
                 return broken(
-                    f"{event.node} sent Resync to {event.peer}, which ends that node's incarnation, "
-                    "although the node was registered and had not timed out.",
+                    f"{event.node} treated {event.peer} as dead, although that node was registered and "
+                    "had not timed out. It sent Resync, which makes the node kill its containers.",
                     first[key].id,
                     event.id,
                     expected="NodeRegistered or NodeAnswer",
@@ -312,7 +314,8 @@ def _masters_hold_what_they_started(run: Run) -> Verdict:
             left_out = {c for c, app in mine.items() if app == what.app} - set(what.holding)
             if left_out:
                 return broken(
-                    f"{event.node} registered with a new RM but omitted running containers from `holding`.",
+                    f"{event.node} registered with a new ResourceManager but did not list all of its "
+                    "running containers in the `holding` field.",
                     event.id,
                     expected=f"also {sorted(left_out)}",
                     got=list(what.holding),
@@ -342,8 +345,8 @@ def _noted_is_told(run: Run) -> Verdict:
                 if before is None or claim is None or completed.exit is claim[1]:
                     continue
                 return broken(
-                    f"The new RM acknowledged that {_name(completed.container)} exited as "
-                    f"{claim[1].value!r}, but reported a different exit status to the ApplicationMaster.",
+                    "The new ResourceManager gave the application the wrong exit status for "
+                    f"{_name(completed.container)}. The node had reported {claim[1].value!r}.",
                     claim[0].id,
                     before.id,
                     event.id,

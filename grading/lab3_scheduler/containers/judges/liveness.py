@@ -148,15 +148,15 @@ def given_back(run: Run) -> Verdict:
         match probe:
             case p.Books(containers=left, apps=apps) if left or apps:
                 return broken(
-                    f"All applications have finished, but {address} still tracks {len(left)} containers "
-                    f"and {len(apps)} applications.",
+                    f"All applications have finished, but {address} still tracks containers or "
+                    "applications that it should have removed.",
                     expected="none",
-                    got=f"{list(left)}, {list(apps)}",
+                    got=f"containers {list(left)} and applications {list(apps)}",
                 )
             case p.Held(running=running, untold=untold) if running or untold:
                 return broken(
-                    f"All applications have finished, but {address} still has running containers or "
-                    "unacknowledged exits.",
+                    f"All applications have finished, but {address} still runs a container or is still "
+                    "reporting a container's exit.",
                     expected="nothing",
                     got=f"{list(running)} running, {list(untold)} not acknowledged by the RM",
                 )
@@ -183,8 +183,7 @@ def no_surplus(run: Run) -> Verdict:
         needed = len(spec.tasks) + sum(_did_no_work(found, container) for container, _ in mine)
         if len(mine) > needed:
             return broken(
-                f"Application {spec.name!r} was granted {len(mine)} containers but could use only "
-                f"{needed}.",
+                f"Application {spec.name!r} was granted {len(mine)} containers but needed only {needed}.",
                 mine[needed][1].id,
                 expected=f"at most {needed}: one for each of {len(spec.tasks)} tasks, plus replacements",
                 got=len(mine),

@@ -90,8 +90,8 @@ def once_with_a_live_lease(run: Run) -> Verdict:
             and follows[-1][0].incarnation == event.incarnation
         ):
             return broken(
-                f"{attempt.node} started container {number(attempt)} with a lease from an old epoch, "
-                "although it already knew of a newer RM.",
+                f"{attempt.node} started container {number(attempt)} with a lease from an old "
+                "ResourceManager, although it already knew of a newer one.",
                 follows[-1][0].id,
                 event.id,
                 expected=f"a lease of epoch {follows[-1][1]}",

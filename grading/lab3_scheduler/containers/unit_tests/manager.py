@@ -200,8 +200,8 @@ def answers_are_told_once(solution: Solution) -> None:
     second = rm.allocate("a", 0)
     require(
         len(first) == 1 and not second,
-        "The RM must send a granted lease in the reply to exactly one Allocate, but it sent it in none "
-        "or in several.",
+        "The RM either never sent a granted lease or sent it repeatedly. The lease must be in the reply "
+        "to exactly one Allocate.",
         "one lease, then none",
         f"{first}, {second}",
     )

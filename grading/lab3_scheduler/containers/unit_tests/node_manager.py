@@ -131,8 +131,8 @@ def one_container(solution: Solution) -> None:
     old, node.life = node.life, hello[-1].life if hello else node.life
     require(
         node.life > old and not node.jobs,
-        "After a Resync from its own RM, the NodeManager must kill its containers and register a new "
-        "incarnation, but it did not.",
+        "The NodeManager did not start over after a Resync from its own RM. It must kill its containers "
+        "and register a new incarnation.",
         "a new incarnation with no running containers",
         f"incarnation {node.life} after {old}, {len(node.jobs)} containers running",
     )
@@ -196,11 +196,11 @@ def long_over(solution: Solution) -> None:
         node.answer(noted=tuple(each.container for each in node.beat().completed))
         for number in range(first, first + 4):
             node.launch(node.lease(number))
-    later = "a lease that is 200 containers old and"
+    later = "a very old lease"
     check_steps(
         [
             (f"{later} whose container has exited", lambda: node.launch(used), "Started"),
-            (f"{later} was voided", lambda: node.launch(void), p.VOID),
+            (f"{later} that the RM had voided", lambda: node.launch(void), p.VOID),
         ]
     )
 

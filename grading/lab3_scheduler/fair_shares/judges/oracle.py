@@ -117,8 +117,8 @@ class FairnessOracle:
         if code != got:
             shown = got or "accepted"
             raise Wrong(
-                f"The scheduler must {'reject' if code else 'accept'} {what!r} from "
-                f"{who}{f' with {code}' if code else ''}, but it did not.",
+                f"The scheduler did not {'reject an invalid' if code else 'accept a valid'} call from "
+                f"{who}{f' with the error {code}' if code else ''}. The call was {what!r}.",
                 code or "accepted",
                 shown,
                 "SC-S10",
@@ -249,15 +249,15 @@ class FairnessOracle:
         what = f"The scheduler granted {app} a container of {size} on {node}"
         if ask.label != view.label:
             return Wrong(
-                f"{what}, but that node's label differs from the requested one.",
+                f"{what}, but the request asks for a node with a different label.",
                 ask.label,
                 view.label,
                 "SC-S4",
             )
         if not ask.relax and ask.location not in (ANY, view.name, view.rack):
             return Wrong(
-                f"{what} (rack {view.rack!r}), but the request is for {ask.location!r} and does not allow "
-                "another location.",
+                f"{what}, but the request allows only the location {ask.location!r}. That node is in rack "
+                f"{view.rack!r}.",
                 ask.location,
                 node,
                 "SC-S4",
@@ -275,12 +275,15 @@ class FairnessOracle:
             used = self.used(queue, view.label).plus(size)
             if limits.max is not None and not used.fits(limits.max):
                 return Wrong(
-                    f"{what}, which takes queue {queue!r} above its max.", limits.max, used, "SC-S3"
+                    f"{what}, which puts queue {queue!r} over its maximum resource limit.",
+                    limits.max,
+                    used,
+                    "SC-S3",
                 )
             fixed = self.used(queue, view.label, fixed=True).plus(size)
             if not ask.preemptible and limits.quota is not None and not fixed.fits(limits.quota):
                 return Wrong(
-                    f"{what}, which takes queue {queue!r} above its quota.",
+                    f"{what}, which puts queue {queue!r} over its quota.",
                     limits.quota,
                     fixed,
                     "SC-S3",
@@ -305,7 +308,8 @@ class FairnessOracle:
             )
         if not self.wants.get((app, ask)):
             raise Wrong(
-                f"The scheduler granted {app} a container for which it has no pending request: {ask}.",
+                f"The scheduler granted {app} a container that matches none of its pending requests. The "
+                f"grant was for {ask}.",
                 got=grant,
                 code="SC-S2",
             )
@@ -324,8 +328,9 @@ class FairnessOracle:
             is_open = self.wants[other, wish] > 0 and wish.priority < ask.priority
             if other == app and is_open and self.may_go(other, wish, node):
                 raise Wrong(
-                    f"The scheduler granted {app} a container of priority {ask.priority} on {node}, "
-                    f"although its more urgent request of priority {wish.priority} also fits.",
+                    f"The scheduler served {app}'s requests in the wrong order on {node}. It granted one "
+                    f"of priority {ask.priority}, although a more urgent one of priority {wish.priority} "
+                    "also fits.",
                     f"priority {wish.priority} first",
                     f"priority {ask.priority}",
                     "SC-S5",
@@ -340,7 +345,7 @@ class FairnessOracle:
             if self.goes_before(you, me, label):
                 raise Wrong(
                     f"The scheduler granted {app} a container of {ask.capability} on {node}, but dominant "
-                    f"resource fairness puts {other} first.",
+                    f"resource fairness requires serving {other} first.",
                     f"{you} first: {self.described(you, label)}",
                     f"{me}: {self.described(me, label)}",
                     "SC-S5",

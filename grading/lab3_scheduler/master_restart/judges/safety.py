@@ -48,8 +48,8 @@ def one_master(run: Run) -> Verdict:
             answered[what.attempt] = max(alive, answered.get(what.attempt, alive))
             if what.attempt < max(started, default=0):
                 return broken(
-                    f"The RM renewed the lease of attempt {what.attempt} with Continue, although it had "
-                    "already started a later attempt.",
+                    f"The ResourceManager renewed the lease of ApplicationMaster attempt {what.attempt}, "
+                    "although it had already started a later attempt.",
                     event.id,
                     expected=f"Continue only for attempt {max(started)}",
                     got=f"Continue for attempt {what.attempt}",
@@ -62,8 +62,8 @@ def one_master(run: Run) -> Verdict:
                 and event.time < last.time + p.LEASE
             ):
                 return broken(
-                    f"The RM started attempt {what.attempt} before the previous attempt's lease had "
-                    "expired, so both may act at the same time.",
+                    f"The ResourceManager started ApplicationMaster attempt {what.attempt} before the "
+                    "previous attempt's lease had expired, so both could be active at once.",
                     last.id,
                     event.id,
                     expected=f"{p.LEASE // MS} ms after the last Alive that it answered",
@@ -72,8 +72,8 @@ def one_master(run: Run) -> Verdict:
             first = started.setdefault(what.attempt, event)
             if first.peer != event.peer:
                 return broken(
-                    f"The RM started attempt {what.attempt} on two hosts. A start on another host needs a "
-                    "new attempt number.",
+                    f"The ResourceManager started ApplicationMaster attempt {what.attempt} on two hosts. "
+                    "A start on another host needs a new attempt number.",
                     first.id,
                     event.id,
                     expected=f"only on {first.peer}",
@@ -135,8 +135,8 @@ def one_commit(run: Run) -> Verdict:
         found = run.store.get(p.result_key(output.task))
         if found is not None and found != run.store.get(output.key):
             return broken(
-                f"The result of task {output.task!r} differs from the output that the commit decision "
-                "names.",
+                f"The final result of task {output.task!r} differs from the output that was chosen for it "
+                "at commit.",
                 decided.id if decided is not None else 0,
                 expected=output.key,
                 got=found.decode(errors="replace"),
@@ -144,8 +144,8 @@ def one_commit(run: Run) -> Verdict:
     for entry in run.history.of_type(p.RunTasks):
         if isinstance(entry.outcome, Fail) and decided is not None:
             return broken(
-                "The RM reported the application as failed, although a commit decision had been written "
-                "and must be carried out.",
+                "The ResourceManager reported the application as failed, although the decision to commit "
+                "its results had already been stored.",
                 decided.id,
                 entry.ret,
                 expected="Ok, once the results are written",
@@ -299,8 +299,8 @@ def _not_asked_of_two(
         twice = sorted(names & {task.name for task in other.what.start})
         if twice and not is_answered and event.time - heard < p.AttemptConfig("").patience:
             return broken(
-                f"{node} started task {twice[0]!r} on {event.peer} while its request to start that task "
-                f"on {worker} was still pending.",
+                f"{node} asked both {worker} and {event.peer} to start task {twice[0]!r}, without waiting "
+                f"for {worker} to reply.",
                 other.id,
                 event.id,
                 expected="no second start until the first worker replies or times out",

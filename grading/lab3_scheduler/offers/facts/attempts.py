@@ -112,7 +112,8 @@ class AttemptFacts:
         elif accepted is None or accepted[2] != node:
             self.broke(
                 "ME-S2",
-                f"{node} launched task attempt {name!r} without a valid accepted offer of that machine.",
+                f"{node} launched task attempt {name!r}, although the framework had not accepted a valid "
+                "offer for that machine.",
                 event,
                 expected="an Accept of an outstanding, large enough offer",
                 got="a launch without one",
@@ -121,7 +122,7 @@ class AttemptFacts:
             self.broke(
                 "ME-S2",
                 f"{node} launched task attempt {name!r} on orders from an old master, although it already "
-                "knew of a newer epoch.",
+                "knew of a newer master.",
                 accepted[0],
                 event,
                 expected=f"orders of epoch {self.epochs[node]}",
@@ -222,8 +223,8 @@ class AttemptFacts:
             if (node, name, State.RUNNING.value) not in self.acknowledged:
                 self.broke(
                     "ME-S4",
-                    f"{node} reported the end of task attempt {name!r} before the framework had "
-                    "acknowledged its RUNNING update.",
+                    f"{node} reported the end of task attempt {name!r} too early. It must first wait for "
+                    "the framework to acknowledge the RUNNING update.",
                     attempt.event,
                     event,
                     expected="RUNNING, until it is acknowledged",
@@ -245,8 +246,8 @@ class AttemptFacts:
         ):
             self.broke(
                 "ME-S4",
-                f"{node} dropped task attempt {name!r} from its reports before the framework had "
-                "acknowledged a final status update.",
+                f"{node} stopped reporting task attempt {name!r} before the framework had acknowledged "
+                "its final status.",
                 attempt.event,
                 event,
                 expected="the attempt in every report until its end is acknowledged",

@@ -137,8 +137,8 @@ class Facts(AttemptFacts):
             if said.time + MOMENT <= event.time < until - MS and offer.room.fits(room):
                 self.broke(
                     "ME-C1",
-                    f"The master offered {offer.agent} to {event.peer} again before the refusal period in "
-                    "that framework's Decline had expired.",
+                    f"The master offered {offer.agent} to {event.peer} again too soon. That framework had "
+                    "declined the machine for a period that had not ended yet.",
                     said,
                     event,
                     expected=f"no offer for {(until - said.time) / MS:.0f} ms, unless more becomes free",
@@ -148,8 +148,8 @@ class Facts(AttemptFacts):
         if is_old and event.time - self.satisfied.get(event.peer, event.time) >= MOMENT:
             self.broke(
                 "ME-C1",
-                f"The master sent an offer to {event.peer}, although that framework's Subscribe says that "
-                "it wants no offers.",
+                f"The master sent an offer to {event.peer}, although that framework had asked to receive "
+                "no offers.",
                 event,
                 expected="no offer",
                 got=str(offer.room),
@@ -164,8 +164,8 @@ class Facts(AttemptFacts):
         if not used.plus(offer.room).fits(capacity):
             self.broke(
                 "ME-S1",
-                f"The master offered {offer.room} on {offer.agent}, which is more than running tasks and "
-                "outstanding offers leave free.",
+                f"The master offered {offer.room} on {offer.agent}, but some of those resources are "
+                "already in use or on offer.",
                 *(attempt.event for attempt in here),
                 *(each.event for each in out),
                 event,
@@ -232,8 +232,8 @@ class Facts(AttemptFacts):
         if is_known and not self._answers_an_offer(event):
             self.broke(
                 "ME-C1",
-                f"{event.node} resent an Accept, although it had already acknowledged that all of its "
-                "tasks are running.",
+                f"{event.node} needlessly resent its Accept of an offer. It already knew that all tasks "
+                "in that Accept had started.",
                 event,
                 expected="no further retries",
                 got=", ".join(launch.id for launch in accept.launch),

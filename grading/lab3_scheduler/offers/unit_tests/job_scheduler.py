@@ -76,7 +76,8 @@ def life(solution: Solution) -> None:
     first = [task.name for task in job.place("node-1", ROOM, "")]
     steps.append(
         (
-            "For a job whose tasks 'a' and 'b' need separate machines, place() on node-1 did not return just 'a'.",
+            "place() on node-1 did not return just task 'a'. The job's tasks 'a' and 'b' must run on "
+            "separate machines.",
             first,
             ["a"],
         )

@@ -59,8 +59,8 @@ def is_a_consistent_cut(run: Run) -> Verdict:
         event = made_at(run, copy.number)
         if lost := wanted - found:
             return broken(
-                f"{where} record {min(lost)} was sent before the barrier, but it is in neither the "
-                "operator state nor the stored in-flight data.",
+                f"{where} record {min(lost)} is missing from it, although that record was sent before the "
+                "barrier.",
                 *route_of(run, copy, min(lost)),
                 event,
                 expected=f"{sum(wanted.values())} records",
@@ -145,8 +145,8 @@ def _time_has_ended(run: Run) -> Verdict:
         for task, part in copy.parts.items():
             if inputs_of(run, task) and part.progress.watermark != MAX_TIME:
                 return broken(
-                    f"{task} is recorded as finished in checkpoint {copy.number}, but its watermark never "
-                    "reached MAX_TIME. The final watermark was lost in recovery.",
+                    f"{task} lost the final watermark during recovery. It is finished in checkpoint "
+                    f"{copy.number}, but its watermark never reached MAX_TIME.",
                     made_at(run, copy.number),
                     expected="MAX_TIME, which every input sent before it ended",
                     got=part.progress.watermark,
@@ -165,8 +165,8 @@ def _over_is_over(run: Run) -> Verdict:
             over = were_over.get(event.what.checkpoint, set())
         elif isinstance(event.what, (Tallied, Ended)) and event.node in over:
             reason = (
-                f"{event.node} finished a second time after recovery, although it had already finished in "
-                "the restored checkpoint."
+                f"{event.node} signaled the end of its input again after recovery, although it had "
+                "already finished before the restored checkpoint."
             )
             return broken(reason, event.id)
     return kept()
@@ -224,13 +224,13 @@ def _all_timers_are_due(run: Run) -> Verdict:
             rang.add(event.what.key)
         elif isinstance(event.what, Late) and mode_of(run) is not Mode.AT_LEAST_ONCE:
             return broken(
-                f"{event.node} received record {event.what.id} after a watermark that covers its "
-                "timestamp, so the record became late.",
+                f"Record {event.what.id} arrived late at {event.node}, because a watermark had overtaken "
+                "it.",
                 event.id,
                 expected="records and watermarks in their original order, even after a restart",
             )
     for what, missing in (
-        ("event-time timer (key, timestamp)", keys - rounds),
+        ("event-time timer with the key and timestamp", keys - rounds),
         ("processing-time timer for key", {key for key, _ in keys} - rang),
     ):
         if missing:
@@ -240,7 +240,7 @@ def _all_timers_are_due(run: Run) -> Verdict:
             )
     if not any(map(holds_the_end, copies(run))):
         return never(
-            "No completed checkpoint records that all tasks have finished.",
+            "The job never completed a final checkpoint, in which all tasks have finished.",
             expected="a final checkpoint after the end of the job",
         )
     return kept()
@@ -288,8 +288,8 @@ def nobody_waits(run: Run) -> Verdict:
                     beginning = max(beginning, free.get(event.node, 0))
                 if event.time > beginning + SOON:
                     return broken(
-                        f"{event.node} held record {record} for {(event.time - since.time) // MS} ms, "
-                        "which is longer than barrier alignment required.",
+                        f"{event.node} delayed record {record} for {(event.time - since.time) // MS} ms, "
+                        "longer than it needed to wait for checkpoint barriers.",
                         event.id,
                         expected="blocking only while an aligned checkpoint is pending",
                     )

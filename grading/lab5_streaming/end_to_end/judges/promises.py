@@ -59,7 +59,8 @@ def visible_once(run: Run) -> Verdict:
         for record in committed.get(name, []):
             if record in seen:
                 return broken(
-                    f"Record {record} was committed twice, in transactions {seen[record]!r} and {name!r}.",
+                    f"Record {record} was committed twice: first in transaction {seen[record]!r}, and "
+                    f"again in {name!r}.",
                     when[seen[record]].id,
                     when[name].id,
                     expected="once",
@@ -143,16 +144,16 @@ def read_in_order(run: Run) -> Verdict:
         for partition, time, record in rows:
             if record not in there:
                 reason = (
-                    f"The source emitted record {record} from the log, but a bounded source must stop at the "
-                    "end of the history."
+                    f"The source emitted record {record} from the live log, although it was configured to "
+                    "read only historical data."
                 )
                 return broken(reason, event.id, expected="only records from the history")
             whose = (event.node, event.incarnation, partition)
             last, before = newest.get(whose, (-(2**62), 0))
             if time < last:
                 reason = (
-                    f"The source emitted record {record} of partition {partition} after record {before}, "
-                    "which has a later timestamp."
+                    f"The source emitted the records of partition {partition} out of timestamp order: "
+                    f"record {record} came after record {before}."
                 )
                 return broken(reason, event.id, expected="timestamp order")
             newest[whose] = (time, record)
@@ -194,9 +195,8 @@ def visible_soon(run: Run) -> Verdict:
             late = when[name].time - at
             if at >= quiet and late > SOON + run.scenario.noise.delay[1] * 2:
                 return broken(
-                    f"Record {record} was available at {at // MS} ms, but was not committed until "
-                    f"{late // MS} ms later. It must be committed with the first checkpoint that covers "
-                    "it.",
+                    f"Record {record} was committed too late, {late // MS} ms after it became available "
+                    f"at {at // MS} ms. It must be committed with the first checkpoint that covers it.",
                     when[name].id,
                     expected=f"at most {SOON // MS} ms (checkpoints are {PERIOD // MS} ms apart)",
                 )
@@ -230,8 +230,9 @@ def _decided_is_done(run: Run) -> Verdict:
         elif key.startswith("checkpoint/part/") and verb == "put_if_absent":
             if owed[event.node]:
                 return broken(
-                    f"{event.node} restarted and took a new snapshot without first committing transaction "
-                    f"{min(owed[event.node])!r}, whose checkpoint had completed.",
+                    f"{event.node} did not commit transaction {min(owed[event.node])!r} when it "
+                    "restarted. That transaction's checkpoint had completed, so the commit must come "
+                    "before the next snapshot.",
                     event.id,
                     expected="a commit during restore",
                 )
@@ -261,8 +262,8 @@ def nothing_left_behind(run: Run) -> Verdict:
         allowed[event.node] += verb == "put_if_absent" and key.startswith("checkpoint/part/")
         if begun[event.node] > allowed[event.node]:
             return broken(
-                f"{event.node} has begun {begun[event.node]} transactions, more than one per checkpoint "
-                "and two per start.",
+                f"{event.node} began {begun[event.node]} transactions, which is too many. A sink may "
+                "begin one per checkpoint, plus two each time it starts.",
                 event.id,
                 expected=f"at most {allowed[event.node]}",
             )
@@ -350,8 +351,8 @@ def idle_when_silent(run: Run) -> Verdict:
                 return broken(reason, event.id, expected=f"at least {IDLE_AFTER // MS} ms")
             if event.what.is_idle and (partition := _unread(run, event)) is not None:
                 reason = (
-                    f"{event.node} marked itself idle while it was still reading the history of partition "
-                    f"{partition}."
+                    f"{event.node} marked itself idle while it was still reading the historical data of "
+                    f"partition {partition}."
                 )
                 return broken(reason, event.id, expected="active status until the history ends")
         elif isinstance(event.what, Read):

@@ -75,8 +75,9 @@ def _compare(solution: Solution, inputs: int, script: Sequence[str]) -> None:
         expect(
             got,
             expected,
-            f"Valve({inputs}) returned the wrong elements for the last of these steps (input: watermark or "
-            f"status): {', '.join(script[:number])}.",
+            f"Valve({inputs}) emitted the wrong watermark or idle status. Its watermark must follow the "
+            "slowest active input. It failed at the last of these updates, each written as 'input: "
+            f"value': {', '.join(script[:number])}.",
         )
 
 
@@ -146,8 +147,8 @@ def ended(solution: Solution) -> None:
             if got == expected:
                 continue
             reason = (
-                f"Valve({inputs}) returned the wrong watermark for the last of these steps (input: watermark "
-                f"or status): {', '.join(told)}."
+                f"Valve({inputs}) emitted the wrong watermark while its inputs were ending one by one. It "
+                f"failed at the last of these updates, each written as 'input: value': {', '.join(told)}."
             )
             if got == [MAX_TIME]:
                 reason += (
@@ -184,8 +185,9 @@ def silence(solution: Solution) -> None:
         if got != expected:
             told = ", ".join(f"{name}{given}" for name, given, _ in steps[:number])
             raise Wrong(
-                "A SourceClock (2 partitions, bound 10, idle_after 100, opened at 0) returned the wrong "
-                f"elements for the last of these calls: {told}.",
+                f"SourceClock.{what}() returned the wrong watermark or idle status at time "
+                f"{arguments[-1]}. The watermark must follow the slowest partition that is not idle. The "
+                f"calls on SourceClock(2, 10, 100, 0) were: {told}.",
                 expected,
                 got,
             )
@@ -203,8 +205,8 @@ def silence(solution: Solution) -> None:
         expect(
             _said(young.tick(now)),
             expected,
-            f"tick({now}) returned the wrong elements for a source that was opened at time 1000 and has "
-            "had no records. With idle_after 100, it must become idle at time 1100.",
+            f"tick({now}) reported the wrong idle status. The source was opened at time 1000 and has had "
+            "no records, so with idle_after 100 it must become idle at time 1100.",
         )
     _check_end(late, True, "an idle source")
 
@@ -214,7 +216,10 @@ def _check_end(clock: Any, is_idle: bool, what: str) -> None:
     got = _said(clock.end())
     statuses = [is_idle, *(value for kind, value in got if kind == "idle")]
     if statuses[-1] or got[-1:] != [("watermark", MAX_TIME)]:
-        reason = f"For {what}, end() must leave the source active and return watermark MAX_TIME last, but it did not."
+        reason = (
+            f"end() returned the wrong result for {what}. It must leave the source active and return the "
+            "watermark MAX_TIME last."
+        )
         raise Wrong(reason, "active status, then watermark MAX_TIME", got)
 
 
@@ -236,8 +241,9 @@ def every_channel(solution: Solution) -> None:
             expect(
                 [one.time for one in sent(effects, Watermark)],
                 [time] * (count == len(channels)),
-                "A task with four input channels (two edges from two tasks) forwarded the wrong "
-                f"watermarks after {count} of them had delivered watermark {time}.",
+                f"A task forwarded the wrong watermarks after {count} of its 4 input channels had "
+                f"delivered watermark {time}. It must forward that watermark once all four have delivered "
+                "it.",
             )
 
 
@@ -264,9 +270,9 @@ def sets_going(solution: Solution) -> None:
         expect(
             sent(effects, Struck, Reached, Watermark),
             expected,
-            f"On watermark {now}, the task must fire due timers one at a time, call on_watermark, and "
-            f"then forward the watermark, but it did not. The timer for {first} sets a timer for "
-            f"{first + 1} and deletes the one for {first + 2}.",
+            f"The task handled watermark {now} incorrectly. It must fire due timers one at a time, call "
+            f"on_watermark, and then forward the watermark. In this test, the timer for {first} sets a "
+            f"timer for {first + 1} and deletes the one for {first + 2}.",
         )
 
 
@@ -282,6 +288,6 @@ def rings(solution: Solution) -> None:
     expect(
         solo.said(Rang),
         [Rang("k"), Rang("l")],
-        f"The operator set a {PATIENCE // MS} ms processing-time timer for each of two batches, and no "
-        "more input arrived. The task did not fire both timers once, in order.",
+        "The task did not fire two processing-time timers once each and in order. They were set for "
+        f"{PATIENCE // MS} ms and must fire even if no more input arrives.",
     )

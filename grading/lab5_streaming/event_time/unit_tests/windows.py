@@ -140,7 +140,10 @@ def timers(solution: Solution) -> None:
                 got, allowed = timers.due(now), plain.due(now)
                 if (got is None) != (not allowed) or (got is not None and got not in allowed):
                     expected = sorted(((d.time, d.key, d.namespace) for d in allowed), key=repr)
-                    reason = f"Timers.due() returned the wrong result at the end of these calls: {', '.join(told)}."
+                    reason = (
+                        f"Timers.due({now}) returned the wrong result. It must return the earliest timer that "
+                        f"is due, or None if none is due. The calls were: {', '.join(told)}."
+                    )
                     raise Wrong(reason, f"one of {expected}" if allowed else None, got)
                 plain.timers.discard(got)
             first = timers.first()
@@ -149,8 +152,8 @@ def timers(solution: Solution) -> None:
                 plain.timers
             ):
                 raise Wrong(
-                    "first() or count() of Timers returned the wrong result after these calls: "
-                    f"{', '.join(told)}.",
+                    "Timers reported the wrong earliest timer in first() or the wrong number of timers "
+                    f"in count(). The calls were: {', '.join(told)}.",
                     f"{earliest}, {len(plain.timers)}",
                     f"{first}, {timers.count()}",
                 )
@@ -165,8 +168,8 @@ def many_timers(solution: Solution) -> None:
     expect(
         [timers.due(MOVES), timers.due(MOVES), timers.count()],
         [Due(MOVES), None, 0],
-        f"After timers 1 to {MOVES} were set and all but the last were deleted, two calls of due({MOVES}) "
-        "and one of count() returned the wrong results.",
+        f"Timers returned wrong results after {MOVES} timers were set and all but the last were deleted. "
+        f"due({MOVES}) must return that timer and then None, and count() must then be 0.",
     )
 
 
@@ -182,8 +185,8 @@ def most_are_taken_back(solution: Solution) -> None:
         expect(
             timers.due(600),
             None if time is None else Due(time),
-            "After timers 0 to 599 were set in random order and all but every sixth were deleted, "
-            "due(600) did not return the earliest remaining timer.",
+            "due(600) did not return the earliest remaining timer. The test had set 600 timers in random "
+            "order and deleted most of them.",
         )
 
 
@@ -200,8 +203,8 @@ def counts_its_windows(solution: Solution) -> None:
         for time in (1, 21):
             solo.deliver(Batch(Records(("k",), (time,), ((time,),)), edge=0), "from-0")
         what = (
-            f"windows() returned the wrong count for elements at times 1 and 21 in {kind} windows of size 10 "
-            f"with allowed lateness {lateness}."
+            "windows() reported the wrong number of windows that hold state. The test put elements at "
+            f"times 1 and 21 into {kind} windows of size 10 with allowed lateness {lateness}."
         )
         if kind == "tumbling":
             expect(solo.node.probe().windows, 2, what)

@@ -54,9 +54,9 @@ def state_goes_with_its_key(run: Run) -> Verdict:
             got = [value[1], sorted(map(list, value[2]), key=lambda p: repr(tuple(p))), value[3]]
             if got != expected:
                 return broken(
-                    f"In execution {output.life + 1} of the job, subtask {output.subtask} read keyed "
-                    f"state for key {output.key!r} that differs from what the earlier clicks with that "
-                    "key had written.",
+                    f"Subtask {output.subtask} read the wrong state for key {output.key!r} in run "
+                    f"{output.life + 1} of the job. The state must reflect all earlier records with that "
+                    "key.",
                     output.event.id,
                     expected=expected,
                     got=got,
@@ -221,7 +221,7 @@ def same_everywhere(run: Run) -> Verdict:
             got = {name: state.shared.get(name, {}) for name in expected}
             if got != expected:
                 reason = (
-                    f"The broadcast state that {node} saved after execution {life + 1} of the job does not "
+                    f"{node} saved the wrong broadcast state in savepoint {life + 1}. The state does not "
                     "match the elements that were broadcast."
                 )
                 return broken(reason, *_save_of(run, node), expected=expected, got=got)
@@ -274,8 +274,8 @@ def nothing_stays(run: Run) -> Verdict:
                 }
                 if cells or timers:
                     return broken(
-                        f"The savepoint of {node} after execution {life + 1} of the job still contains "
-                        "state for a key that had been cleared.",
+                        f"{node} still stores state for a key in savepoint {life + 1}, although that "
+                        "key's state had been cleared.",
                         *_save_of(run, node),
                         expected="nothing",
                         got=", ".join(sorted(cells | timers)),
