@@ -121,13 +121,13 @@ def test_an_anomaly_can_be_drawn(name: str) -> None:
 def test_the_reason_names_the_transactions_and_what_they_did() -> None:
     (stale,) = judge(*in_turn((a("x", 1),), (r("x"),))).anomalies
     assert stale.reason == (
-        "T2 began (at 20) after T1 was answered (at 15); T2 read [] of 'x', without the 1 that T1 appended"
+        "T2 began at 20, after T1 had finished at 15; T2 read [] from 'x' and missed T1's append of 1"
     )
     (skew,) = judge(*ANOMALIES["G2-item"][0]).anomalies
-    assert skew.cycle[0] == ("T1", "T2", "rw", "T1 read [] of 'x', without the 2 that T2 appended")
+    assert skew.cycle[0] == ("T1", "T2", "rw", "T1 read [] from 'x' and missed T2's append of 2")
     (dirty,) = judge(*ANOMALIES["G0"][0]).anomalies
     assert dirty.reason == (
-        "T2 appended 2 to 'x' behind the 1 of T1; T1 appended 1 to 'y' behind the 2 of T2"
+        "T2 appended 2 to 'x' after T1 had appended 1; T1 appended 1 to 'y' after T2 had appended 2"
     )
 
 
@@ -161,7 +161,9 @@ def test_a_read_modify_write_chain_is_strictly_serializable() -> None:
 def test_an_old_register_value_is_found() -> None:
     found = judge(*in_turn((Read("x", None), Write("x", 1)), (Read("x", None),)))
     assert [anomaly.name for anomaly in found.anomalies] == ["G-single-realtime"]
-    assert "T2 read None of 'x', which T1 overwrote with 1" in found.anomalies[0].reason
+    assert (
+        "T2 read the initial value of 'x', which T1 overwrote with 1" in found.anomalies[0].reason
+    )
 
 
 def test_writes_that_read_nothing_may_have_come_in_any_order() -> None:
@@ -174,7 +176,9 @@ def test_a_single_write_has_its_place_even_if_it_read_nothing() -> None:
     assert found.verdict(L.STRICT_SERIALIZABLE).is_kept
     found = judge(*in_turn((Write("x", 1),), (Read("x", None),)))
     assert found.anomalies[0].name == "G-single-realtime"
-    assert "T2 read 'x' when nothing was written, and T1 wrote 1" in found.anomalies[0].reason
+    assert (
+        "T2 read the initial value of 'x' and missed T1's write of 1" in found.anomalies[0].reason
+    )
 
 
 def test_nothing_was_written_before_any_write() -> None:

@@ -249,4 +249,7 @@ def test_what_hangs_is_named_with_its_partition(lab: Lab) -> None:
     found = verdict(lab, "F2", "TX-L1", "mutant:endless-transactions", name)
     assert found.is_broken
     assert found.is_absence
-    assert "out-0 never received a marker for the transaction at offset 0," in found.reason
+    assert (
+        "out-0 never received a commit or abort marker for the transaction at offset 0,"
+        in found.reason
+    )

@@ -129,7 +129,7 @@ EXPLAINED = {
     "answers-early": "Transfer 'rent' returned Ok but was canceled",
     "key-in-memory": "Transfer 'rent' was executed twice, as transactions 1 and ",
     "confirms-every-time": "replied Confirmed(1, 0) 2 times and applied the amount each time",
-    "tried-when-full": "replied Tried(1, 1) but later replied Impossible",
+    "tried-when-full": "accepted a reservation but later could not confirm it",
 }
 
 

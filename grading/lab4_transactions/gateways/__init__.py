@@ -64,7 +64,7 @@ PART_B = Part(
         ),
         Promise(
             "TX2-H1",
-            "A gateway must report a heuristic outcome if and only if it differs from the coordinator's "
+            "A gateway must report when an administrator's forced outcome contradicts the coordinator's "
             "decision.",
             6,
             "no-mix-unreported",
@@ -73,7 +73,8 @@ PART_B = Part(
         ),
         Promise(
             "TX2-H2",
-            "A gateway's probe must list the in-doubt transactions and which transactions wait for which.",
+            "A gateway must correctly list its in-doubt transactions and the transactions that wait for "
+            "locks.",
             3,
             "lists",
             judge=judges.lists_are_true,
@@ -109,8 +110,7 @@ PART_B = Part(
         ),
         Promise(
             "TX2-L4",
-            "The detector must break a deadlock quickly by aborting one transaction, and abort none "
-            "otherwise.",
+            "The deadlock detector must break each deadlock quickly by aborting exactly one transaction.",
             4,
             "deadlocks",
             judge=judges.few_victims,

@@ -8,6 +8,7 @@ from __future__ import annotations
 from distlab.check import Verdict, bounded_liveness, broken, kept
 from distlab.grade.lab import Judge, Run
 from distlab.trace import Event, Kind
+from distlab.trace.phrases import counted
 from grading.lab4_transactions.twophase.facts import facts, must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import expected, shown_by, words
 from labs.lab4_transactions.databases import (
@@ -50,8 +51,9 @@ def mixes_are_reported(run: Run) -> Verdict:
         wrong = forced.get((event.node, txn), done) != done
         if wrong or decided == done or decided != found.of(txn).is_committed:
             return broken(
-                f"{event.node} sent a false Report for transaction {txn}, stating that the coordinator "
-                f"decided {_end(decided)} and that the database was forced {_end(done)}.",
+                f"{event.node} sent the administrator a false Report of a conflict on transaction {txn}. "
+                f"The Report says that the coordinator decided {_end(decided)} and that the database was "
+                f"forced {_end(done)}.",
                 event.id,
                 expected=(
                     f"the actual decision ({_end(found.of(txn).is_committed)}) and forced outcome, reported "
@@ -68,8 +70,9 @@ def mixes_are_reported(run: Run) -> Verdict:
         decided = found.of(txn).is_committed
         if decided != done and txn not in known:
             return broken(
-                f"Transaction {txn} was forced {_end(done)} at {event.node} and the coordinator decided "
-                f"{_end(decided)}, but the DBA never received a Report of this mismatch.",
+                f"The administrator forced transaction {txn} {_end(done)} at {event.node}, but the "
+                f"coordinator decided {_end(decided)}. The administrator never received a Report of this "
+                "conflict.",
                 event.id,
                 expected="a Report, resent until the DBA replies Noted",
                 got=f"reports for {', '.join(map(str, sorted(known))) or 'no transaction'}",
@@ -77,8 +80,9 @@ def mixes_are_reported(run: Run) -> Verdict:
     for address, probe in run.probes.items():
         if isinstance(probe, Standing) and probe.forced:
             return broken(
-                f"{address} still lists transaction {probe.forced[0]} as forced. It must call forget() "
-                "once the decision matches the forced outcome or the DBA has replied Noted.",
+                f"{address} never called forget() for transaction {probe.forced[0]}, whose outcome the "
+                "administrator had forced. It must do so once the coordinator's decision agrees or the "
+                "administrator acknowledges the conflict.",
                 expected="no forced transactions",
                 got=probe.forced,
             )
@@ -124,8 +128,8 @@ def lists_are_true(run: Run) -> Verdict:
         }
         if set(probe.in_doubt) != doubts:
             return broken(
-                f"{address}'s probe() lists {_names(probe.in_doubt)} as in doubt, but it must list "
-                "exactly the transactions that it voted yes on and has no decision for.",
+                f"{address}'s probe() returned the wrong list of in-doubt transactions. A transaction is "
+                "in doubt from the yes vote until the decision arrives.",
                 *(found.of(txn).yes[address] for txn in sorted(doubts)),
                 expected=_names(doubts),
                 got=_names(probe.in_doubt),
@@ -133,8 +137,7 @@ def lists_are_true(run: Run) -> Verdict:
         waits = _waits(run, address)
         if set(probe.blocked) != waits:
             return broken(
-                f"The blocked list from {address}'s probe() does not match which transactions are waiting "
-                "for which.",
+                f"{address}'s probe() returned the wrong list of transactions that are waiting for locks.",
                 expected=_lines(waits),
                 got=_lines(set(probe.blocked)),
             )
@@ -195,8 +198,8 @@ def few_victims(run: Run) -> Verdict:
     failed = [entry for entry in calls if not entry.is_ok]
     if len(failed) > most:
         return broken(
-            f"{len(failed)} of {len(calls)} transactions failed, but at most {most} had to be aborted to "
-            "resolve deadlocks.",
+            f"Too many transactions failed: {len(failed)} of {len(calls)}. Resolving deadlocks required "
+            f"at most {counted(most, 'abort')}.",
             *(entry.ret for entry in failed if entry.ret),
             expected=f"at most {most} aborted",
             got="; ".join(words(entry) for entry in failed),

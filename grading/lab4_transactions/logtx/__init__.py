@@ -67,8 +67,7 @@ PART_F1 = Part(
         ),
         Promise(
             "TX-S6",
-            "A partition must reject stale, duplicate and out-of-order batches, and accept the next "
-            "valid one.",
+            "A partition must reject a batch if and only if it is stale, duplicated or out of order.",
             3,
             "late-or-again",
             unit_tests=(
@@ -82,8 +81,7 @@ PART_F1 = Part(
         ),
         Promise(
             "TX-L4",
-            "The last stable offset must be the start of the oldest open transaction, or else the high "
-            "watermark.",
+            "The last stable offset must advance up to the oldest open transaction, but never past it.",
             2,
             "the-lso",
             unit_tests=(
@@ -120,8 +118,7 @@ PART_F2 = Part(
     promises=(
         Promise(
             "TX-S1",
-            "Atomicity: a transaction must commit in all its partitions or none, matching the client's "
-            "result.",
+            "Atomicity: a transaction must commit in all of its partitions or in none of them.",
             3,
             "all-or-nothing",
             judge=safety.all_or_nothing,
@@ -138,8 +135,7 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-S3",
-            "Zombie fencing: a producer ID and epoch must have one owner, and a replaced producer must "
-            "not commit.",
+            "Zombie fencing: a producer must not commit after a newer producer has replaced it.",
             3,
             "zombies",
             judge=safety.zombies_are_fenced,
@@ -147,7 +143,8 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-S4",
-            "The coordinator must log each state change before it sends the matching reply or markers.",
+            "The coordinator must write each state change to its log before it tells producers or "
+            "partitions.",
             2,
             "in-the-log-first",
             judge=safety.decided_first,
@@ -155,8 +152,7 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-L1",
-            "Once the system is stable, every transaction must finish, and its client get a reply, "
-            "within 6 s.",
+            "Once the system is stable, every transaction must finish within 6 s.",
             2,
             "nothing-hangs",
             judge=liveness.nothing_hangs,
@@ -173,7 +169,8 @@ PART_F2 = Part(
         ),
         Promise(
             "TX-C1",
-            "In a fault-free run, the coordinator must not write redundant log records or resend markers.",
+            "In a fault-free run, the coordinator must not write extra log records or resend commit "
+            "markers.",
             1,
             "cost-of-a-transaction",
             judge=liveness.costs_little,
@@ -214,8 +211,7 @@ PART_F3 = Part(
         ),
         Promise(
             "TX-C2",
-            "In a fault-free run, processors must use at most one transaction per input batch, and none "
-            "when idle.",
+            "In a fault-free run, a stream processor must use at most one transaction per input batch.",
             1,
             "cost-of-processing",
             judge=exactly_once.processes_cheaply,

@@ -8,6 +8,7 @@ from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
+from distlab.trace.phrases import counted
 from grading.lab4_transactions.messages.cluster import (
     BROKER,
     BROKER_CONFIG,
@@ -65,7 +66,10 @@ def settled_in_time(run: Run) -> Verdict:
             f"the message of committed sale {min(sold - taken)} had still not reached the consumer"
         )
     elif broker.halves or broker.ready:
-        what = f"the broker still stored {broker.halves} undecided (half) and {broker.ready} committed message(s)"
+        what = (
+            f"the broker still stored {counted(broker.halves, 'undecided message')} and "
+            f"{counted(broker.ready, 'committed message')}"
+        )
     if what:
         return never(
             f"After the system had been stable for {IN_TIME // MS} ms, {what}.",
@@ -87,15 +91,14 @@ def settled_in_time(run: Run) -> Verdict:
         op: Sell = entry.operation
         if is_fine and entry.is_failed and not op.fails:
             return broken(
-                "A valid sale failed, although the seller could have stored its half message at the broker "
-                "by retrying.",
+                "A valid sale failed, although the seller could have reached the broker by retrying.",
                 entry.ret,
                 got=entry.outcome,
             )
         took = (entry.ended or run.time) - entry.began
         if stated(run, "in_vain") and took > 2 * SELLER_CONFIG.patience:
             return never(
-                f"Sale {op.id} kept waiting for an unresponsive broker instead of failing after "
+                f"Sale {op.id} kept waiting for an unresponsive broker. It must time out and fail after "
                 "config.patience.",
                 entry.call,
                 expected=f"Fail after {SELLER_CONFIG.patience // MS} ms",
@@ -106,8 +109,8 @@ def settled_in_time(run: Run) -> Verdict:
     for entry in run.history.of_type(Sell):
         if entry.is_open and entry.began >= max(lives, default=0):
             return never(
-                f"The seller never replied to sale {entry.operation.id}, although it did not restart after "
-                "the call.",
+                f"The seller never replied to the request for sale {entry.operation.id}, although it did "
+                "not crash after receiving it.",
                 entry.call,
             )
     return _asked_in_vain(run)
@@ -127,8 +130,8 @@ def _asked_in_vain(run: Run) -> Verdict:
             case Kind.SEND, Check(id) if id in decided:
                 if event.time - decided[id].time > 2 * BROKER_CONFIG.check_after:
                     return broken(
-                        f"The broker kept sending Check for message {id} after it had received the "
-                        "seller's decision.",
+                        f"The broker kept asking the seller whether message {id} was committed, although "
+                        "it had already received the decision.",
                         decided[id].id,
                         event.id,
                     )

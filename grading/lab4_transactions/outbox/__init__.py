@@ -34,8 +34,7 @@ PART_E1 = Part(
     promises=(
         Promise(
             "TX2-S7",
-            "The consumer must apply exactly the events of committed transactions, once each, in commit "
-            "order.",
+            "The consumer must apply each committed event exactly once, in commit order.",
             6,
             "published",
             judge=judges.published_is_committed,
@@ -52,7 +51,7 @@ PART_E1 = Part(
         ),
         Promise(
             "TX2-C5",
-            "The outbox, the consumer's deduplication state and the messages per event must stay bounded.",
+            "The outbox and the consumer's deduplication state must not grow without bound.",
             1,
             "received",
             judge=judges.costs_little,

@@ -54,7 +54,7 @@ def published_is_committed(run: Run) -> Verdict:
     for event in run.trace.sent(Publish):
         if event.what.value not in committed:
             return broken(
-                f"The relay published {event.what}, but that event's transaction never committed.",
+                f"The relay published an event whose transaction never committed: {event.what}.",
                 event.id,
             )
     if (verdict := _tells_the_row(run)).is_broken:
@@ -63,8 +63,8 @@ def published_is_committed(run: Run) -> Verdict:
         states = _prefixes(shop.sales, points.customer)
         if points not in states:
             return broken(
-                f"The points of customer {points.customer!r} do not match any prefix of that customer's "
-                "sales, so an event was skipped, applied twice or applied out of order.",
+                f"Customer {points.customer!r} has the wrong loyalty points. The consumer skipped an "
+                "event, applied one twice or applied events out of order.",
                 *_last_event(run, points.customer),
                 expected=f"{_sales(len(states) - 1)}, {states[-1].total} points, in commit order",
                 got=f"{points.count} events, {points.total} points"
@@ -95,7 +95,8 @@ def _tells_the_row(run: Run) -> Verdict:
     for event in run.trace.sent(Publish):
         if event.what.id != rows[event.what.value]:
             return broken(
-                f"The relay published {event.what}, but its id is not the ID of that event's outbox row.",
+                f"The relay published an event with the wrong ID: {event.what}. It must use the ID of the "
+                "event's row in the outbox.",
                 event.id,
                 expected=rows[event.what.value],
                 got=event.what.id,
@@ -114,8 +115,8 @@ def _received_is_kept(run: Run, shop: ShopView, consumer: ConsumerView) -> Verdi
         owed = sum(s.customer == customer and s.commit <= most.what.commit for s in shop.sales)
         if counts.get(customer, 0) < owed:
             return broken(
-                f"The consumer sent Received({most.what.commit}), but its state lacks some events of "
-                f"customer {customer!r} up to that commit.",
+                f"The consumer acknowledged all events up to commit {most.what.commit}, but some of them "
+                f"were not applied for customer {customer!r}.",
                 most.cause or most.id,
                 expected=f"at least {owed} events applied",
                 got=f"{counts.get(customer, 0)} events applied",
@@ -190,8 +191,8 @@ def costs_little(run: Run) -> Verdict:
     early, late = sum(writes[2:12]), sum(writes[-10:])
     if len(writes) >= max(len(shop.sales), ENOUGH) and late > GROWTH * early:
         return broken(
-            f"The number of bytes that the consumer writes per event grew over a run of {len(shop.sales)} "
-            "events, but it must stay constant.",
+            f"The consumer's disk writes grew larger over a run of {len(shop.sales)} events. The bytes "
+            "written per event must stay constant.",
             expected=f"at most {GROWTH} times as much for the last ten as for the first ten",
             got=f"{early} bytes, then {late}",
         )

@@ -31,8 +31,7 @@ PART_D = Part(
     promises=(
         Promise(
             "TX2-S8",
-            "A failed saga must compensate exactly the steps that may have been executed, in reverse "
-            "order.",
+            "A failed saga must undo every step that may have been executed, in reverse order.",
             8,
             "undone",
             judge=judges.compensates_exactly,
@@ -40,7 +39,7 @@ PART_D = Part(
         ),
         Promise(
             "TX2-S9",
-            "Semantic lock: sagas with the same subject must run one at a time.",
+            "Semantic lock: two sagas that work on the same object must not run at the same time.",
             3,
             "semantic-lock",
             judge=judges.one_saga_per_subject,
@@ -48,7 +47,8 @@ PART_D = Part(
         ),
         Promise(
             "TX2-S10",
-            "A saga must not compensate any step once its pivot step may have been executed.",
+            "A saga must not undo any step once it may have executed its pivot step, the point of no "
+            "return.",
             4,
             "pivot",
             judge=judges.no_way_back,

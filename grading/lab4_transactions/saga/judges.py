@@ -158,8 +158,8 @@ def _forward(
             continue
         if do.step == 0 and not other.is_over(len(books[name].steps)):
             reason = (
-                f"The orchestrator started saga {do.saga!r} before saga {name!r} had finished, although both "
-                f"have the subject {subject!r}."
+                f"The orchestrator started saga {do.saga!r} before saga {name!r} had finished. They must "
+                f"run one at a time, because both work on {subject!r}."
             )
             found.append(_violation("TX2-S9", reason, *list(other.begun.values())[:1], event.id))
     return found
@@ -199,8 +199,8 @@ def _back(
         found.append(_violation("TX2-S8", reason, event.id))
     if op.pivot in known.in_effect:
         reason = (
-            f"The orchestrator sent Undo for step {step} of saga {undo.saga!r}, although the pivot (step "
-            f"{op.pivot}) "
+            f"The orchestrator sent Undo for step {step} of saga {undo.saga!r}, but no step may be undone "
+            f"after the pivot step. The pivot, step {op.pivot}, "
         ) + ("had been executed." if op.pivot in known.done else "may have been executed.")
         found.append(_violation("TX2-S10", reason, event.id))
     return found

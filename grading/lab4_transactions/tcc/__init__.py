@@ -50,8 +50,8 @@ PART_C = Part(
         ),
         Promise(
             "TX2-S5",
-            "Each branch must be either confirmed or canceled, and a Try after its Cancel must have no "
-            "effect.",
+            "Each reservation must end either confirmed or canceled, and a canceled one must stay "
+            "canceled.",
             11,
             "fences",
             judge=safety.branches_end_once,
@@ -80,8 +80,8 @@ PART_C = Part(
         ),
         Promise(
             "TX2-C3",
-            "A branch must need at most 6 messages in a fault-free run, and banks must delete old fence "
-            "rows.",
+            "Without faults, a transfer must use at most 6 messages per account, and old state must be "
+            "deleted.",
             3,
             "rows",
             judge=liveness.costs_little,

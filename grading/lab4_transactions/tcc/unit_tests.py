@@ -51,7 +51,7 @@ class Bank(Bench):
     def require(self, holds: object, code: str, why: str, wanted: object, got: object) -> None:
         require(
             holds,
-            f"The test ran these steps on one bank: {', '.join(self.steps)}. {why}",
+            f"{why} The test ran these steps on one bank: {', '.join(self.steps)}.",
             wanted,
             got,
             code,
@@ -59,7 +59,8 @@ class Bank(Bench):
 
     def has(self, money: tuple[int, int], code: str, why: str) -> None:
         """Require what alice has: (available, frozen)."""
-        self.require(self.money() == money, code, why, money, self.money())
+        words = "{} available, {} frozen".format
+        self.require(self.money() == money, code, why, words(*money), words(*self.money()))
 
 
 def _short(message: Any) -> str:
@@ -151,7 +152,8 @@ def _send_in_order(bank: Bank, order: str, amount: int, between: Between) -> Non
             bank.require(
                 wanted in names,
                 code,
-                "The bank did not send the required reply to the last message.",
+                f"The bank did not send the required reply to a {type(message).__name__} request, the "
+                "test's last step.",
                 wanted.__name__,
                 got,
             )
@@ -159,7 +161,8 @@ def _send_in_order(bank: Bank, order: str, amount: int, between: Between) -> Non
             bank.require(
                 bad not in names,
                 code,
-                "The bank sent a reply that is not allowed for the last message.",
+                f"The bank wrongly replied {bad.__name__} to a {type(message).__name__} request, the "
+                "test's last step.",
                 f"not {bad.__name__}",
                 got,
             )
@@ -167,7 +170,8 @@ def _send_in_order(bank: Bank, order: str, amount: int, between: Between) -> Non
         bank.require(
             bank.money() == expected,
             code,
-            f"The balance of account 'alice' is wrong for a branch whose state is {state!r}.",
+            f"Account 'alice' has the wrong balance after a {type(message).__name__} request, the test's "
+            "last step.",
             f"{expected[0]} available, {expected[1]} frozen",
             "{} available, {} frozen".format(*bank.money()),
         )
@@ -235,8 +239,8 @@ def nonsense(solution: Solution) -> None:
         bank.require(
             is_refused,
             "TX2-S4",
-            "The bank accepted the last Try, although its account or amount is invalid or the balance is too "
-            "low.",
+            "The bank accepted a Try request that it must refuse, because the account is unknown, the "
+            "amount is invalid or the balance is too low.",
             "Refused",
             answers,
         )
@@ -244,7 +248,7 @@ def nonsense(solution: Solution) -> None:
         bank.require(
             unchanged,
             "TX2-S4",
-            "The last Try must be refused, but it changed a balance.",
+            "An invalid Try request changed a balance.",
             "(100, 0) available and frozen for 'alice', (0, 0) for 'bob'",
             bank.money(),
         )
@@ -253,7 +257,7 @@ def nonsense(solution: Solution) -> None:
     bank.require(
         is_tried,
         "TX2-S4",
-        "The bank did not accept the last Try, although MAX_AMOUNT is a valid amount.",
+        "The bank did not accept a Try request for MAX_AMOUNT, which is a valid amount.",
         "Tried",
         answers,
     )
@@ -263,22 +267,22 @@ def nonsense(solution: Solution) -> None:
         answers = bank.say(m.Try(1, 0, name, amount))
         is_refused = not any(isinstance(answer, m.Tried) for answer in answers)
         reason = (
-            "The bank accepted the last Try, although that branch was already tried with a different account "
-            "or amount."
+            "The bank accepted a Try request that reuses the ID of an earlier reservation with a "
+            "different account or amount."
         )
         bank.require(is_refused, "TX2-S4", reason, "Refused", answers)
         bank.has(
             (70, 30),
             "TX2-S4",
-            "The last Try conflicts with an earlier Try for that branch, but it changed the (available, "
-            "frozen) balance of 'alice'.",
+            "A Try request changed the balance of 'alice', although it conflicts with an earlier "
+            "reservation that has the same ID.",
         )
     bank.say(m.Confirm(1, 0))
     bank.has(
         (70, 0),
         "TX2-S4",
-        "The (available, frozen) balance of 'alice' is wrong: Confirm must deduct the 30 that the branch's "
-        "first Try froze.",
+        "Account 'alice' has the wrong balance after Confirm. Confirm must deduct the 30 that the first "
+        "Try reserved.",
     )
 
 
@@ -290,8 +294,8 @@ def no_more_than_there_is(solution: Solution) -> None:
     bank.has(
         (10, 90),
         "TX2-S4",
-        "The (available, frozen) balance of 'alice' is wrong: an opening balance of 100 covers exactly three "
-        "reservations of 30.",
+        "Account 'alice' has the wrong balance after four requests to reserve 30. Its balance of 100 "
+        "covers exactly three of them.",
     )
 
 
@@ -303,7 +307,8 @@ def branches_are_apart(solution: Solution) -> None:
     bank.has(
         (70, 30),
         "TX2-S5",
-        "The (available, frozen) balance of 'alice' is wrong: each of the three branches must freeze 10.",
+        "Account 'alice' has the wrong balance after three separate reservations. Each of them must "
+        "freeze 10.",
     )
     bank.say(m.Confirm(1, 0))
     bank.say(m.Cancel(1, 1))
@@ -311,14 +316,15 @@ def branches_are_apart(solution: Solution) -> None:
     bank.has(
         (80, 10),
         "TX2-S5",
-        "The (available, frozen) balance of 'alice' is wrong: one branch is confirmed, one is canceled and "
-        "one is still tried.",
+        "Account 'alice' has the wrong balance after three reservations of 10. One is confirmed, one is "
+        "canceled and one is still pending.",
     )
     bank.say(m.Cancel(2, 0))
     bank.has(
         (90, 0),
         "TX2-S5",
-        "The (available, frozen) balance of 'alice' is wrong: one branch is confirmed and two are canceled.",
+        "Account 'alice' has the wrong balance after three reservations of 10. One is confirmed and two "
+        "are canceled.",
     )
 
 
@@ -359,15 +365,15 @@ def _stays_cancelled(bank: Bank, xid: int) -> None:
     bank.require(
         is_refused,
         "TX2-S5",
-        "The bank accepted the last Try, although that branch was already canceled, so the reservation will "
-        "never be released.",
+        "The bank accepted a Try request that arrived after its Cancel. The reserved money will never be "
+        "released.",
         "Refused",
         answers,
     )
     bank.has(
         (100, 0),
         "TX2-S5",
-        "A Try for a canceled branch changed the (available, frozen) balance of 'alice'.",
+        "A Try request that arrived after its Cancel changed the balance of 'alice'.",
     )
 
 
@@ -386,11 +392,17 @@ def rows_go(solution: Solution) -> None:
         bank.require(
             rows <= ROOM,
             "TX2-C3",
-            "The bank kept too many fence rows below the horizon that Forget set.",
+            "The bank kept too many rows for finished transactions after Forget allowed it to delete "
+            "them.",
             f"at most {ROOM}",
             rows,
         )
-        bank.has(before, "TX2-C3", "Forget changed the (available, frozen) balance of 'alice'.")
+        bank.has(
+            before,
+            "TX2-C3",
+            "Forget changed the balance of 'alice', but it must only delete the rows of finished "
+            "transactions.",
+        )
         bank.crash()
     for xid in range(1, 201):
         if not (xid % 3 and xid % 5):
@@ -406,7 +418,8 @@ def rows_go(solution: Solution) -> None:
     bank.require(
         rows <= ROOM,
         "TX2-C3",
-        "The bank kept too many fence rows. A duplicate Cancel below the horizon must not leave a new row.",
+        "The bank kept too many rows for finished transactions. After Forget has deleted a row, a "
+        "duplicate Cancel must not recreate it.",
         f"at most {ROOM}",
         rows,
     )

@@ -47,7 +47,8 @@ PART_A = Part(
     promises=(
         Promise(
             "WAL-S1",
-            "Recovery must return every forced record, in order, and may discard only a torn tail.",
+            "After a crash, the write-ahead log must return every record that was synced to disk, in "
+            "order.",
             4,
             "what-a-log-keeps",
             unit_tests=(
@@ -58,7 +59,8 @@ PART_A = Part(
         ),
         Promise(
             "WAL-S2",
-            "Corruption of a forced record must be reported, and the log must not be truncated.",
+            "If a synced log record is corrupted, recovery must report an error instead of truncating "
+            "the log.",
             2,
             "rot",
             unit_tests=(
@@ -77,7 +79,8 @@ PART_A = Part(
         ),
         Promise(
             "TX2-S2",
-            "Durability: a yes vote, a commit decision and an Ack must be on disk before they are sent.",
+            "Durability: a node must sync a yes vote or a commit to disk before it tells another node "
+            "about it.",
             7,
             "on-disk-before-it-is-said",
             judge=outcomes.forced_before_said,
@@ -85,7 +88,8 @@ PART_A = Part(
         ),
         Promise(
             "TX2-S3",
-            "An in-doubt participant must keep its locks and wait for the coordinator's decision.",
+            "A participant that voted yes must keep its locks until it receives the coordinator's "
+            "decision.",
             4,
             "in-doubt",
             judge=outcomes.waits_in_doubt,
@@ -118,7 +122,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-L3",
-            "A transaction that waits for a lock must get it in FIFO order, or be refused in time.",
+            "Locks must be granted in FIFO order, and a transaction must not wait for a lock forever.",
             3,
             "waiting-for-locks",
             judge=liveness.waits_for_locks,
@@ -126,8 +130,7 @@ PART_A = Part(
         ),
         Promise(
             "TX2-C1",
-            "A commit must need at most 3 sequential syncs; an abort or a read-only transaction must "
-            "need none.",
+            "A commit must wait for at most 3 disk syncs in a row, and an abort must wait for none.",
             3,
             "cost",
             judge=liveness.few_syncs,

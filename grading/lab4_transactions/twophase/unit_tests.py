@@ -12,6 +12,7 @@ from typing import Any
 from distlab.core import DamagedFile
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Wrong, expect, require
+from distlab.trace.phrases import counted
 from grading.lab4_transactions.twophase.fakes import CrashingDisk, crash_results
 
 PATH = "wal"
@@ -62,8 +63,8 @@ def layout(solution: Solution) -> None:
     wanted = bytes.fromhex(LOG)
     if disk.read(PATH) != wanted:
         raise Wrong(
-            "After append(b'prepared'), append(b''), force() and append(b'ended'), the file's bytes do "
-            "not match the record format in the handout.",
+            "The log file does not match the record format in the handout. The test called "
+            "append(b'prepared'), append(b''), force() and append(b'ended').",
             wanted.hex(" ", 4),
             disk.read(PATH).hex(" ", 4),
         )
@@ -79,8 +80,8 @@ def _lives(module: Any) -> None:
         for done in range(len(probe.under_way) + 1):
             safe = max((count for syncs, count in forced if syncs <= done), default=0)
             words = (
-                f"The test wrote [{', '.join(map(_shown, script))}] to the log, and the power failed after "
-                f"{done} sync(s) had completed"
+                f"The test wrote [{', '.join(map(_shown, script))}] to the log, and the power failed "
+                f"after {counted(done, 'sync')} had completed"
             )
             for left, names in crash_results(min(len(bodies) - safe, 3)):
                 for then, is_forced in product(WORST, (False, True)):
@@ -143,14 +144,14 @@ def _repairs(module: Any) -> None:
 def _is_prefix(where: str, found: list[bytes], bodies: list[bytes], safe: int) -> None:
     if found != bodies[: len(found)]:
         raise Wrong(
-            f"{where}. After that, open_wal() returned records that are not a prefix of the records "
-            "written.",
+            "After a power failure, open_wal() returned records that are not a prefix of the records "
+            f"written. {where}.",
             f"at least the first {safe} of {bodies!r}",
             found,
         )
     if len(found) < safe:
         raise Wrong(
-            f"{where}. After that, open_wal() lost a record that had been forced or already recovered.",
+            f"After a power failure, open_wal() lost a record that was already safely on disk. {where}.",
             f"at least {bodies[:safe]!r}",
             found,
         )
@@ -166,8 +167,8 @@ def survives(solution: Solution) -> None:
         _repairs(solution.module("wal"))
     except DamagedFile as error:
         raise Wrong(
-            "open_wal() raised DamagedFile after a power failure, although the log had only a torn tail "
-            "and no forced record was corrupted.",
+            "open_wal() raised DamagedFile after a power failure, but only records that were not yet "
+            "synced were damaged. It must discard those records instead.",
             "truncation of the torn tail",
             error,
         ) from None
@@ -190,8 +191,8 @@ def one_sync(solution: Solution) -> None:
     wal.force(disk)
     if disk.syncs != 1:
         raise Wrong(
-            "After 50 calls of append(), two calls of force() must cost exactly one sync, because the second "
-            "call has nothing new to force.",
+            "Two calls of force() in a row did not cause exactly one disk sync. The first call must sync "
+            "all 50 appended records, and the second has nothing to sync.",
             "1 sync",
             disk.syncs,
         )
@@ -233,8 +234,8 @@ def rot(solution: Solution) -> None:
                 require(disk.size(PATH) == len(whole), why)
                 continue
             raise Wrong(
-                f"Bit {bit} of the file was flipped, in a forced record that later records follow, but "
-                "open_wal() did not report the corruption.",
+                "open_wal() did not report a corrupted record in the middle of the log. The test flipped "
+                f"bit {bit} of the file after that record had been synced.",
                 "DamagedFile",
                 f"a log of {found!r}",
             )
@@ -258,8 +259,8 @@ def nothing_wrong(solution: Solution) -> None:
         expect(
             found,
             [b"aaaa"],
-            f"Bit {bit} of the file was flipped, in the last record. open_wal() must drop only that record or "
-            "raise DamagedFile, but it did neither.",
+            "open_wal() mishandled a corrupted last record. It must either drop only that record or "
+            f"raise DamagedFile. The test flipped bit {bit} of the file.",
         )
 
 
@@ -273,7 +274,8 @@ def long(solution: Solution) -> None:
     expect(
         [len(body) for body in found],
         [LONG, 4],
-        "After a long and a short record were forced, open_wal() did not return records of the same lengths.",
+        "open_wal() returned records with the wrong lengths. The test had written and synced one long "
+        "record and one short record.",
     )
     disk.model.flip(PATH, 100 * 8)
     try:
@@ -281,8 +283,8 @@ def long(solution: Solution) -> None:
     except DamagedFile:
         return
     raise Wrong(
-        f"A bit was flipped in a forced record of {LONG} bytes that another record follows, but "
-        "open_wal() did not report the corruption.",
+        "open_wal() did not report a corrupted record. The test synced two records and then flipped a "
+        f"bit in the first one, which is {LONG} bytes long.",
         "DamagedFile",
         f"a log of {len(found)} records",
     )

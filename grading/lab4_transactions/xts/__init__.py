@@ -27,8 +27,8 @@ PART_E3 = Part(
     promises=(
         Promise(
             "TX2-S12",
-            "A payment must eventually take effect at every bank if and only if its local transaction "
-            "committed.",
+            "A committed payment must eventually reach all of its banks, and an aborted one must have no "
+            "effect.",
             3,
             "local-decision",
             judge=judges.all_or_nothing,
@@ -36,8 +36,7 @@ PART_E3 = Part(
         ),
         Promise(
             "TX2-L2",
-            "Phase 2 must pause during peak load, must finish afterward, and must not delay replies to "
-            "payments.",
+            "Confirm and Cancel messages must be postponed during peak load and sent when the peak ends.",
             4,
             "peak",
             judge=judges.peak_is_spared,

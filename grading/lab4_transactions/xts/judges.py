@@ -9,6 +9,7 @@ from distlab.core import MS, Address
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run, all_of
 from distlab.trace import Event, Kind
+from distlab.trace.phrases import counted
 from grading.lab4_transactions.xts.cluster import BANKS, BUYERS, CONFIG, IN_TIME
 from labs.lab4_transactions.tcc import Cancel, Confirm, Confirmed, Statement
 from labs.lab4_transactions.xts import InitiatorView, Pay, SetPeak
@@ -41,8 +42,8 @@ def all_or_nothing(run: Run) -> Verdict:
                     kept()
                 )  # a restart lost an answer, so either request may be the one that counts
             return broken(
-                f"Payment {entry.operation.id} was requested twice with different contents, but neither "
-                "request failed.",
+                f"Two different payments used the same ID {entry.operation.id}, and neither failed. The "
+                "second one must be rejected.",
                 entry.ret or entry.call,
                 expected="Fail for the second request",
                 got=entry.outcome or "no reply",
@@ -51,7 +52,7 @@ def all_or_nothing(run: Run) -> Verdict:
         is_paid = payment in initiator.committed
         if (entry.is_ok and not is_paid) or (entry.is_failed and is_paid):
             return broken(
-                f"Payment {payment} returned {'Ok' if entry.is_ok else 'Fail'}, but the initiator's probe "
+                f"Payment {payment} returned {'Ok' if entry.is_ok else 'Fail'}, but the initiator's state "
                 f"shows it as {'committed' if is_paid else 'not committed'}.",
                 entry.ret,
             )
@@ -65,7 +66,8 @@ def all_or_nothing(run: Run) -> Verdict:
         op: Pay = asked[payment].operation
         if not op.shares or any(each.amount <= 0 for each in op.shares):
             return broken(
-                f"The initiator committed payment {payment}, although it has no shares or an amount below 1.",
+                f"The initiator committed payment {payment}, which is invalid. A payment must have at "
+                "least one recipient, and every amount must be positive.",
                 got=op.shares,
             )
         for each in op.shares:
@@ -124,8 +126,8 @@ def _deferred(run: Run) -> Verdict:
         for begun, over in peaks:
             if begun < event.cause and event.id < over:
                 return broken(
-                    f"The initiator sent {type(event.what).__name__} during a peak, when phase 2 must be "
-                    "paused.",
+                    f"The initiator sent {type(event.what).__name__} during peak load. It must postpone "
+                    "Confirm and Cancel until the peak ends.",
                     begun,
                     event.id,
                     expected="no Confirm or Cancel until the peak ends",
@@ -148,9 +150,9 @@ def _prompt(run: Run) -> Verdict:
                 got=entry.outcome,
             )
         if took > limit and not (entry.is_failed and stated(run, "dead")):
-            what = "although the reply needs to wait only for phase 1"
+            what = "although the reply must not wait for the banks to confirm it"
             if stated(run, "patient"):
-                what = "although it must fail after config.patience if a bank does not reply"
+                what = "although it must time out after config.patience if a bank does not reply"
             elif entry.is_failed:
                 what = "although a refused or unaffordable payment can fail immediately"
             return never(
@@ -171,8 +173,8 @@ def _paced(run: Run) -> Verdict:
         times = [time for time in times if time > event.time - CONFIG.tick] + [event.time]
         if len(times) > 2 * CONFIG.batch:
             return broken(
-                f"The initiator sent {len(times)} Confirm or Cancel messages within {CONFIG.tick // MS} "
-                "ms, which exceeds the rate limit for phase 2.",
+                f"The initiator exceeded its rate limit: it sent {len(times)} Confirm or Cancel messages "
+                f"within {CONFIG.tick // MS} ms.",
                 event.id,
                 expected=f"at most {CONFIG.batch} per tick",
             )
@@ -195,8 +197,8 @@ def _fair(run: Run) -> Verdict:
                 and confirmed.get((op.id, branch), deadline + 1) > deadline
             ):
                 return never(
-                    f"The branch of payment {op.id} at {each.bank} was not confirmed in time. An outage "
-                    "of another bank must not delay it.",
+                    f"Payment {op.id} was not confirmed at {each.bank} in time. An outage of another bank "
+                    "must not delay it.",
                     entry.ret,
                     expected=f"by {deadline // MS} ms",
                 )
@@ -209,9 +211,9 @@ def _drained(run: Run) -> Verdict:
         return kept()
     if views[0].pending or any(statement.tried for statement in views[1].values()):
         return never(
-            f"The phase 2 backlog did not drain within {IN_TIME // MS} ms once the system was stable: "
-            f"{views[0].pending} payment(s) are unfinished, and the banks have "
-            f"{sum(s.tried for s in views[1].values())} branch(es) in state TRIED.",
+            f"Some payments were still unfinished after the system had been stable for {IN_TIME // MS} "
+            f"ms. The initiator had {counted(views[0].pending, 'pending payment')}, and the banks had "
+            f"{counted(sum(s.tried for s in views[1].values()), 'pending reservation')}.",
             expected="an empty backlog",
         )
     last = max([e.time for e in run.trace.of(Kind.START) if e.node == "initiator"], default=0)

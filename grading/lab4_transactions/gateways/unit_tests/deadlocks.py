@@ -25,8 +25,8 @@ def late_victim(solution: Solution) -> None:
         if gateway.said(Refused) or "rm1/a" not in gateway.node.probe().locked:
             when = "was already prepared" if is_prepared else "already held all its locks"
             raise Wrong(
-                "The gateway aborted a transaction on a late Victim message, although the transaction "
-                f"{when} and was not waiting.",
+                "The gateway aborted a transaction that was not deadlocked. It must ignore the "
+                f"detector's late Victim message, because the transaction {when}.",
                 "no effect on a transaction that is not waiting",
                 "Refused, or a released lock",
             )
@@ -42,8 +42,8 @@ def yesterday(solution: Solution) -> None:
     detector.deliver(Waits(other), "rm2")
     if detector.said(Victim):
         raise Wrong(
-            "The detector chose a victim based on a Waits report that was 2 s old and had not been "
-            "repeated. Such a report must expire.",
+            "The deadlock detector aborted a transaction because of a Waits report that was 2 s old. A "
+            "report must expire unless the gateway repeats it.",
             "no victim",
             "a victim",
         )
@@ -53,8 +53,8 @@ def yesterday(solution: Solution) -> None:
         detector.advance(25 * MS)
     if not detector.said(Victim):
         raise Wrong(
-            "Two gateways repeatedly reported that two transactions wait for each other, but the detector "
-            "sent no Victim message.",
+            "The deadlock detector did not break a deadlock. Two gateways repeatedly reported that two "
+            "transactions wait for each other, but it sent no Victim message.",
             "a victim",
         )
 
@@ -70,8 +70,8 @@ def over(solution: Solution) -> None:
         detector.advance(35 * MS)
     if victims := detector.said(Victim):
         raise Wrong(
-            "The detector chose a victim based on a wait that was missing from the gateway's latest "
-            "Waits report. Each report must replace the previous one.",
+            "The deadlock detector aborted a transaction because of a wait that had already ended. Each "
+            "Waits report from a gateway must replace its previous one.",
             "no victim",
             victims[0],
         )
@@ -129,7 +129,8 @@ def chooses_victims(solution: Solution) -> None:
     for name, waits, wanted in GRAPHS:
         if tuple(victims(waits)) != tuple(map(_t, wanted)):
             raise Wrong(
-                f"victims() returned the wrong transactions for this wait-for graph ({name}): {_said(waits)}.",
+                f"victims() chose the wrong transactions to abort in a wait-for graph with {name}. In the "
+                f"graph, {_said(waits)}.",
                 wanted,
                 victims(waits),
             )
@@ -138,7 +139,10 @@ def chooses_victims(solution: Solution) -> None:
         pairs = [random.sample(range(1, 9), 2) for _ in range(random.randint(1, 14))]
         waits = tuple(_w(a, b, f"rm{a % 3}/a") for a, b in pairs)
         if tuple(victims(waits)) != _plain_victims(waits):
-            why = f"victims() returned the wrong transactions for this wait-for graph: {_said(waits)}."
+            why = (
+                "victims() chose the wrong transactions to abort in a wait-for graph. In the graph, "
+                f"{_said(waits)}."
+            )
             raise Wrong(why, _plain_victims(waits), victims(waits))
 
 
@@ -150,8 +154,8 @@ def goes_by_age(solution: Solution) -> None:
         got = tuple(victims((Wait(a, b, "rm1/a"), Wait(b, a, "rm2/a"))))
         if got != (b,):
             raise Wrong(
-                f"Transactions {a} and {b} wait for each other, but victims() did not return just the younger "
-                "one, as defined by age().",
+                f"victims() did not choose the younger of two deadlocked transactions, {a} and {b}. It "
+                "must compare them with age().",
                 b,
                 got,
             )
@@ -165,9 +169,15 @@ def random_graphs(solution: Solution) -> None:
     other = (_w(6, 5, "rm2/a"), _w(5, 6, "rm1/b"))
     for waits, wanted in ((one, two), ((*one, *other, _w(5, 1)), [*two, *more]), (one[:1], [])):
         if list(drawn(waits)) != wanted:
-            why = f"drawn() returned the wrong lines for this wait-for graph: {_said(waits)}."
+            why = (
+                "drawn() returned the wrong description of the deadlocks in a wait-for graph. In the graph, "
+                f"{_said(waits)}."
+            )
             raise Wrong(why, wanted, drawn(waits))
 
 
 def _said(waits: tuple[Wait, ...]) -> str:
-    return ", ".join(f"{w.waiter.number} waits for {w.holder.number}" for w in waits) or "no edges"
+    return (
+        ", ".join(f"{w.waiter.number} waits for {w.holder.number}" for w in waits)
+        or "no transaction waits"
+    )

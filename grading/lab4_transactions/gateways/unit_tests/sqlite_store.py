@@ -105,12 +105,13 @@ def promises(bank: Bank) -> None:
     expect(
         _balances(store),
         (100, 50),
-        "The balances changed after prepare() and a reopen, but they must not change until commit().",
+        "The balances changed after the test called prepare() and reopened the store. They must not "
+        "change until commit().",
     )
     if [(d.txn, d.changes) for d in store.recover()] != [(T1, CHANGES)]:
         raise Wrong(
-            "After prepare() and a reopen, recover() did not return the prepared transaction with its "
-            "changes.",
+            "recover() did not return a prepared transaction and its changes after the store was "
+            "reopened.",
             (T1, CHANGES),
             store.recover(),
         )
@@ -118,8 +119,8 @@ def promises(bank: Bank) -> None:
     seen = bank.again().read((*NAMES, "rm1/none"))
     if {n: (s.balance, s.by) for n, s in seen.items()} != {"rm1/a": (70, T1), "rm1/b": (80, T1)}:
         raise Wrong(
-            "After commit(), read() did not return exactly the existing accounts with their new balances and "
-            "writer.",
+            "read() returned the wrong accounts after commit(). It must return each existing account "
+            "with its new balance and the transaction that wrote it.",
             "70 and 80, written by " + str(T1),
             seen,
         )
@@ -164,7 +165,8 @@ def twice(bank: Bank) -> None:
         raised, _, _ = bank.bench.attempt(store, method, arguments, ("UnknownTransaction",))
         if not raised or _balances(store) != (70, 80):
             raise Wrong(
-                f"{words} must raise UnknownTransaction and change no balance.",
+                f"The store mishandled {words}. The call must raise UnknownTransaction and change no "
+                "balance.",
                 "UnknownTransaction, and balances (70, 80)",
                 _balances(store),
             )
@@ -179,8 +181,8 @@ def heuristics(bank: Bank) -> None:
     store = bank.again()
     if store.forced() != {T1: True} or _prepared(store) or _balances(store) != (70, 80):
         raise Wrong(
-            "After force() committed a transaction, the store must have applied its changes and must list it "
-            "in forced() but not in recover().",
+            "The store is in the wrong state after force() committed a transaction. The changes must be "
+            "applied, and the transaction must appear in forced() but not in recover().",
             "changes applied, listed as forced, not in doubt",
             store.forced(),
         )
@@ -188,16 +190,16 @@ def heuristics(bank: Bank) -> None:
         _, _, was = bank.bench.attempt(store, method, (T1,), ("WasForced",))
         if not was.get("commit") or _balances(store) != (70, 80):
             raise Wrong(
-                f"{method}() for a transaction that was forced to commit must raise WasForced with "
-                "commit=True and change no balance.",
+                f"The store mishandled {method}() for a transaction that force() had already committed. "
+                "The call must raise WasForced with commit=True and change no balance.",
                 "WasForced, and unchanged balances",
             )
     store.prepare(T2, (Change("rm1/a", 70, 0),))
     store.force(T2, False)
     if bank.again().forced() != {T1: True, T2: False} or _balances(store) != (70, 80):
         raise Wrong(
-            "After force() aborted a second transaction, the balances must be unchanged and forced() must "
-            "list both transactions with their outcomes.",
+            "The store is in the wrong state after force() committed one transaction and aborted "
+            "another. forced() must list both, and the abort must change no balance.",
             "unchanged balances, and the transaction listed as aborted",
             (store.forced(), _all(store)),
         )
@@ -212,7 +214,8 @@ def heuristics(bank: Bank) -> None:
     expect(
         bank.again().forced(),
         {T2: False},
-        "After forget() for the older of two forced transactions, forced() did not return just the newer one.",
+        "forced() returned the wrong transactions. The test forced the outcome of two transactions and "
+        "called forget() for the older one, so only the newer one must remain.",
     )
     later = Txn(TM, 13, 1)
     store.prepare(later, (Change("rm1/a", 70, 0),))
@@ -221,7 +224,8 @@ def heuristics(bank: Bank) -> None:
     expect(
         bank.again().forced(),
         {T2: False},
-        "After forget() for the newer of two forced transactions, forced() did not return just the older one.",
+        "forced() returned the wrong transactions. The test forced the outcome of two transactions and "
+        "called forget() for the newer one, so only the older one must remain.",
     )
 
 
@@ -323,8 +327,8 @@ def full(bank: Bank) -> Verdict | None:
             if raised != "DatabaseFailed":
                 said = said or "no exception"
                 raise Wrong(
-                    f"SQLite failed during {name}() because the database was {what}, but the store did not "
-                    "raise DatabaseFailed.",
+                    f"{name}() did not raise DatabaseFailed when SQLite failed because the database was "
+                    f"{what}.",
                     "DatabaseFailed",
                     said,
                 )

@@ -8,6 +8,7 @@ from distlab.check import Verdict, broken, kept, never
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from distlab.trace import Kind
+from distlab.trace.phrases import counted
 from grading.lab4_transactions.logtx.cluster import INPUTS, OUTPUTS
 from grading.lab4_transactions.logtx.facts import Facts, facts, is_all_there
 from grading.lab4_transactions.logtx.judges.liveness import nothing_hangs
@@ -49,9 +50,9 @@ def exactly_once(run: Run) -> Verdict:
             )
         if not there and offset < read.get(name, 0):
             return broken(
-                f"Input record {value!r} was skipped: the group's committed offset in {name} is "
-                f"{read[name]}, which is past that record, but its result {result!r} is not committed in "
-                "any output.",
+                f"Input record {value!r} was skipped: its result {result!r} was never committed. The "
+                f"consumer group has already committed offset {read[name]} in {name}, which is past that "
+                "record.",
                 *_written(run, result),
                 expected=f"{result!r} in {to}",
             )
@@ -139,7 +140,8 @@ def processes_cheaply(run: Run) -> Verdict:
     batches = sum(p.fate == COMMIT for name in INPUTS for p in found.placed[name])
     if len(begun) > batches:
         return broken(
-            f"The processors used {len(begun)} transactions for only {batches} committed input batch(es).",
+            f"The processors used {counted(len(begun), 'transaction')} for {batches} input "
+            f"{'batch' if batches == 1 else 'batches'}. They must use at most one transaction per batch.",
             *[logged.event for logged in found.logged[-1:]],
             expected=f"at most {batches}",
             got=len(begun),

@@ -7,6 +7,7 @@ from distlab.core import MS
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from distlab.trace import Kind
+from distlab.trace.phrases import counted
 from grading.lab4_transactions.logtx.cluster import IN_TIME, READER, writes_end_at
 from grading.lab4_transactions.logtx.facts import facts, is_all_there
 from grading.lab4_transactions.logtx.judges.safety import end_of, shown
@@ -39,8 +40,8 @@ def nothing_hangs(run: Run) -> Verdict:
             )
         if entry.client == expected(run, "replaced") and entry.is_ok:
             return broken(
-                f"{entry.client}'s open transaction committed, although a new producer with the same "
-                "transactional ID had sent InitProducer, which must abort it.",
+                f"{entry.client}'s open transaction committed after a new producer had taken over its "
+                "transactional ID. The new producer's InitProducer request must abort that transaction.",
                 entry.call,
                 end_of(entry),
                 expected="an abort",
@@ -71,8 +72,8 @@ def nothing_hangs(run: Run) -> Verdict:
         first = found.opening(name)
         if first < end:
             return never(
-                f"Hanging transaction: partition {name} never received a marker for the transaction at "
-                f"offset {first}, so consumers cannot read from that offset on.",
+                f"Partition {name} never received a commit or abort marker for the transaction at offset "
+                f"{first}, so consumers cannot read past it.",
                 expected=f"an LSO of {end}, {by}",
                 got=f"an LSO of {first}",
             )
@@ -114,8 +115,9 @@ def costs_little(run: Run) -> Verdict:
     bound = 2 * len(begun) + len(added) + len(inits)
     if sum(records.values()) > bound:
         return broken(
-            f"The coordinator wrote {sum(records.values())} log records for {len(begun)} transaction(s) "
-            f"and {len(inits)} InitProducer request(s), which is more than they need.",
+            f"The coordinator wrote {sum(records.values())} log records, but "
+            f"{counted(len(begun), 'transaction')} and {counted(len(inits), 'InitProducer request')} need "
+            f"at most {bound}.",
             *[logged.event for logged in found.logged[-1:]],
             expected=f"at most {bound}",
             got=sum(records.values()),
@@ -126,8 +128,8 @@ def costs_little(run: Run) -> Verdict:
     for (identity, partition), events in sent.items():
         if len(events) > 1:
             return broken(
-                f"The coordinator sent the marker for ({shown(identity)}) to partition {partition} "
-                f"{len(events)} times, although no message was lost.",
+                f"The coordinator sent the same transaction marker ({shown(identity)}) {len(events)} "
+                f"times to partition {partition}, although no message was lost.",
                 *events[-1:],
                 expected="1",
                 got=len(events),

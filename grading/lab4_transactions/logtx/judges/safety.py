@@ -44,7 +44,7 @@ def all_or_nothing(run: Run) -> Verdict:
         if other.fate != placed.fate:
             one, two = sorted((other, placed), key=lambda p: p.fate != m.COMMIT)
             return broken(
-                f"The transaction of ({shown(producer)}) was committed in partition {one.partition} but "
+                f"A transaction ({shown(producer)}) was committed in partition {one.partition} but "
                 f"aborted in partition {two.partition}.",
                 *markers_of(run, producer),
                 expected="the same outcome in every partition",
@@ -126,7 +126,7 @@ def reads_are_committed(run: Run) -> Verdict:
         if fault.name.startswith("G1b"):
             continue
         events = [found.entries[index].ret or found.entries[index].call for index in fault.who]
-        return broken(f"{fault.name}: {fault.reason}", *events)
+        return broken(f"Isolation anomaly ({fault.name}): {fault.reason}.", *events)
     core = cyclic_core(found.graph)
     cycle = find_cycle(found.graph, core, Sort(WR)) if core else []
     if cycle:
@@ -221,9 +221,9 @@ def _nothing_older(
             continue
         if came.get((placed.partition, batch.producer, batch.sequence), 0) > event.id:
             return broken(
-                f"The batch {list(batch.values)} from a zombie ({shown(batch.producer)}) is committed, "
-                f"although it reached partition {placed.partition} after a newer producer "
-                f"({shown(newer)}) was initialized.",
+                f"A replaced producer was not fenced: its batch {list(batch.values)} is committed in "
+                f"partition {placed.partition}. The batch ({shown(batch.producer)}) arrived after the new "
+                f"producer ({shown(newer)}) had started.",
                 event.id,
             )
     return kept()
@@ -268,21 +268,21 @@ def decided_first(run: Run) -> Verdict:
                 word = "commit" if what.commit else "abort"
                 name = shown(ended_by(what))
                 if not state:
-                    reason = f"The coordinator sent a marker to {word} the transaction of ({name})"
+                    reason = f"The coordinator told a partition to {word} a transaction ({name})"
                     return broken(
-                        f"{reason} before its log contained a decision for that transaction.",
+                        f"{reason} before it had logged that decision.",
                         event.id,
                     )
                 if (state == m.PREPARE_COMMIT) != what.commit:
                     return broken(
-                        f"The coordinator sent a marker to {word} the transaction of ({name}), but the "
+                        f"The coordinator told a partition to {word} a transaction ({name}), but the "
                         f"decision in its log is {state}.",
                         event.id,
                     )
                 if event.peer not in partitions:
                     return broken(
-                        f"The coordinator sent a marker for ({name}) to partition {event.peer}, which is "
-                        "not part of that transaction.",
+                        f"The coordinator told partition {event.peer} to {word} a transaction ({name}) "
+                        "that does not include that partition.",
                         event.id,
                     )
             case m.InitDone(error="") if what.producer not in identities:
@@ -315,9 +315,9 @@ def decided_first(run: Run) -> Verdict:
                     )
                 if question is not None and question.producer in unasked:
                     return broken(
-                        f"The coordinator accepted {event.peer}'s EndTxn and gave it a new identity "
-                        f"({shown(what.producer)}), although it had already aborted that transaction on "
-                        "its own, which must fence the producer.",
+                        f"The coordinator accepted {event.peer}'s EndTxn request for a transaction that "
+                        "the coordinator itself had already aborted. It must reply PRODUCER_FENCED "
+                        "instead.",
                         event.id,
                         expected="PRODUCER_FENCED",
                     )

@@ -78,8 +78,9 @@ class Coordinator(Bench):
                         return answer
                 self.advance(MOMENT)
         why = (
-            f"c1 was sent {question} {TRIES} times while {self.lead.coordinator} was the leader, but it never "
-            "replied, or replied only CONCURRENT_TRANSACTIONS."
+            f"Coordinator c1 never gave a final reply to a request that was sent {TRIES} times. It was "
+            f"silent or replied CONCURRENT_TRANSACTIONS. The request was {question}, and the leader was "
+            f"{self.lead.coordinator}."
         )
         raise Wrong(why, "a final reply", "none")
 
@@ -88,7 +89,7 @@ class Coordinator(Bench):
         answer = self.ask(question)
         require(
             answer.error == NONE,
-            f"The coordinator replied with an error to the valid request {question} in a fault-free run.",
+            f"The coordinator rejected a valid request in a fault-free run: {question}.",
             "no error",
             answer,
         )
@@ -116,7 +117,7 @@ def does_not_lead(solution: Solution) -> None:
     )
     for question in questions:
         why = (
-            f"c1 received {question} while c2 was the leader, but it did not reply NOT_COORDINATOR."
+            f"Coordinator c1 is not the leader, but it did not reply NOT_COORDINATOR to {question}."
         )
         expect(coordinator.ask(question).error, NOT_COORDINATOR, why)
 
@@ -151,6 +152,6 @@ def same_answer_after_a_fail_over(solution: Solution) -> None:
             expect(
                 Coordinator(solution, first.entries).ask(end),
                 TxnEnded(end.id, NONE, producer),
-                f"{end} succeeded and was retried after a failover, but the new coordinator did not send "
-                f"the same reply (max_epoch is {MAX_EPOCH}).",
+                "After a failover, the new coordinator did not repeat the old coordinator's reply to a "
+                f"retried request. The request was {end}, and max_epoch is {MAX_EPOCH}.",
             )

@@ -55,8 +55,9 @@ def reads_rightly(solution: Solution) -> None:
                     fetched = Fetched(1, lso, tuple(batches), tuple(told))
                     records, behind = read_committed(fetched, position)
                     where = (
-                        f"for a fetch of {len(batches)} batch(es) at position {position} with the aborted "
-                        f"list {told}. Log: {oracle.listed(log)}."
+                        f"for a fetch at position {position}. The fetch had {len(batches)} "
+                        f"{'batch' if len(batches) == 1 else 'batches'} and listed these aborted "
+                        f"transactions: {told}. Log: {oracle.listed(log)}."
                     )
                     expect(
                         behind,
@@ -193,8 +194,8 @@ def forgets_rightly(solution: Solution) -> None:
         got = index.verdict(batch)
         if got != wanted:
             raise Wrong(
-                "After expire(300), verdict() returned the wrong result for an incoming "
-                f"{oracle.shown(batch)}, whose producer must {why}. {told}",
+                "verdict() returned the wrong result after expire(300) removed idle producers. The "
+                f"producer of the incoming batch must {why}. Incoming: {oracle.shown(batch)}. {told}",
                 wanted or "NONE (append it)",
                 got or "NONE (append it)",
             )
@@ -214,8 +215,8 @@ def still_told(solution: Solution) -> None:
     expect(
         list(index.aborted(0, 4)),
         [Aborted(1, 0)],
-        "After both producers expired, aborted(0, 4) did not return producer 1's aborted transaction, "
-        f"whose records are still in the log. Log: {oracle.listed(log)}.",
+        "aborted(0, 4) no longer lists an aborted transaction after its producer expired. It must stay "
+        f"listed while its records are in the log. Log: {oracle.listed(log)}.",
     )
 
 
@@ -258,6 +259,6 @@ def lags(solution: Solution) -> None:
             expect(
                 lag(fetched, at),
                 wanted,
-                f"lag() returned the wrong value for position {at} and a fetch of {size} batch(es) whose "
-                "last stable offset is 5.",
+                f"lag() returned the wrong value for a consumer at position {at} when the last stable "
+                f"offset is 5. The fetch had {size} {'batch' if size == 1 else 'batches'}.",
             )

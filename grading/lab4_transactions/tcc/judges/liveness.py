@@ -6,6 +6,7 @@ from distlab.check import Verdict, broken, kept, never, unknown
 from distlab.core import MS
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
+from distlab.trace.phrases import counted
 from grading.lab4_transactions.tcc.cluster import IN_TIME
 from grading.lab4_transactions.tcc.facts import committed, statements
 from grading.lab4_transactions.twophase.judges.expected import expected, late
@@ -39,8 +40,9 @@ def ends_in_time(run: Run) -> Verdict:
         key = getattr(entry.operation, "key", "")
         if entry.is_failed and key in (expected(run, "paid") or ()):
             return broken(
-                f"Transfer {key!r} failed. The money that it needs must have been released by then, "
-                "because the transfer that froze it had waited longer than config.patience for a bank.",
+                f"Transfer {key!r} failed, although its money should have been available. An earlier "
+                "transfer had reserved that money, but it must time out after config.patience and "
+                "release it.",
                 entry.ret,
                 expected="Ok, after the earlier transfer is aborted",
                 got=entry.outcome,
@@ -49,7 +51,8 @@ def ends_in_time(run: Run) -> Verdict:
             deadline = entry.began + PROMPT
             if key in (expected(run, "refused") or ()):
                 return late(
-                    f"A bank refused transfer {key!r}, but the manager did not reply to the teller promptly.",
+                    "The manager took too long to reply to the client after a bank had refused transfer "
+                    f"{key!r}.",
                     entry,
                     deadline,
                 )
@@ -86,14 +89,14 @@ def ends_in_time(run: Run) -> Verdict:
         frozen = {a.name: a.frozen for a in statement.accounts if a.frozen}
         if frozen and not statement.tried:
             return never(
-                f"After the system had been stable for {IN_TIME // MS} ms, {bank} still had frozen money "
-                f"({frozen}) but no branch in state TRIED, so that money will never be released.",
+                f"{bank} will never release the frozen money {frozen}, because no pending reservation "
+                f"accounts for it. The system had been stable for {IN_TIME // MS} ms.",
                 expected="the account and its fence row updated in one local transaction",
             )
         if frozen or statement.tried:
             return never(
-                f"After the system had been stable for {IN_TIME // MS} ms, {bank} still had "
-                f"{statement.tried} branch(es) in state TRIED (frozen money: {frozen or 'none'}).",
+                f"{bank} never confirmed or canceled {counted(statement.tried, 'reservation')}, although "
+                f"the system had been stable for {IN_TIME // MS} ms.",
                 expected="every branch confirmed or canceled",
             )
     return kept()
@@ -116,8 +119,8 @@ def costs_little(run: Run) -> Verdict:
     for bank, statement in statements(run).items():
         if statement.fences > FEW_ROWS:
             return broken(
-                f"{bank} still stores too many fence rows after {len(committed(run))} transfers have "
-                "finished.",
+                f"{bank} still stores too many rows for old reservations after {len(committed(run))} "
+                "transfers have finished.",
                 expected=f"at most {FEW_ROWS}",
                 got=statement.fences,
             )

@@ -41,7 +41,7 @@ def money_is_conserved(run: Run) -> Verdict:
     for key, legs in committed(run).items():
         if total := sum(leg.amount for leg in legs):
             return broken(
-                f"Transfer {key!r} returned Ok, but its legs add up to {total} instead of 0.",
+                f"Transfer {key!r} returned Ok, but its debits and credits add up to {total} instead of 0.",
                 got=legs,
             )
         for leg in legs:
@@ -102,8 +102,8 @@ def _cannot_confirm(run: Run, bank: str) -> Explained:
             tried.pop(name, None)
         elif name in tried:
             said = (
-                f"The bank replied Tried{name} but later replied Impossible for that branch, so the "
-                "reservation may not have been on disk."
+                "The bank accepted a reservation but later could not confirm it, so the reservation may "
+                "not have been on disk."
             )
             return said, (event.id, tried[name])
     return None
@@ -230,8 +230,8 @@ def _manager_is_right(run: Run) -> Verdict:
                             else "had been sent a Try but neither Confirm nor Cancel"
                         )
                         return broken(
-                            f"The manager sent Forget({below}) before transaction {xid} had finished: "
-                            f"branch {min(left)} {what}.",
+                            f"The manager told the banks to forget transaction {xid} before it had "
+                            f"finished. When it sent Forget({below}), branch {min(left)} {what}.",
                             event.id,
                         )
             case Kind.SEND, m.Confirm(xid, branch) | m.Cancel(xid, branch):
@@ -247,8 +247,8 @@ def _manager_is_right(run: Run) -> Verdict:
                 missing = branches.get(xid, set()) - tried.get(xid, set())
                 if isinstance(event.what, m.Confirm) and missing:
                     return broken(
-                        f"The manager sent Confirm for transaction {xid} before it had received Tried for "
-                        f"branch {min(missing)}.",
+                        f"The manager sent Confirm for transaction {xid} before every bank had accepted "
+                        f"its reservation. Branch {min(missing)} had not replied Tried.",
                         event.id,
                     )
     return kept()
@@ -267,7 +267,8 @@ def one_key_one_transfer(run: Run) -> Verdict:
         first = happened.setdefault(key, entry)
         if first.operation.legs != legs:
             return broken(
-                f"Two transfers with the same business key {key!r} but different legs both returned Ok.",
+                f"Two different transfers used the same idempotency key {key!r}, and both returned Ok. "
+                "The second one must fail, because a key identifies one transfer.",
                 first.ret,
                 entry.ret,
                 expected="Fail for the second transfer",

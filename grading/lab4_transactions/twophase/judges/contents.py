@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec import structs
+
 from distlab.check import Entry, History, Verdict, broken, kept
 from distlab.check.isolation import Level, isolation
 from distlab.check.transactions import Read, Transaction, Write
@@ -35,8 +37,9 @@ def money_stays(run: Run) -> Verdict:
             before is not None and seen.balance != wanted
         ):
             return broken(
-                f"Account {seen.account} shows a balance of {seen.balance}, but its balance after "
-                f"{txn or 'it was opened'} must be {wanted}.",
+                f"Account {seen.account} has the wrong balance after "
+                f"{f'transaction {txn}' if txn else 'it was opened'}: it is {seen.balance} but must be "
+                f"{wanted}.",
                 before.event if before else 0,
                 look.event,
                 expected=wanted,
@@ -62,10 +65,9 @@ def _total(run: Run) -> Verdict:
     for who, seens, events in views:
         found, total = sum(seen.balance for seen in seens), sum(start.values())
         if found != total:
-            change = f"{abs(found - total)} {'appeared' if found > total else 'disappeared'}"
             shown_as = ", ".join(f"{s.account} = {s.balance}" for s in seens)
             return broken(
-                f"Money was not conserved ({change}): {who} {shown_as}.",
+                f"The total amount of money changed from {total} to {found}: {who} {shown_as}.",
                 *events,
                 expected=f"a total of {total}",
                 got=found,
@@ -93,8 +95,8 @@ def isolated(run: Run) -> Verdict:
             seen = {s.account: s for s in entry.value or ()}
             if accounts != list(seen):
                 return broken(
-                    f"{words(entry)} returned {entry.value!r}, which does not list the transaction's "
-                    "accounts in the order of its steps.",
+                    f"{words(entry)} returned the wrong list of accounts. The result must have one "
+                    f"account for each step, in order, but it was {entry.value!r}.",
                     entry.call,
                     entry.ret,
                     expected="one Seen for each step, in the order of the steps",
@@ -102,7 +104,10 @@ def isolated(run: Run) -> Verdict:
         entries.append(_as_transaction(entry, seen, tickets))
     result = isolation(History(entries))
     verdict = result.verdict(Level.STRICT_SERIALIZABLE)
-    return kept() if not verdict.is_broken else verdict
+    if not verdict.is_broken:
+        return kept()
+    reason = f"The transactions are not strictly serializable. Anomaly {verdict.reason}."
+    return structs.replace(verdict, reason=reason)
 
 
 def _as_transaction(entry: Entry, seen: dict[str, Seen], tickets: dict[Txn, int]) -> Entry:

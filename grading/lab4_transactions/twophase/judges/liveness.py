@@ -7,6 +7,7 @@ from distlab.core import MS, Fail, Info
 from distlab.grade.lab import Run
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
+from distlab.trace.phrases import counted
 from grading.lab4_transactions.twophase.cluster import ANSWERED_IN, CLEAN_IN
 from grading.lab4_transactions.twophase.facts import must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import (
@@ -91,8 +92,7 @@ def _nothing_is_left(run: Run) -> Verdict:
 def _still(run: Run, address: str, what: str) -> Verdict:
     last = [event.id for event in run.trace.of(Kind.SEND) if event.node == address][-1:]
     return broken(
-        f"{address} was still {what}, although the system had been stable, with no client waiting, for "
-        f"{CLEAN_IN // MS} ms.",
+        f"{address} was still {what} after {CLEAN_IN // MS} ms without faults or client requests.",
         *last,
         expected="no in-doubt transactions, locks or unacknowledged decisions",
         got=what,
@@ -150,8 +150,8 @@ def few_syncs(run: Run) -> Verdict:
         syncs = [e for e in run.trace.of(Kind.SYNC) if e.node == address and e.time >= since]
         if len(syncs) > limit:
             return broken(
-                f"{address} synced its disk {len(syncs)} time(s) for {most['what']}, but the limit is "
-                f"{limit}.",
+                f"{address} synced its disk {counted(len(syncs), 'time')} for {most['what']}, but the "
+                f"limit is {limit}.",
                 syncs[-1].id,
                 expected=f"at most {limit}",
                 got=len(syncs),
@@ -159,8 +159,8 @@ def few_syncs(run: Run) -> Verdict:
     sent = [event for event in _between_tm_and_rm(run) if event.time >= since]
     if len(sent) > most["messages"]:
         return broken(
-            f"The coordinator and the participants exchanged {len(sent)} messages for {most['what']}, "
-            "which exceeds the limit.",
+            f"The coordinator and the participants exchanged {len(sent)} messages for {most['what']}, but "
+            f"the limit is {most['messages']}.",
             sent[-1].id,
             expected=f"at most {most['messages']}",
             got=len(sent),
@@ -196,8 +196,8 @@ def nonsense_is_refused(run: Run) -> Verdict:
         allowed = ("rejected",) if is_committed else ("rejected", "aborted")
         if want in ("unsaid", "first") and said not in allowed:
             return broken(
-                "The coordinator did not reject an Execute whose transaction ID was already used for "
-                "different steps, or was never issued.",
+                "The coordinator did not reject an Execute request with an invalid transaction ID. The "
+                "ID either belongs to a different transaction or was never issued.",
                 entry.call,
                 entry.ret,
                 expected="Rejected (or aborted, if no transaction with that ID committed)",

@@ -43,8 +43,8 @@ def _one_outcome(known: TxnFacts) -> Verdict:
     first, second = sorted((yes, no), key=lambda said: said.event)
     names = {True: "committed", False: "aborted"}
     return broken(
-        f"Transaction {known.txn} has two outcomes: the coordinator reported it as {names[first.commit]} "
-        f"to {first.to}, and later as {names[second.commit]} to {second.to}.",
+        f"Transaction {known.txn} has two outcomes: the coordinator told {first.to} that it "
+        f"{names[first.commit]}, and later told {second.to} that it {names[second.commit]}.",
         first.event,
         second.event,
         expected=f"{names[first.commit]} in every message",
@@ -58,8 +58,8 @@ def _all_agreed(known: TxnFacts) -> Verdict:
     for holder in known.holders:
         if known.votes.get(holder, said.event) >= said.event:
             return broken(
-                f"The coordinator committed transaction {known.txn} before it had received a yes or read "
-                f"vote from {holder}.",
+                f"The coordinator committed transaction {known.txn} before participant {holder} had "
+                "agreed to commit it.",
                 said.event,
                 expected=f"votes from {', '.join(known.holders)}",
                 got=f"votes from {', '.join(known.votes) or 'nobody'}",
@@ -116,7 +116,7 @@ def forced_before_said(run: Run) -> Verdict:
             for said_at, since, what, wanted in hollow.pop(event.node, []):
                 if not disks.has_noted(event.node, since):
                     return broken(
-                        f"{what} and then crashed before it had synced a record of that to disk.",
+                        f"{what} before syncing that to disk, and then crashed.",
                         since,
                         said_at,
                         expected=f"a sync of {wanted}, and of the file's directory, before the send",
@@ -182,8 +182,9 @@ def waits_in_doubt(run: Run) -> Verdict:
                 and not _was_told(known, look.node, look.event)
             ):
                 return broken(
-                    f"{look.node} let transaction {look.on_behalf_of} read account {look.seen.account}, "
-                    f"although the in-doubt transaction {known.txn} must still hold the lock on it.",
+                    f"{look.node} let transaction {look.on_behalf_of} read account {look.seen.account} "
+                    f"too early. Transaction {known.txn} must keep that account locked until the "
+                    "coordinator's decision arrives.",
                     said,
                     look.event,
                     expected="the account locked until the decision arrives",

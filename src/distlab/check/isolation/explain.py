@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from distlab.check.isolation.dependencies import Dependencies
-from distlab.check.isolation.facts import REALTIME, RW, SESSION, WR, WW, shown
+from distlab.check.isolation.facts import REALTIME, RW, SESSION, WR, WW, described, shown
 
 
 def because(found: Dependencies, before: int, after: int, kind: int) -> str:
@@ -15,8 +15,8 @@ def because(found: Dependencies, before: int, after: int, kind: int) -> str:
         return f"{two} came after {one} in the session of {found.entries[after].client}"
     if kind == REALTIME:
         return (
-            f"{two} began (at {found.entries[after].began}) after {one} "
-            f"was answered (at {found.entries[before].ended})"
+            f"{two} began at {found.entries[after].began}, after {one} had finished at "
+            f"{found.entries[before].ended}"
         )
     for key, seen in found.keys.items():
         reason = None
@@ -40,7 +40,7 @@ def _supposed(found: Dependencies, before: int, after: int, kind: int) -> str | 
             return f"{one} {verb} {key!r} before {two}"
         for reader, value in () if seen.lists or kind != RW else seen.reads:
             if reader == before and seen.writer.get(value, after) != after:
-                return f"{one} read {value!r} of {key!r}, which {two} overwrote later"
+                return f"{one} read {described(value)} of {key!r}, which {two} overwrote later"
     return None
 
 
@@ -54,12 +54,14 @@ def _of_list(found: Dependencies, key: Any, before: int, after: int, kind: int) 
             at = place.get(element, len(order))
             for position, other in later:
                 if position == at + 1 or position == len(order) > at == len(order) - 1:
-                    return f"{two} appended {other!r} to {key!r} behind the {element!r} of {one}"
+                    return (
+                        f"{two} appended {other!r} to {key!r} after {one} had appended {element!r}"
+                    )
         return None
     for reader, value in seen.reads:
         length = len(value)
         if kind == WR and reader == after and length and seen.writer[order[length - 1]] == before:
-            return f"{two} read {shown(value)} of {key!r}, and {one} had appended the {value[length - 1]!r}"
+            return f"{two} read {shown(value)} from {key!r} and saw {one}'s append of {value[length - 1]!r}"
         if kind == RW and reader == before:
             missed = (
                 [order[length]]
@@ -67,7 +69,7 @@ def _of_list(found: Dependencies, key: Any, before: int, after: int, kind: int) 
                 else [e for e in seen.own.get(after, ()) if e not in place]
             )
             if missed and seen.writer[missed[0]] == after:
-                return f"{one} read {shown(value)} of {key!r}, without the {missed[0]!r} that {two} appended"
+                return f"{one} read {shown(value)} from {key!r} and missed {two}'s append of {missed[0]!r}"
     return None
 
 
@@ -76,10 +78,16 @@ def _of_register(found: Dependencies, key: Any, before: int, after: int, kind: i
     one, two = found.name(before), found.name(after)
     for reader, value in seen.reads:
         if kind == WR and reader == after and seen.writer.get(value) == before:
-            return f"{two} read {value!r} of {key!r}, which {one} had written"
+            return f"{two} read {value!r} from {key!r}, which {one} had written"
         if kind == RW and reader == before and found.alive[after] and after in seen.own:
             if after in seen.over and seen.over[after] == value:
-                return f"{one} read {value!r} of {key!r}, which {two} overwrote with {seen.own[after][-1]!r}"
+                return (
+                    f"{one} read {described(value)} of {key!r}, which {two} overwrote with "
+                    f"{seen.own[after][-1]!r}"
+                )
             if after not in seen.over and value is None:
-                return f"{one} read {key!r} when nothing was written, and {two} wrote {seen.own[after][-1]!r}"
+                return (
+                    f"{one} read the initial value of {key!r} and missed {two}'s write of "
+                    f"{seen.own[after][-1]!r}"
+                )
     return None

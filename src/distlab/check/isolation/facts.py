@@ -60,6 +60,11 @@ def shown(value: Any) -> str:
     return f"[{' '.join(elements if len(elements) <= 8 else ['..', *elements[-6:]])}]"
 
 
+def described(value: Any) -> str:
+    """The value of a register, in words. None is its value before any write."""
+    return "the initial value" if value is None else f"the value {value!r}"
+
+
 class Findings:
     """What is known of a history of transactions. A transaction is named by its index in ``entries``."""
 
@@ -98,7 +103,7 @@ class Findings:
             self.fault(
                 "garbage read",
                 0,
-                f"{self.name(reader)} read {value!r} of {key!r}, which nobody wrote",
+                f"{self.name(reader)} read {value!r} from {key!r}, but no transaction wrote that value",
                 reader,
             )
             return False
@@ -106,11 +111,11 @@ class Findings:
         if isinstance(outcome, Ok):
             return True
         if isinstance(outcome, Fail):
-            why = f"{self.name(writer)} had written and rolled back"
+            why = f"{self.name(writer)} wrote that value and then aborted"
             self.fault(
                 "G1a aborted read",
                 1,
-                f"{self.name(reader)} read {value!r} of {key!r}, which {why}",
+                f"{self.name(reader)} read {value!r} from {key!r}, but {why}",
                 writer,
                 reader,
             )
@@ -124,8 +129,8 @@ class Findings:
         self.fault(
             "lost update",
             2,
-            f"{self.name(one)} and {self.name(two)} both read {value} of {key!r}, and both {then}: "
-            "whichever came second did not see the first",
+            f"{self.name(one)} and {self.name(two)} both read {value} of {key!r} and then {then}, so one "
+            "of them missed the other's update",
             one,
             two,
         )

@@ -218,7 +218,8 @@ def _of_conflict(found: Dependencies, conflict: Conflict, base: int, order: int)
     return Anomaly(
         _name(conflict.cycles[0], base) + _SUFFIX[order],
         _AT[base, order],
-        f"if {found.name(one)} wrote {key!r} first: {_reason(first)}; if {found.name(two)} did: {_reason(second)}",
+        f"if {found.name(one)} wrote {key!r} first, then {_reason(first)}; if {found.name(two)} wrote it "
+        f"first, then {_reason(second)}",
         tuple(found.entries[index] for index in involved),
         first,
         second,
@@ -299,6 +300,6 @@ def _orders_tried(
 
 
 TOO_MANY = (
-    "nobody saw in which order some values were written, and there are too many orders to try them all: "
-    "append to lists, or read before you write"
+    "no read shows the order of some writes, and there are too many orders to try them all: append to "
+    "lists, or read before you write"
 )

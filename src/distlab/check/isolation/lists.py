@@ -41,8 +41,8 @@ def order_list(found: Findings, key: Hashable, seen: Key) -> None:
         found.fault(
             "incompatible order",
             1 if doubt else 0,
-            f"{found.name(whose)} read {shown(longest)} of {key!r} and {found.name(reader)} read {shown(value)}: "
-            "neither is how the other begins",
+            f"{found.name(whose)} read {shown(longest)} from {key!r} and {found.name(reader)} read "
+            f"{shown(value)}, but neither list is a prefix of the other",
             whose,
             reader,
         )
@@ -64,7 +64,7 @@ def _as_list(found: Findings, key: Hashable, value: Any, reader: int) -> tuple[A
         return ()
     if type(value) is not tuple:
         raise ScenarioError(
-            f"{found.name(reader)} read {value!r} of the list {key!r}; a tuple was expected"
+            f"{found.name(reader)} read {value!r} from the list {key!r}; a tuple was expected"
         )
     return value
 
@@ -77,7 +77,10 @@ def _strip_own(
     if value[-count:] == own:
         seen.reads.append((reader, value[:-count]))
     else:
-        reason = f"{found.name(reader)} read {shown(value)} of {key!r}, but it had itself appended {shown(own)}"
+        reason = (
+            f"{found.name(reader)} read {shown(value)} from {key!r}, but the list must end with its own "
+            f"appends, {shown(own)}"
+        )
         found.fault("internal", 0, reason, reader)
 
 
@@ -85,7 +88,10 @@ def _check_future(found: Findings, key: Hashable, seen: Key) -> None:
     """No transaction sees an append that it has yet to make, nor one of its own out of its place."""
     for reader, value in seen.reads:
         if any(element in value for element in seen.own.get(reader, ())):
-            reason = f"{found.name(reader)} read {shown(value)} of {key!r}, with what it appended itself out of place"
+            reason = (
+                f"{found.name(reader)} read {shown(value)} from {key!r}, which shows one of its own appends "
+                "too early"
+            )
             found.fault("internal", 0, reason, reader)
 
 
@@ -97,8 +103,8 @@ def _check_sequence(found: Findings, key: Hashable, seen: Key, whose: int) -> No
         if len(made) > 1 and placed != made[: len(placed)]:
             doubt = _is_doubtful(found, seen)
             reason = (
-                f"{found.name(whose)} read {shown(order)} of {key!r}, "
-                f"and {found.name(writer)} had appended {shown(made)}"
+                f"{found.name(whose)} read {shown(order)} from {key!r}, which skips or reorders "
+                f"{found.name(writer)}'s appends, {shown(made)}"
             )
             found.fault("internal", 1 if doubt else 0, reason, writer, whose)
 
@@ -112,7 +118,7 @@ def _check_elements(
         found.fault(
             "duplicate element",
             0,
-            f"{found.name(reader)} read {double!r} twice in {shown(value)} of {key!r}",
+            f"{found.name(reader)} read {shown(value)} from {key!r}, which contains {double!r} twice",
             reader,
         )
     return {element for element in value if not found.exists(key, seen, element, reader)}
@@ -147,8 +153,8 @@ def link_list(found: Findings, key: Hashable, seen: Key) -> None:
                     found.fault(
                         "G1b intermediate read",
                         1,
-                        f"{found.name(reader)} read {shown(value)} of {key!r}, and {found.name(writer)} "
-                        f"then appended {made[-1]!r} too",
+                        f"{found.name(reader)} read {shown(value)} from {key!r}, but {found.name(writer)} "
+                        f"also appended {made[-1]!r} before it committed",
                         writer,
                         reader,
                     )
@@ -190,7 +196,7 @@ def _link_tail(
                 found.edge(both[0], other, RW)
     elif both:
         one, two = both[:2]
-        found.lost_update(key, shown(found.order[key]), one, two, "appended to it unseen")
+        found.lost_update(key, f"the value {shown(found.order[key])}", one, two, "appended to it")
 
 
 def _length(read: tuple[int, Any]) -> int:

@@ -9,7 +9,7 @@ from collections.abc import Hashable
 from typing import Any
 
 from distlab.check.isolation.cycles import LINK
-from distlab.check.isolation.facts import RW, WR, Findings, Key
+from distlab.check.isolation.facts import RW, WR, Findings, Key, described
 from distlab.core.errors import ScenarioError
 
 
@@ -17,9 +17,12 @@ def check_register(found: Findings, key: Hashable, seen: Key) -> None:
     """Judge what was read of a register; afterwards ``seen`` holds only reads of committed values of others."""
     for reader, value, count in seen.mine:
         if value != seen.own[reader][count - 1]:
-            wrote = f"but it had itself written {seen.own[reader][count - 1]!r}"
+            wrote = f"although its own latest write was {seen.own[reader][count - 1]!r}"
             found.fault(
-                "internal", 0, f"{found.name(reader)} read {value!r} of {key!r}, {wrote}", reader
+                "internal",
+                0,
+                f"{found.name(reader)} read {described(value)} of {key!r}, {wrote}",
+                reader,
             )
     first: dict[int, Any] = {}
     kept: list[tuple[int, Any]] = []
@@ -28,17 +31,20 @@ def check_register(found: Findings, key: Hashable, seen: Key) -> None:
             value = None
         try:
             if value in seen.own.get(reader, ()):
-                reason = f"{found.name(reader)} read {value!r} of {key!r} before it wrote it"
+                reason = f"{found.name(reader)} read {value!r} from {key!r} before it had written that value itself"
                 found.fault("internal", 0, reason, reader)
                 continue
             if value is not None and not found.exists(key, seen, value, reader):
                 continue
         except TypeError:
             raise ScenarioError(
-                f"{found.name(reader)} read {value!r} of {key!r}, which cannot be compared"
+                f"{found.name(reader)} read {value!r} from {key!r}, but that value cannot be compared"
             ) from None
         if reader in first and first[reader] != value:
-            reason = f"{found.name(reader)} read {first[reader]!r} and then {value!r} of {key!r}"
+            reason = (
+                f"{found.name(reader)} read {key!r} twice and got {described(first[reader])}, then "
+                f"{described(value)}"
+            )
             found.fault("G-single non-repeatable read", 2, reason, reader)
         first[reader] = value
         kept.append((reader, value))
@@ -56,7 +62,7 @@ def link_register(found: Findings, key: Hashable, seen: Key) -> None:
             over = seen.over[writer]
             other = after.setdefault(over, writer)
             if other != writer:
-                found.lost_update(key, repr(over), other, writer, "wrote it")
+                found.lost_update(key, described(over), other, writer, "wrote to it")
     unwritten = len(found.graph)
     found.graph.append(dict.fromkeys(blind, LINK))
     for reader, value in seen.reads:
@@ -69,7 +75,8 @@ def link_register(found: Findings, key: Hashable, seen: Key) -> None:
                 found.fault(
                     "G1b intermediate read",
                     1,
-                    f"{found.name(reader)} read {value!r} of {key!r}, which {found.name(writer)} then overwrote",
+                    f"{found.name(reader)} read {value!r} from {key!r}, but {found.name(writer)} "
+                    "overwrote that value before it committed",
                     writer,
                     reader,
                 )
