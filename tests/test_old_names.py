@@ -44,7 +44,7 @@ def test_each_old_parameter_leads_to_one_that_exists(module: str) -> None:
 
 
 OLD_PROGRAM = """
-import os, tempfile
+import json, os, tempfile
 from pathlib import Path
 from distlab.cli.memory import shown_last
 from distlab.cli.views.timeline import Timeline
@@ -78,7 +78,8 @@ simulation.run(1000)
 assert set(simulation.lines.values()) == {("file", 7, "act")}
 mutant = next(one for one in lab.mutants() if one.name == "cannot-be-silenced")
 kill = hunt(lab, mutant, quick=True)
-reason = "c7 handled Add(account='a', amount=5) and did not write 'begins' in 'op', whose level is INFO"
+known = json.loads((root() / "grading/lab0_rpc/known_failures.json").read_text())
+reason = next(one["reason"] for one in known if one["bug"] == mutant.name).replace("c0", "c7")
 assert "cannot-be-silenced" in nearest(lab, "OP-S2", Break(reason, kill.caught_by["OP-S2"]))
 assert not nearest(lab, "OP-S2", Break("something new", kill.caught_by["OP-S2"]))
 assert "<h1>cannot-be-silenced</h1>" in exhibit(lab, mutant)

@@ -136,7 +136,7 @@ def test_a_broken_promise_is_told_in_the_order_of_ones_questions() -> None:
         "^^^^",
         "Expected: 1",
         "Got:      0",
-        "run 37 (seed 1), cut down from 9 operations and 7 faults",
+        "run 37 (seed 1), minimized from 9 operations and 7 faults",
         "make replay ID=3f2a",
         "make show ID=3f2a",
         "make hint LAB=3",
@@ -153,7 +153,7 @@ def test_what_never_happened_is_told_by_what_each_node_did_last_and_filed_under_
     never = msgspec.structs.replace(s.FAILED.broken, decisive=(), standing=lines)
     shown = text(failure(msgspec.structs.replace(s.FAILED, broken=never)))
     assert (
-        "What each node did last that it had not done before, numbers aside:\n  n1, at 7 ms: sends Vote"
+        "The last action of each node that was not a repetition:\n  n1, at 7 ms: sends Vote"
         in shown
     )
     assert "Your code" not in shown
@@ -222,7 +222,7 @@ def test_a_unit_test_of_a_node_shows_what_it_was_told_and_said() -> None:
     story = ("0 ms: Write(value=1) from client", f"   sends Written({'x' * 99}) to client")
     unit_test = msgspec.structs.replace(s.FAILED.broken, found="exam: x", decisive=(), story=story)
     shown = text(failure(msgspec.structs.replace(s.FAILED, broken=unit_test), Evidence()))
-    assert "What the node was told before, and what it said:\n  0 ms: Write(value=1)" in shown
+    assert "The last inputs and outputs of the node:\n  0 ms: Write(value=1)" in shown
     assert max(map(len, shown.splitlines())) <= 80
 
 
@@ -242,7 +242,7 @@ def test_a_hang_a_varying_run_and_an_unknown_look_different() -> None:
     assert "STUCK in on_tick" in text(failure(s.HANGS))
     assert "60 | while not self.quorum():" in text(failure(s.HANGS))
     assert "NOT DETERMINISTIC ─" in text(failure(s.DIFFERS))
-    assert "the order of a set, hash()" in " ".join(text(failure(s.DIFFERS)).split())
+    assert "iteration over a set, calls of hash()" in " ".join(text(failure(s.DIFFERS)).split())
     unknown = text(failure(s.UNKNOWN))
     assert "Not broken in 600 runs, and not put to the test either." in " ".join(unknown.split())
     assert "    - a majority was cut off from a client" in unknown

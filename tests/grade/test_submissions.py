@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from distlab.grade.classroom import entries
-from distlab.grade.classroom.entries import LARGEST, LARGEST_IN_ALL
+from distlab.grade.classroom.entries import LARGEST, LARGEST_IN_ALL, is_passed_over
 from distlab.grade.classroom.submissions import Submission, read, read_download
 
 GOOD = "labs/lab0_rpc/framing.py"
@@ -223,3 +223,8 @@ def test_of_several_attempts_the_newest_counts_and_the_others_are_named(tmp_path
     ((found,), _) = read_download(tmp_path, labs={})
     assert found.files == {"lab0_rpc/framing.py": b"two"}
     assert any("alice (1).zip: " in one and "cannot be read" in one for one in found.remarks)
+
+
+def test_our_solutions_in_a_submitted_checkout_are_ignored_but_a_students_are_not() -> None:
+    assert is_passed_over("ada/solutions/lab0_rpc/reference/echo.py")
+    assert not is_passed_over("ada/solutions/lab0_rpc/echo.py")

@@ -32,7 +32,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any, ClassVar
 
 from distlab.check import Verdict, broken, kept
-from distlab.core import MS, Message, Operation, Outcome, Ticket
+from distlab.core import MS, Message, Operation, Outcome, Ticket, Timer
 from distlab.core.effects import Done, Effect, Sent, TimerSet
 from distlab.core.solo import Solo
 from distlab.grade.lab import UnitTest
@@ -147,6 +147,8 @@ class Bench(Solo):
     patience = MOMENT
     latest: ClassVar[Bench | None] = None
     """The bench whose node has acted last."""
+    _repeats = ""
+    """The timer of the last line of the story, if its handler had no output."""
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         self.story: list[str] = []
@@ -155,14 +157,19 @@ class Bench(Solo):
 
     def _run(self, handler: str, *arguments: Any) -> list[Effect]:
         Bench.latest = self
-        what = "starts" if handler == "on_start" else " from ".join(map(str, arguments))
-        self.story.append(f"{self.time / MS:g} ms: {what}")
+        what = " from ".join(map(str, arguments)) or f"{handler}()"
+        if self._repeats == what:  # a periodic timer that does nothing would crowd out the rest
+            self.story.pop()
+        self.story.append(f"{self.time / MS:g} ms: {'starts' if handler == 'on_start' else what}")
+        steps, self._repeats = len(self.story), ""
         effects = super()._run(handler, *arguments)
         for effect in effects:
             if isinstance(effect, Sent):
                 self.story.append(f"   sends {effect.message} to {effect.to}")
             elif isinstance(effect, Done):
                 self.story.append(f"   finishes operation {effect.ticket} with {effect.outcome}")
+        if len(self.story) == steps and all(isinstance(one, Timer) for one in arguments):
+            self._repeats = what
         return effects
 
     def reply(self, to: str, message: Message) -> Message | None:

@@ -49,6 +49,9 @@ PASSED_OVER = frozenset(
 )  # fmt: skip
 """Folders, besides hidden ones, that hold no work of a student."""
 
+_OUR_SOLUTIONS = re.compile(r"(?:^|/)solutions/lab\d+_\w+/(?:reference/|alternative/|README\.md/)")
+"""The solutions in a checkout of distlab. A student's own directory may be called ``solutions``, too."""
+
 _LITTER = re.compile(
     r"\.[^.].*|.*~|#.*#|~\$.*|.*\.(?:sw[op]|egg-info)|.*[:\uf03a]Zone\.Identifier|Icon\r"
     r"|(?:eh)?thumbs\.db|desktop\.ini|htmlcov|nohup\.out",
@@ -106,7 +109,8 @@ class Limits:
 def is_passed_over(path: str) -> bool:
     """Whether a file is hidden or litter, or lies in such a folder or in one of :data:`PASSED_OVER`."""
     *folders, _ = parts = path.split("/")
-    return not PASSED_OVER.isdisjoint(folders) or any(map(_LITTER.fullmatch, parts))
+    is_ours = _OUR_SOLUTIONS.search(f"{path}/") is not None
+    return is_ours or not PASSED_OVER.isdisjoint(folders) or any(map(_LITTER.fullmatch, parts))
 
 
 def in_folder(folder: Path, limits: Limits, inside: str = "") -> Iterator[Entry]:
