@@ -244,7 +244,7 @@ def test_a_hang_a_varying_run_and_an_unknown_look_different() -> None:
     assert "NOT DETERMINISTIC ─" in text(failure(s.DIFFERS))
     assert "iteration over a set, calls of hash()" in " ".join(text(failure(s.DIFFERS)).split())
     unknown = text(failure(s.UNKNOWN))
-    assert "Not broken in 600 runs, and not put to the test either." in " ".join(unknown.split())
+    assert "Not broken in 600 runs, but not tested either." in " ".join(unknown.split())
     assert "    - a majority was cut off from a client" in unknown
 
 
