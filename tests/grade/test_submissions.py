@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from distlab.grade.classroom import entries
-from distlab.grade.classroom.entries import LARGEST, LARGEST_IN_ALL, is_passed_over
+from distlab.grade.classroom.entries import LARGEST, LARGEST_IN_ALL
 from distlab.grade.classroom.submissions import Submission, read, read_download
 
 GOOD = "labs/lab0_rpc/framing.py"
@@ -225,6 +225,9 @@ def test_of_several_attempts_the_newest_counts_and_the_others_are_named(tmp_path
     assert any("alice (1).zip: " in one and "cannot be read" in one for one in found.remarks)
 
 
-def test_our_solutions_in_a_submitted_checkout_are_ignored_but_a_students_are_not() -> None:
-    assert is_passed_over("ada/solutions/lab0_rpc/reference/echo.py")
-    assert not is_passed_over("ada/solutions/lab0_rpc/echo.py")
+def test_our_solutions_in_a_submitted_checkout_are_ignored_but_a_students_are_not(tmp_path) -> None:
+    for name in ("reference/echo.py", "reference/framing.py", "echo.py"):
+        file = tmp_path / "solutions/lab0_rpc" / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(f"# {name}")
+    assert read(tmp_path).files == {"lab0_rpc/echo.py": b"# echo.py"}

@@ -120,7 +120,7 @@ def in_folder(folder: Path, limits: Limits, inside: str = "") -> Iterator[Entry]
         place, above = waiting.pop()
         for path in sorted(place.iterdir()):
             name = above + readable(path.name)
-            if is_passed_over(f"{path.name}/" if path.is_dir() else path.name):
+            if is_passed_over(name.removeprefix(inside) + "/" * path.is_dir()):
                 continue
             if path.is_dir() and not path.is_symlink():
                 waiting.append((path, f"{name}/"))
