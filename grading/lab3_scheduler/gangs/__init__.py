@@ -54,7 +54,7 @@ PART_D = Part(
         ),
         Promise(
             "SC-S8",
-            "The scheduler must preempt only low-priority backfill containers, and no more than "
+            "The scheduler must preempt only containers that are marked preemptible, and no more than "
             "necessary.",
             4,
             "backfill",

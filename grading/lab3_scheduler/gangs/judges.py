@@ -161,7 +161,7 @@ class GangOracle(FairnessOracle):
                 ):
                     raise Wrong(
                         f"{what} on {grant.node}, although that node is reserved for another job.",
-                        f"only {reserved.app}'s job or backfill on that node",
+                        f"only {reserved.app}'s job or preemptible containers on that node",
                         code="SC-S14",
                     )
 
@@ -197,15 +197,16 @@ class GangOracle(FairnessOracle):
         for number in placement.kills:
             if number not in self.running or not self.is_backfill(number):
                 raise Wrong(
-                    f"{what} and preempted container {number}, which is not a running backfill container.",
-                    "a backfill container",
+                    f"{what} and preempted container {number}, which is not a running preemptible "
+                    "container.",
+                    "a preemptible container",
                     "a non-preemptible or unknown container",
                     "SC-S8",
                 )
         if job.is_backfill:
             raise Wrong(
-                f"{what} and preempted other containers for it, but a backfill job must not preempt "
-                "anything.",
+                f"{what} and preempted other containers for it, but a job that is itself preemptible must "
+                "not preempt anything.",
                 "no preemptions",
                 code="SC-S8",
             )
@@ -255,8 +256,10 @@ class GangOracle(FairnessOracle):
         if oldest is None or name_of(oldest.app, oldest.members[0]) not in names:
             shown = f"{oldest.app}'s {oldest.members[0]}" if oldest else "none"
             raise Wrong(
-                f"The scheduler reserved nodes for the wrong job, one of {self.reserved[0].app}'s. It may "
-                "reserve nodes only for the oldest waiting job that can fit in the cluster.",
+                f"The scheduler reserved nodes for a job of {self.reserved[0].app}. It may reserve nodes "
+                "only for the oldest waiting job that is not preemptible and could fit in the empty "
+                "cluster, "
+                f"{f'which is a different job, submitted by {oldest.app}' if oldest else 'and there is no such job'}.",
                 f"the oldest waiting job: {shown}",
                 self.reserved,
                 "SC-S14",
@@ -268,8 +271,15 @@ class GangOracle(FairnessOracle):
             or not fits(sizes(oldest), rooms)
         ):
             raise Wrong(
-                f"The scheduler reserved the wrong nodes, {nodes}, for {oldest.app}'s job. It must "
-                "reserve enough nodes to hold the job, but at most one per container and none twice.",
+                f"The scheduler reserved {nodes} for {oldest.app}'s job of {len(oldest.members)} "
+                "container(s), but "
+                + (
+                    "that list names a node twice."
+                    if len(set(nodes)) != len(nodes)
+                    else "it may reserve at most one node per container."
+                    if len(nodes) > len(oldest.members)
+                    else "the job would not fit there even if nothing else were running."
+                ),
                 "at most one node per container, and enough to hold the job when empty",
                 code="SC-S14",
             )
@@ -301,8 +311,8 @@ class GangOracle(FairnessOracle):
             rooms = {node: self.could_hold(node) for node in self.nodes if node not in closed}
             if fits(sizes(job), rooms):
                 raise Wrong(
-                    f"{what}, although there is room for it. Resources that preemptible backfill "
-                    "containers use count as available.",
+                    f"{what}, although there is room for it. Resources held by preemptible containers "
+                    "count as room, because the scheduler can take them back.",
                     "a placement",
                     {n: str(r) for n, r in rooms.items()},
                     "SC-L5",
@@ -315,8 +325,9 @@ class GangOracle(FairnessOracle):
         if key is not None and key == self.head:
             if not self.before_it & self.running.keys():
                 raise Wrong(
-                    f"Starvation: {key[0]}'s job is the oldest waiting job, but it was not placed even "
-                    "after the containers ahead of it had ended.",
+                    f"Starvation: {key[0]}'s job is the oldest waiting job, but it was still not placed. "
+                    "All non-preemptible containers that were running when it became the oldest have "
+                    "ended.",
                     f"a placement of {' and '.join(str(m.capability) for m in key[2])}",
                     "no placement",
                     "SC-L1",

@@ -202,8 +202,9 @@ def packs(solution: Solution) -> None:
         least = (best + worst) / 2
         require(
             whole >= least,
-            f"The cluster is too fragmented: after workload {seed}, only {whole} of {WIDE} nodes are "
-            "empty or run only backfill.",
-            f"at least {least:g}: packing leaves {best}, spreading {worst}",
+            f"The cluster is too fragmented: after test workload {seed}, only {whole} of {WIDE} nodes are "
+            "free for large jobs (empty, or running only preemptible containers).",
+            f"at least {least:g} nodes, halfway between tight packing ({best}) and even spreading "
+            f"({worst})",
             whole,
         )

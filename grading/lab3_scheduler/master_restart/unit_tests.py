@@ -103,8 +103,9 @@ def another_decision_comes_first(solution: Solution) -> None:
         result = objects.get(p.result_key(output.task), objects[output.key])
         require(
             result == objects[output.key],
-            "Another attempt wrote its commit decision first, but the AM copied a different output as "
-            f"the result of task {output.task!r}.",
+            "An AM must follow the commit decision that another AM attempt stored first. That decision "
+            f"selects an output of task {output.task!r}, but the AM wrote a different output as the "
+            "task's final result.",
             f"a copy of {output.key}",
             result.decode(errors="replace"),
         )

@@ -50,8 +50,9 @@ def ends_in_time(run: Run) -> Verdict:
         ]
         if entry.value != len(tasks) or left:
             return broken(
-                f"{entry.client} finished its job too early or with the wrong result, {entry.outcome!r}. "
-                "It must wait for all tasks to complete and then return how many there were.",
+                f"{entry.client} ended its job with "
+                f"{entry.outcome!r}{' before all of its tasks had completed' if left else ''}. It must "
+                f"wait for all tasks to complete and then return their number, {len(tasks)}.",
                 entry.ret,
                 expected=f"Ok({len(tasks)}), after every task has completed",
                 got=f"not done: {', '.join(left) or 'none'}",

@@ -126,7 +126,7 @@ class PreemptionOracle(FairnessOracle):
                 raise Wrong(
                     f"The scheduler killed container {number}, although its preemption plan does not list "
                     "that container as a victim.",
-                    "a claim that names it",
+                    "a reservation (Claim) that lists it as a victim",
                     code="SC-S12",
                 )
             if now - since < GRACE:
@@ -192,14 +192,14 @@ class PlanCheck:
         if oracle.waits(claim.app, size) <= len(mine):
             raise Wrong(
                 f"{what}, but that application is not waiting for another container of that size.",
-                "no claim",
+                "no reservation",
                 code="SC-S11",
             )
         if not self.is_owed(claim.queue):
             raise Wrong(
                 f"{what}, but its queue {claim.queue!r} needs no more. The queue's containers and earlier "
                 "reservations already cover its guaranteed share.",
-                "no claim",
+                "no reservation",
                 code="SC-S11",
             )
         free = self.free[claim.node]
@@ -307,10 +307,14 @@ class PlanCheck:
                     f"queue {queue!r} has less than its guaranteed share."
                 )
                 if size.fits(self.free[node]):
-                    raise Wrong(what, f"a claim on {node}, which has free room", code="SC-S3")
+                    raise Wrong(
+                        what, f"a reservation (Claim) on {node}, which has free room", code="SC-S3"
+                    )
                 if names := self.who_could_go(node, size):
                     raise Wrong(
-                        what, f"a claim on {node}, for example with victims {names}", code="SC-S3"
+                        what,
+                        f"a reservation (Claim) on {node}, for example by preempting containers {names}",
+                        code="SC-S3",
                     )
 
     def who_could_go(self, node: str, size: Resources) -> list[int]:

@@ -102,8 +102,9 @@ def _lives_go_on(run: Run) -> Verdict:
             before = asked.pop(event.node, None)
             if before is not None and what.life != before.what.life:
                 return broken(
-                    f"{event.node} killed its containers and started over because of a Resync message for "
-                    "a different epoch. Only a Resync for the node's current epoch may cause that.",
+                    f"{event.node} killed its containers and started over when an RM asked it to register "
+                    "again (Resync). That request came from a different epoch than the node's, so the "
+                    "node must keep its containers running.",
                     before.id,
                     event.id,
                     expected=f"incarnation {before.what.life}, with its containers still running",
@@ -244,10 +245,11 @@ def _only_the_silent_die(run: Run) -> Verdict:
             if key in first and key not in silent:
                 return broken(
                     f"{event.node} treated {event.peer} as dead, although that node was registered and "
-                    "had not timed out. It sent Resync, which makes the node kill its containers.",
+                    "had not timed out. It told the node to kill its containers and register again "
+                    "(Resync).",
                     first[key].id,
                     event.id,
-                    expected="NodeRegistered or NodeAnswer",
+                    expected="a normal reply (NodeRegistered or NodeAnswer)",
                     got="Resync, which kills the node's containers",
                 )
     return kept()

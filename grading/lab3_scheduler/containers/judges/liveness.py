@@ -40,7 +40,13 @@ def ends_in_time(run: Run) -> Verdict:
             continue
         if code != wanted or (not code and entry.value != len(spec.tasks)):
             return broken(
-                f"Application {spec.name!r} finished with the wrong outcome, {entry.outcome!r}.",
+                f"Application {spec.name!r} must "
+                + (
+                    f"fail with the error {wanted}, "
+                    if wanted
+                    else f"succeed and return its number of tasks, {len(spec.tasks)}, "
+                )
+                + f"but it ended with {entry.outcome!r}.",
                 entry.ret,
                 expected=f"Fail({wanted!r})" if wanted else f"Ok({len(spec.tasks)})",
                 got=repr(entry.outcome),

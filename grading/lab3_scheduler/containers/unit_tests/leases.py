@@ -37,7 +37,8 @@ def signature(solution: Solution) -> None:
     expected = p.SignedLease(LEASE, hmac_sha256(KEY, encode(LEASE)))
     require(
         got == expected,
-        "leases.sign(key, lease) did not return the lease with the HMAC-SHA-256 of its encoding.",
+        "leases.sign(key, lease) must return SignedLease(lease, mac), where mac is the HMAC-SHA-256 of "
+        "encode(lease). It returned something else.",
         expected.mac.hex(),
         getattr(got, "mac", got),
     )
@@ -134,7 +135,13 @@ def faults(solution: Solution) -> None:
         got = fault(signed, KEY, node, life, epoch, time)
         require(
             got == expected,
-            f"leases.fault returned the wrong result for {name}.",
+            "leases.fault must "
+            + (
+                f"reject this lease with {expected!r}, "
+                if expected
+                else "accept this lease by returning an empty string, "
+            )
+            + f"but it returned {got!r}. It was given {name}.",
             repr(expected),
             repr(got),
         )
@@ -221,7 +228,9 @@ def check_choices(
         got = choose(list(waiting), lease)
         require(
             (got.name if got is not None else None) == expected,
-            f"binding.choose returned the wrong result when {name}.",
+            "binding.choose picks the task to run in a leased container. It must return "
+            f"{f'task {expected!r}' if expected else None} when {name}, but it returned "
+            f"{'None' if got is None else f'task {got.name!r}'}.",
             expected,
             got and got.name,
         )
@@ -249,8 +258,9 @@ def alike_ones_are_counted(solution: Solution) -> None:
     got = solution.module("binding").asks_for(waiting)
     require(
         set(got) == expected and len(got) == len(expected),
-        "binding.asks_for returned the wrong asks for seven waiting tasks. Tasks with the same size, "
-        "label, priority and preferred node must share one ask.",
+        "binding.asks_for must turn seven waiting tasks into five container requests (Asks), one for "
+        "each combination of size, label, priority and preferred node. It returned a different set of "
+        "Asks.",
         repr(expected),
         repr(got),
     )

@@ -66,8 +66,8 @@ def nothing_is_free_before_its_node_says_so(solution: Solution) -> None:
     """A container's room is free when its node says that it is over, not when it is released, left or unused."""
     for how in (
         "released by their AM",
-        "left behind by a finished application",
-        "not used in time",
+        "still running when their application finished",
+        "granted but not started in time",
     ):
         rm = ManagerBench(solution)
         rm.register("old")
@@ -83,7 +83,7 @@ def nothing_is_free_before_its_node_says_so(solution: Solution) -> None:
         if how == "released by their AM":
             rm.beat(mine)
             rm.allocate("old", 0, mine)
-        elif how == "not used in time":
+        elif how == "granted but not started in time":
             rm.beat()
             rm.advance(100 * MS)
             rm.beat()
@@ -91,15 +91,15 @@ def nothing_is_free_before_its_node_says_so(solution: Solution) -> None:
         else:
             rm.beat(mine)
             rm.deliver(p.FinishMaster("old", 1), "master of old")
-        running = mine if how != "not used in time" else ()
+        running = mine if how != "granted but not started in time" else ()
         answer = rm.beat(running)
         early += rm.allocate("new", 2)
         ordered = () if answer is None else (answer.kill, answer.void)["not" in how]
         expect(
             sorted(ordered),
             sorted(mine),
-            f"Two containers were {how}, but the RM's next NodeAnswer did not order the node to end them "
-            "(`kill` if running, `void` if unused).",
+            f"Two containers were {how}, but the RM's next heartbeat reply (NodeAnswer) did not order the "
+            "node to end them. It must list running containers in `kill` and unused ones in `void`.",
         )
         answers = []
         for _ in range(2 * ROUNDS):
@@ -108,8 +108,8 @@ def nothing_is_free_before_its_node_says_so(solution: Solution) -> None:
         expect(
             sorted({n for one in answers[ROUNDS:] if one for n in (*one.kill, *one.void)}),
             sorted(mine),
-            f"Two containers were {how}, but the RM stopped repeating its order to end them before the "
-            "node had reported their exits.",
+            f"Two containers were {how}. Until the node reports their exits, the RM's heartbeat replies "
+            "must keep ordering it to end exactly those two, but they did not.",
         )
         early += rm.allocate("new", 2)
         require(
@@ -140,8 +140,12 @@ def only_ones_own_containers(solution: Solution) -> None:
     answer = rm.beat(mine)
     require(
         answer is not None and not answer.kill and not answer.void,
-        "An AM released another application's containers. The RM must ignore that, but it ordered them "
-        "ended or did not answer the heartbeat.",
+        "An AM tried to release another application's containers. The RM must ignore that, but it "
+        + (
+            "did not answer the next heartbeat from their node."
+            if answer is None
+            else "ordered the node to end containers."
+        ),
         "nothing to kill",
         repr(answer),
     )
@@ -149,8 +153,12 @@ def only_ones_own_containers(solution: Solution) -> None:
     answer = rm.beat(mine)
     require(
         answer is not None and not answer.kill,
-        "An AM sent FinishMaster for another AM's application. The RM must ignore that, but it ordered "
-        "the containers killed or did not answer the heartbeat.",
+        "An AM tried to finish another AM's application (FinishMaster). The RM must ignore that, but it "
+        + (
+            "did not answer the next heartbeat from the node."
+            if answer is None
+            else "ordered the node to kill containers."
+        ),
         "nothing to kill",
         repr(answer),
     )
@@ -314,8 +322,8 @@ def a_name_is_used_up(solution: Solution) -> None:
     expect(
         sent(effects, to="another master")[:1],
         [p.MasterRefused("app-1", DUPLICATE)],
-        "After 70 applications had finished, another AM registered the name of the first, but the RM did "
-        "not refuse it with DUPLICATE.",
+        "After 70 applications had finished, including 'app-1', a new AM tried to register under the "
+        "name 'app-1'. The RM must refuse a reused name with the error DUPLICATE, but it did not.",
     )
 
 

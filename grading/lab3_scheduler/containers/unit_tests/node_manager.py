@@ -87,8 +87,9 @@ def one_container(solution: Solution) -> None:
     unused = p.Completed(c.lease.container, p.Exit.UNUSED)
     require(
         later.completed == (unused,) and later.running == (b.lease.container,),
-        "The NodeManager's heartbeat was wrong after the RM acknowledged one exit and voided one running "
-        "and one unused container.",
+        "The RM acknowledged one container's exit and canceled (`void`) the leases of a running "
+        "container and an unused one. The NodeManager's next heartbeat must list the running container "
+        "as still running and report only the unused one as ended, but it did not.",
         f"only {unused}, with the other container still running",
         f"{later.completed}, running {later.running}",
     )
@@ -115,7 +116,7 @@ def one_container(solution: Solution) -> None:
             lambda: node.launch(a, other),
             p.USED,
         ),
-        ("a lease that the RM has voided", lambda: node.launch(c), p.VOID),
+        ("a lease that the RM has canceled (`void`)", lambda: node.launch(c), p.VOID),
         ("the lease of an unused container that the RM has killed", lambda: node.launch(d), p.VOID),
         (
             "the lease and task of a container that was started and then killed",
@@ -155,8 +156,8 @@ def one_container(solution: Solution) -> None:
     told = node.beat().completed
     require(
         all(end.container != f.lease.container for end in told),
-        "The NodeManager voided a lease because of a delayed NodeAnswer that was meant for its previous "
-        "incarnation.",
+        "The NodeManager canceled a lease on an order from the RM (`void` in a NodeAnswer). It must "
+        "ignore that order, which was delayed and meant for the node's previous incarnation.",
         "no exit for that container",
         f"a heartbeat that reports {told}",
     )
@@ -200,7 +201,7 @@ def long_over(solution: Solution) -> None:
     check_steps(
         [
             (f"{later} whose container has exited", lambda: node.launch(used), "Started"),
-            (f"{later} that the RM had voided", lambda: node.launch(void), p.VOID),
+            (f"{later} that the RM had canceled (`void`)", lambda: node.launch(void), p.VOID),
         ]
     )
 
@@ -246,7 +247,8 @@ def expired_on_the_rms_clock(solution: Solution) -> None:
     check_steps(
         [
             (
-                "an expired lease, after a delayed NodeAnswer with an earlier time",
+                "an expired lease, after a delayed heartbeat reply from the RM carried a timestamp from "
+                "before the expiry",
                 lambda: node.launch(late),
                 p.EXPIRED,
             )
@@ -315,8 +317,9 @@ def ended_under_the_rm_before(solution: Solution) -> None:
     expect(
         node.beat().completed,
         (p.Completed(lease.lease.container, p.Exit.DONE),),
-        "A container exited before an RM failover, and its StartContainer was repeated. The NodeManager "
-        "did not report it to the new RM as DONE.",
+        "A container completed before an RM failover, and the NodeManager then received a duplicate of "
+        "its StartContainer. The NodeManager must still report the container to the new RM as DONE, but "
+        "it did not.",
     )
 
 
@@ -331,8 +334,9 @@ def outlives_its_rms(solution: Solution) -> None:
         expect(
             [(one.life, one.epoch, one.running) for one in sent(effects, p.RegisterNode)[-1:]],
             [(node.life, epoch, (lease,))],
-            f"After a Resync from the new RM of epoch {epoch}, the NodeManager must register with the "
-            "same incarnation, the new epoch and its running leases, but it did not.",
+            f"The new RM of epoch {epoch} asked the NodeManager to register again (Resync). The "
+            "NodeManager must register with the same incarnation, the new epoch and the leases of its "
+            "running containers, but it did not.",
         )
         node.deliver(p.NodeRegistered(node.life, epoch), "rm")
         node.deliver(p.Resync(node.life, heard, heard), "rm")
@@ -346,11 +350,17 @@ def outlives_its_rms(solution: Solution) -> None:
 
 
 def check_steps(steps: list[tuple[str, Any, str]]) -> None:
+    duties = {
+        "runs": "start the container and reply Started",
+        "Started": "reply Started without running the task again",
+    }
     for name, step, expected in steps:
         expect(
             step(),
             expected,
-            f"The NodeManager responded incorrectly to a StartContainer with {name}.",
+            f"The NodeManager received a StartContainer with {name}. It must "
+            f"{duties.get(expected, f'refuse it with the error {expected}')}, "
+            "but it did not.",
         )
 
 

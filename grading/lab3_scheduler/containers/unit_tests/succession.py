@@ -101,7 +101,8 @@ def answers_nobody(rm: Bench, who: str, newest: int) -> None:
                 return
             require(
                 not answers,
-                f"An RM that {who} replied to {question}. Only the active RM may reply.",
+                f"An RM that {who} replied to a message ({type(question).__name__}). Only the active RM "
+                "may reply.",
                 "no reply",
                 answers,
             )
@@ -242,7 +243,7 @@ def old_words_are_not_taken(solution: Solution) -> None:
     require(
         not answers,
         "The RM of epoch 3 accepted a registration that was meant for epoch 2.",
-        "Resync and MasterUnknown",
+        "a request to register again (Resync to the node, MasterUnknown to the AM)",
         answers,
     )
 
@@ -269,7 +270,9 @@ def tells_what_has_ended(solution: Solution) -> None:
             [end for one in rm.said(p.Allocated) for end in one.completed][:1],
             [done],
             "A container exited while no RM was active, but the new RM did not report it to the "
-            f"ApplicationMaster as DONE (the {first} registered first).",
+            "ApplicationMaster as DONE. In this test, the "
+            f"{'node' if first == 'node' else 'ApplicationMaster'} was the first to register with the new "
+            "RM.",
         )
 
 

@@ -117,8 +117,9 @@ class FairnessOracle:
         if code != got:
             shown = got or "accepted"
             raise Wrong(
-                f"The scheduler did not {'reject an invalid' if code else 'accept a valid'} call from "
-                f"{who}{f' with the error {code}' if code else ''}. The call was {what!r}.",
+                f"The scheduler must {f'return the error {code} for' if code else 'accept'} a call from "
+                f"{who}, but it {f'returned the error {got}' if got else 'accepted the call'}. The call "
+                f"was {what!r}.",
                 code or "accepted",
                 shown,
                 "SC-S10",
@@ -228,7 +229,8 @@ class FairnessOracle:
             if count and self.may_go(app, ask, node):
                 raise Wrong(
                     f"The scheduler left {app}'s request for {ask.capability} waiting, although {node} "
-                    f"has {self.free(node)} free and no limit prevents the grant.",
+                    f"has {self.free(node)} free and the grant would not exceed any queue's resource "
+                    "limits.",
                     f"a grant to {app}",
                     f"{len(grants)} other grants" if grants else "no grant",
                     "SC-L1",
@@ -308,8 +310,8 @@ class FairnessOracle:
             )
         if not self.wants.get((app, ask)):
             raise Wrong(
-                f"The scheduler granted {app} a container that matches none of its pending requests. The "
-                f"grant was for {ask}.",
+                f"The scheduler granted {app} a container of {ask.capability} that matches none of "
+                f"{app}'s pending requests.",
                 got=grant,
                 code="SC-S2",
             )
@@ -345,7 +347,8 @@ class FairnessOracle:
             if self.goes_before(you, me, label):
                 raise Wrong(
                     f"The scheduler granted {app} a container of {ask.capability} on {node}, but dominant "
-                    f"resource fairness requires serving {other} first.",
+                    f"resource fairness requires serving {other} first. Queues below their guaranteed "
+                    "minimum go first, and then the lowest dominant share relative to weight decides.",
                     f"{you} first: {self.described(you, label)}",
                     f"{me}: {self.described(me, label)}",
                     "SC-S5",

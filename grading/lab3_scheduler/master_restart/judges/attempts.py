@@ -41,8 +41,8 @@ def attempts_count(run: Run) -> Verdict:
     for entry in run.history.of_type(p.RunTasks):
         if isinstance(entry.outcome, Fail) and len(counted) < most:
             return broken(
-                f"The RM failed the application after only {len(counted)} attempts that count toward the "
-                f"limit of {most}.",
+                f"The RM gave up on the application after only {len(counted)} of the {most} "
+                "ApplicationMaster attempts that it must allow. Preempted attempts do not count.",
                 *(event.id for event in started.values()),
                 entry.ret,
                 expected=f"{most} attempts, not counting the {len(gone)} preempted",
@@ -72,8 +72,8 @@ def _are_ended(run: Run) -> Verdict:
         since = entry_of.ended if entry_of is not None else None
         if entry_of is not None and since is not None and event.time - since >= MOMENT:
             return broken(
-                f"The RM sent Continue to attempt {event.what.attempt} after that attempt had been "
-                "preempted.",
+                f"The RM renewed the lease of ApplicationMaster attempt {event.what.attempt} (with a "
+                "Continue message) after that attempt had been preempted.",
                 entry_of.ret,
                 event.id,
                 expected="no Continue, and a new attempt",
@@ -106,7 +106,8 @@ def ends_in_time(run: Run) -> Verdict:
         must_succeed |= bool(stated(run, "ends_well")) and len(hosts(shape)) > 1
         if entry.value != len(entry.operation.tasks) and (must_succeed or not allowed):
             return broken(
-                f"The application finished with the wrong outcome, {entry.outcome!r}.",
+                "The application must succeed and return its number of tasks, "
+                f"{len(entry.operation.tasks)}, but it ended with {entry.outcome!r}.",
                 entry.ret,
                 expected=f"Ok({len(entry.operation.tasks)})",
                 got=repr(entry.outcome),
@@ -133,8 +134,8 @@ def _is_quiet_after(run: Run, entry: Entry) -> Verdict:
     for event in run.trace.sent(p.Alive):
         if event.time > quiet_from:
             return broken(
-                f"Attempt {event.what.attempt} kept sending Alive more than {QUIET // MS} ms after the "
-                "application had finished.",
+                f"ApplicationMaster attempt {event.what.attempt} was still sending heartbeats (Alive) "
+                f"more than {QUIET // MS} ms after the application had finished.",
                 entry.ret,
                 event.id,
                 expected="no further Alive messages",

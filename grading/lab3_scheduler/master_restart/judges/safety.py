@@ -66,7 +66,7 @@ def one_master(run: Run) -> Verdict:
                     "previous attempt's lease had expired, so both could be active at once.",
                     last.id,
                     event.id,
-                    expected=f"{p.LEASE // MS} ms after the last Alive that it answered",
+                    expected=f"a wait of {p.LEASE // MS} ms after the last heartbeat (Alive) that the RM answered",
                     got=f"{(event.time - last.time) / MS:.0f} ms",
                 )
             first = started.setdefault(what.attempt, event)
@@ -88,7 +88,10 @@ def one_master(run: Run) -> Verdict:
                     "attempt may already have replaced it.",
                     *([since.id] if since is not None else []),
                     event.id,
-                    expected=f"a Continue for an Alive sent less than {p.LEASE // MS} ms ago",
+                    expected=(
+                        f"a lease renewal (Continue) for a heartbeat (Alive) sent less than {p.LEASE // MS} "
+                        "ms ago"
+                    ),
                     got=f"{(event.time - since.time) / MS:.0f} ms ago" if since else "none",
                 )
     return kept()
@@ -135,8 +138,8 @@ def one_commit(run: Run) -> Verdict:
         found = run.store.get(p.result_key(output.task))
         if found is not None and found != run.store.get(output.key):
             return broken(
-                f"The final result of task {output.task!r} differs from the output that was chosen for it "
-                "at commit.",
+                f"The stored commit decision selects one output of task {output.task!r} as its final "
+                "result, but the result that was written is not a copy of that output.",
                 decided.id if decided is not None else 0,
                 expected=output.key,
                 got=found.decode(errors="replace"),

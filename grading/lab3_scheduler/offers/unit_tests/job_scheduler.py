@@ -58,8 +58,9 @@ def places(solution: Solution) -> None:
         expect(
             sorted(got),
             sorted(expected),
-            f"{name}, but place() chose incorrectly for node-1 among these tasks: "
-            f"{'; '.join(map(_shown, tasks))}.",
+            f"{name}. On node-1, which has {ROOM} free, place() must therefore choose "
+            f"{sorted(expected) or 'no task'}, but it chose {sorted(got) or 'no task'}. The waiting tasks "
+            f"were: {'; '.join(map(_shown, tasks))}.",
         )
 
 

@@ -226,7 +226,7 @@ def no_more_than_needed(solution: Solution) -> None:
     require(
         len(master.revoked) == 2,
         f"The master must revoke exactly two tasks of {SMALL} to free fw-2's guaranteed {HALF}, but it "
-        "did not. Its revoke orders were lost for the first 250 ms.",
+        f"revoked {len(master.revoked)}. The network dropped its revoke orders for the first 250 ms.",
         "two revocations",
         f"revoked: {', '.join(master.revoked) or 'none'}",
     )
