@@ -64,8 +64,7 @@ PART_B = Part(
         ),
         Promise(
             "TX2-H1",
-            "A gateway must report when an administrator's forced outcome contradicts the coordinator's "
-            "decision.",
+            "A gateway must report a manual commit or abort that contradicts the coordinator's decision.",
             6,
             "no-mix-unreported",
             judge=judges.mixes_are_reported,
@@ -82,8 +81,8 @@ PART_B = Part(
         ),
         Promise(
             "TX2-S1",
-            "Atomic commit: unless an administrator forces an outcome, all nodes must reach one final "
-            "outcome.",
+            "Atomic commit: all nodes must reach one final outcome, unless an administrator commits or "
+            "aborts by hand.",
             4,
             "nobody-interferes",
             judge=all_of(

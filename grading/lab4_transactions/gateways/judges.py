@@ -8,7 +8,6 @@ from __future__ import annotations
 from distlab.check import Verdict, bounded_liveness, broken, kept
 from distlab.grade.lab import Judge, Run
 from distlab.trace import Event, Kind
-from distlab.trace.phrases import counted
 from grading.lab4_transactions.twophase.facts import facts, must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import expected, shown_by, words
 from labs.lab4_transactions.databases import (
@@ -51,13 +50,14 @@ def mixes_are_reported(run: Run) -> Verdict:
         wrong = forced.get((event.node, txn), done) != done
         if wrong or decided == done or decided != found.of(txn).is_committed:
             return broken(
-                f"{event.node} sent the administrator a false Report of a conflict on transaction {txn}. "
-                f"The Report says that the coordinator decided {_end(decided)} and that the database was "
-                f"forced {_end(done)}.",
+                f"{event.node} sent the administrator a false Report about transaction {txn}. The Report "
+                f"says that the coordinator decided {_end(decided)} and that the administrator manually "
+                f"told the database {_end(done)}. A Report is allowed only if both statements are true "
+                "and the two outcomes differ.",
                 event.id,
                 expected=(
-                    f"the actual decision ({_end(found.of(txn).is_committed)}) and forced outcome, reported "
-                    "only if they differ"
+                    "a Report only if the administrator's action contradicts the decision "
+                    f"({_end(found.of(txn).is_committed)})"
                 ),
                 got=event.what,
             )
@@ -70,19 +70,20 @@ def mixes_are_reported(run: Run) -> Verdict:
         decided = found.of(txn).is_committed
         if decided != done and txn not in known:
             return broken(
-                f"The administrator forced transaction {txn} {_end(done)} at {event.node}, but the "
-                f"coordinator decided {_end(decided)}. The administrator never received a Report of this "
-                "conflict.",
+                f"The administrator manually told {event.node} {_end(done)} transaction {txn}, but the "
+                f"coordinator decided {_end(decided)} it. {event.node} must send the administrator a "
+                "Report of this conflict, but none arrived.",
                 event.id,
-                expected="a Report, resent until the DBA replies Noted",
+                expected="a Report, resent until the administrator replies Noted",
                 got=f"reports for {', '.join(map(str, sorted(known))) or 'no transaction'}",
             )
     for address, probe in run.probes.items():
         if isinstance(probe, Standing) and probe.forced:
             return broken(
-                f"{address} never called forget() for transaction {probe.forced[0]}, whose outcome the "
-                "administrator had forced. It must do so once the coordinator's decision agrees or the "
-                "administrator acknowledges the conflict.",
+                f"{address} still stores transaction {probe.forced[0]}, which the administrator committed "
+                f"or aborted by hand. {address} must delete it with forget() once the coordinator's "
+                "decision turns out to be the same, or once the administrator acknowledges the Report of "
+                "a conflict.",
                 expected="no forced transactions",
                 got=probe.forced,
             )
@@ -198,8 +199,8 @@ def few_victims(run: Run) -> Verdict:
     failed = [entry for entry in calls if not entry.is_ok]
     if len(failed) > most:
         return broken(
-            f"Too many transactions failed: {len(failed)} of {len(calls)}. Resolving deadlocks required "
-            f"at most {counted(most, 'abort')}.",
+            f"{len(failed)} of {len(calls)} transactions failed, but at most {most} may fail in this run. "
+            "A transaction may be aborted only to break a deadlock, and one abort per deadlock is enough.",
             *(entry.ret for entry in failed if entry.ret),
             expected=f"at most {most} aborted",
             got="; ".join(words(entry) for entry in failed),

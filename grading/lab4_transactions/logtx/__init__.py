@@ -81,7 +81,8 @@ PART_F1 = Part(
         ),
         Promise(
             "TX-L4",
-            "The last stable offset must advance up to the oldest open transaction, but never past it.",
+            "The limit for readers (last stable offset) must advance to the oldest open transaction, but "
+            "not past it.",
             2,
             "the-lso",
             unit_tests=(
@@ -94,8 +95,8 @@ PART_F1 = Part(
         ),
         Promise(
             "TX-L2",
-            "Consumer lag must be the distance from the consumer's position to the last stable offset "
-            "(LSO).",
+            "Consumer lag must count the offsets from the consumer's position to the limit up to which "
+            "it may read.",
             1,
             "lag",
             unit_tests=(unit_test("lag", partition.lags, "txn_reader"),),

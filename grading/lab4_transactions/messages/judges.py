@@ -98,8 +98,8 @@ def settled_in_time(run: Run) -> Verdict:
         took = (entry.ended or run.time) - entry.began
         if stated(run, "in_vain") and took > 2 * SELLER_CONFIG.patience:
             return never(
-                f"Sale {op.id} kept waiting for an unresponsive broker. It must time out and fail after "
-                "config.patience.",
+                f"The seller kept waiting for an unresponsive broker during sale {op.id}. It must give up "
+                "and return Fail after its timeout (config.patience).",
                 entry.call,
                 expected=f"Fail after {SELLER_CONFIG.patience // MS} ms",
                 got=f"a wait of {took // MS} ms",

@@ -115,8 +115,9 @@ def _received_is_kept(run: Run, shop: ShopView, consumer: ConsumerView) -> Verdi
         owed = sum(s.customer == customer and s.commit <= most.what.commit for s in shop.sales)
         if counts.get(customer, 0) < owed:
             return broken(
-                f"The consumer acknowledged all events up to commit {most.what.commit}, but some of them "
-                f"were not applied for customer {customer!r}.",
+                "The consumer acknowledged the events of all database commits up to number "
+                f"{most.what.commit}, but it had not applied all of those events for customer "
+                f"{customer!r}.",
                 most.cause or most.id,
                 expected=f"at least {owed} events applied",
                 got=f"{counts.get(customer, 0)} events applied",
@@ -153,8 +154,8 @@ def arrives_in_time(run: Run) -> Verdict:
         at = next((e.time for e in received if e.what.commit >= commit), None)
         if at is None or at > deadline:
             return never(
-                f"The consumer did not acknowledge the event of commit {commit} (customer "
-                f"{op.customer!r}, value {op.value}) in time.",
+                "The consumer did not acknowledge an event by its deadline. The event (customer "
+                f"{op.customer!r}, value {op.value}) was written by database commit number {commit}.",
                 entry.ret,
                 expected=f"by {deadline // MS} ms",
                 got="never" if at is None else f"at {at // MS} ms",

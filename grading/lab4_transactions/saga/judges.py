@@ -330,7 +330,10 @@ def ends_in_time(run: Run) -> Verdict:
         op = _op(entry)
         deadline, what = max(heal_at, entry.began) + IN_TIME, ""
         if op.subject in (stated(run, "free") or ()):
-            deadline, what = entry.began + FREE, ", although no other saga has the same subject"
+            deadline, what = (
+                entry.began + FREE,
+                ", although it did not have to wait for another saga that works on the same object",
+            )
         if (entry.ended or run.time) > deadline or entry.is_open:
             return late(f"Saga {op.saga!r} did not finish in time{what}.", entry, deadline)
         if stated(run, "fine") and entry.is_failed:

@@ -152,7 +152,10 @@ def _prompt(run: Run) -> Verdict:
         if took > limit and not (entry.is_failed and stated(run, "dead")):
             what = "although the reply must not wait for the banks to confirm it"
             if stated(run, "patient"):
-                what = "although it must time out after config.patience if a bank does not reply"
+                what = (
+                    "although it must fail when a bank stays silent for longer than the timeout "
+                    "(config.patience)"
+                )
             elif entry.is_failed:
                 what = "although a refused or unaffordable payment can fail immediately"
             return never(
@@ -173,10 +176,10 @@ def _paced(run: Run) -> Verdict:
         times = [time for time in times if time > event.time - CONFIG.tick] + [event.time]
         if len(times) > 2 * CONFIG.batch:
             return broken(
-                f"The initiator exceeded its rate limit: it sent {len(times)} Confirm or Cancel messages "
-                f"within {CONFIG.tick // MS} ms.",
+                f"The initiator sent {len(times)} Confirm or Cancel messages within {CONFIG.tick // MS} "
+                f"ms, but its rate limit is {CONFIG.batch} messages in that time.",
                 event.id,
-                expected=f"at most {CONFIG.batch} per tick",
+                expected=f"at most {CONFIG.batch} messages every {CONFIG.tick // MS} ms",
             )
     return kept()
 
@@ -214,7 +217,7 @@ def _drained(run: Run) -> Verdict:
             f"Some payments were still unfinished after the system had been stable for {IN_TIME // MS} "
             f"ms. The initiator had {counted(views[0].pending, 'pending payment')}, and the banks had "
             f"{counted(sum(s.tried for s in views[1].values()), 'pending reservation')}.",
-            expected="an empty backlog",
+            expected="no pending payments or reservations",
         )
     last = max([e.time for e in run.trace.of(Kind.START) if e.node == "initiator"], default=0)
     for entry in run.history:

@@ -170,8 +170,9 @@ def random_graphs(solution: Solution) -> None:
     for waits, wanted in ((one, two), ((*one, *other, _w(5, 1)), [*two, *more]), (one[:1], [])):
         if list(drawn(waits)) != wanted:
             why = (
-                "drawn() returned the wrong description of the deadlocks in a wait-for graph. In the graph, "
-                f"{_said(waits)}."
+                "drawn() did not return the required lines for a wait-for graph. It must return one line "
+                "for each wait that is part of a cycle, in alphabetical order, with ' *' after the lines "
+                f"of each transaction to abort. In the graph, {_said(waits)}."
             )
             raise Wrong(why, wanted, drawn(waits))
 

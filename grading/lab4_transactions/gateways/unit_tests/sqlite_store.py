@@ -165,8 +165,8 @@ def twice(bank: Bank) -> None:
         raised, _, _ = bank.bench.attempt(store, method, arguments, ("UnknownTransaction",))
         if not raised or _balances(store) != (70, 80):
             raise Wrong(
-                f"The store mishandled {words}. The call must raise UnknownTransaction and change no "
-                "balance.",
+                f"The test called {words}. The call must raise UnknownTransaction and change no balance, "
+                f"but it {'changed a balance' if raised else 'did not raise that error'}.",
                 "UnknownTransaction, and balances (70, 80)",
                 _balances(store),
             )
@@ -190,8 +190,9 @@ def heuristics(bank: Bank) -> None:
         _, _, was = bank.bench.attempt(store, method, (T1,), ("WasForced",))
         if not was.get("commit") or _balances(store) != (70, 80):
             raise Wrong(
-                f"The store mishandled {method}() for a transaction that force() had already committed. "
-                "The call must raise WasForced with commit=True and change no balance.",
+                f"The test committed a transaction manually with force() and then called {method}() for "
+                "it. That call must raise WasForced with commit=True and change no balance, but it "
+                f"{'changed a balance' if was.get('commit') else 'did not raise that error'}.",
                 "WasForced, and unchanged balances",
             )
     store.prepare(T2, (Change("rm1/a", 70, 0),))
@@ -214,8 +215,9 @@ def heuristics(bank: Bank) -> None:
     expect(
         bank.again().forced(),
         {T2: False},
-        "forced() returned the wrong transactions. The test forced the outcome of two transactions and "
-        "called forget() for the older one, so only the newer one must remain.",
+        "The test ended two transactions manually with force() and then called forget() for the older "
+        "one. forced() must then list only the newer one, as aborted (False), but it returned something "
+        "else.",
     )
     later = Txn(TM, 13, 1)
     store.prepare(later, (Change("rm1/a", 70, 0),))
@@ -224,8 +226,9 @@ def heuristics(bank: Bank) -> None:
     expect(
         bank.again().forced(),
         {T2: False},
-        "forced() returned the wrong transactions. The test forced the outcome of two transactions and "
-        "called forget() for the newer one, so only the older one must remain.",
+        "The test ended two transactions manually with force() and then called forget() for the newer "
+        "one. forced() must then list only the older one, as aborted (False), but it returned something "
+        "else.",
     )
 
 

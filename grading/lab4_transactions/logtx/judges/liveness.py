@@ -74,8 +74,8 @@ def nothing_hangs(run: Run) -> Verdict:
             return never(
                 f"Partition {name} never received a commit or abort marker for the transaction at offset "
                 f"{first}, so consumers cannot read past it.",
-                expected=f"an LSO of {end}, {by}",
-                got=f"an LSO of {first}",
+                expected=f"records readable up to offset {end}, {by}",
+                got=f"records readable up to offset {first}",
             )
         if found.stable[name] < end:
             return never(
@@ -88,8 +88,9 @@ def nothing_hangs(run: Run) -> Verdict:
     for record in last.values():
         if record.state in (ONGOING, PREPARE_COMMIT, PREPARE_ABORT):
             return never(
-                f"The transaction with transactional ID {record.transactional_id!r} never completed: its "
-                f"last state in the coordinator's log is {record.state}.",
+                f"The transaction of producer {record.transactional_id!r} never finished. Its last state "
+                f"in the coordinator's log is {record.state}, but it must reach CompleteCommit or "
+                "CompleteAbort.",
                 expected=f"CompleteCommit or CompleteAbort, {by}",
                 got="never",
             )

@@ -78,9 +78,9 @@ class Coordinator(Bench):
                         return answer
                 self.advance(MOMENT)
         why = (
-            f"Coordinator c1 never gave a final reply to a request that was sent {TRIES} times. It was "
-            f"silent or replied CONCURRENT_TRANSACTIONS. The request was {question}, and the leader was "
-            f"{self.lead.coordinator}."
+            f"The test sent the same request to coordinator c1 {TRIES} times and never got a result. Each "
+            "time, c1 was silent or replied CONCURRENT_TRANSACTIONS, which means 'try again later'. The "
+            f"leader was {self.lead.coordinator}. Request: {question}."
         )
         raise Wrong(why, "a final reply", "none")
 
@@ -152,6 +152,8 @@ def same_answer_after_a_fail_over(solution: Solution) -> None:
             expect(
                 Coordinator(solution, first.entries).ask(end),
                 TxnEnded(end.id, NONE, producer),
-                "After a failover, the new coordinator did not repeat the old coordinator's reply to a "
-                f"retried request. The request was {end}, and max_epoch is {MAX_EPOCH}.",
+                "A producer resent its request to end a transaction after a new coordinator had taken "
+                "over. The new coordinator must give the same reply as the old one, but its reply was "
+                f"different. Request: {end}. The highest allowed producer epoch (max_epoch) is "
+                f"{MAX_EPOCH}.",
             )

@@ -142,8 +142,9 @@ def judges_batches(solution: Solution) -> None:
                 wanted, got = oracle.verdict(now, batch), index.verdict(batch)
                 if got != wanted:
                     raise Wrong(
-                        f"verdict() returned the wrong result for an incoming {oracle.shown(batch)}. Log: "
-                        f"{oracle.listed(now)}.",
+                        "verdict(), which decides whether a partition appends a batch, returned "
+                        f"{got or 'NONE (append it)'} but must return {wanted or 'NONE (append it)'}. "
+                        f"Incoming: {oracle.shown(batch)}. Log, by offset: {oracle.listed(now)}.",
                         wanted or "NONE (append it)",
                         got or "NONE (append it)",
                     )
@@ -194,7 +195,9 @@ def forgets_rightly(solution: Solution) -> None:
         got = index.verdict(batch)
         if got != wanted:
             raise Wrong(
-                "verdict() returned the wrong result after expire(300) removed idle producers. The "
+                "verdict(), which decides whether a partition appends a batch, returned "
+                f"{got or 'NONE (append it)'} but must return {wanted or 'NONE (append it)'}. The test "
+                "had called expire(300) to remove producers that were idle since before time 300. The "
                 f"producer of the incoming batch must {why}. Incoming: {oracle.shown(batch)}. {told}",
                 wanted or "NONE (append it)",
                 got or "NONE (append it)",
@@ -240,8 +243,10 @@ def is_stable(solution: Solution) -> None:
                 )
                 if got != wanted:
                     raise Wrong(
-                        "last_stable_offset() returned the wrong offset for a high watermark of "
-                        f"{high_watermark}. Log: {oracle.listed(now)}.",
+                        f"last_stable_offset() returned {got} but must return {wanted}. Consumers may "
+                        "read only up to the start of the oldest open transaction, and never past the "
+                        f"end of the replicated records (the high watermark, here {high_watermark}). Log, "
+                        f"by offset: {oracle.listed(now)}.",
                         wanted,
                         got,
                     )
@@ -259,6 +264,7 @@ def lags(solution: Solution) -> None:
             expect(
                 lag(fetched, at),
                 wanted,
-                f"lag() returned the wrong value for a consumer at position {at} when the last stable "
-                f"offset is 5. The fetch had {size} {'batch' if size == 1 else 'batches'}.",
+                f"lag() must return {wanted} for a consumer at offset {at} that may read up to offset 5 "
+                "(the last stable offset), but it returned a different value. The consumer's fetch had "
+                f"returned {size} {'batch' if size == 1 else 'batches'}.",
             )

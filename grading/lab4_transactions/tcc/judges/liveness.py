@@ -41,8 +41,8 @@ def ends_in_time(run: Run) -> Verdict:
         if entry.is_failed and key in (expected(run, "paid") or ()):
             return broken(
                 f"Transfer {key!r} failed, although its money should have been available. An earlier "
-                "transfer had reserved that money, but it must time out after config.patience and "
-                "release it.",
+                "transfer had reserved that money and could not finish. The manager must abort that "
+                "earlier transfer after a timeout (config.patience), which releases the money.",
                 entry.ret,
                 expected="Ok, after the earlier transfer is aborted",
                 got=entry.outcome,
@@ -83,7 +83,7 @@ def ends_in_time(run: Run) -> Verdict:
                 f"{event.node} was still sending {type(event.what).__name__} to {event.peer} after the "
                 f"system had been stable for {IN_TIME // MS} ms.",
                 event.id,
-                expected="no more messages, because every branch has finished",
+                expected="no more messages, because every transfer must have finished by then",
             )
     for bank, statement in statements(run).items():
         frozen = {a.name: a.frozen for a in statement.accounts if a.frozen}
@@ -91,13 +91,13 @@ def ends_in_time(run: Run) -> Verdict:
             return never(
                 f"{bank} will never release the frozen money {frozen}, because no pending reservation "
                 f"accounts for it. The system had been stable for {IN_TIME // MS} ms.",
-                expected="the account and its fence row updated in one local transaction",
+                expected="the frozen amount and the reservation's state updated in one local transaction",
             )
         if frozen or statement.tried:
             return never(
                 f"{bank} never confirmed or canceled {counted(statement.tried, 'reservation')}, although "
                 f"the system had been stable for {IN_TIME // MS} ms.",
-                expected="every branch confirmed or canceled",
+                expected="every reservation confirmed or canceled",
             )
     return kept()
 

@@ -206,7 +206,8 @@ def nonsense_is_refused(run: Run) -> Verdict:
         is_said = isinstance(entry.outcome, Fail) and entry.outcome.reason.strip()
         if want == "refused" and not is_said:
             return broken(
-                f"{words(entry)} is invalid, but it was not aborted with a reason.",
+                f"{words(entry)} is invalid, so the client must get Fail with a reason that is not empty. "
+                "It got no such reply.",
                 entry.call,
                 entry.ret,
                 expected="Fail, with a reason",

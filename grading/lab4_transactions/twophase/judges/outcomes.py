@@ -116,7 +116,8 @@ def forced_before_said(run: Run) -> Verdict:
             for said_at, since, what, wanted in hollow.pop(event.node, []):
                 if not disks.has_noted(event.node, since):
                     return broken(
-                        f"{what} before syncing that to disk, and then crashed.",
+                        f"{what} before it had synced {wanted} to disk. It then crashed, and the record "
+                        "was not on disk.",
                         since,
                         said_at,
                         expected=f"a sync of {wanted}, and of the file's directory, before the send",
