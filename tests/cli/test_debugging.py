@@ -5,7 +5,9 @@ import json
 import os
 import pty
 import re
+import select
 import shutil
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -18,6 +20,13 @@ GRADE = ("grade", "--lab", "0", "--part", "a", "--promise")
 INCREMENT = "        self.last_id += 1\n"
 LOOKUP = "        ticket = self.asked.pop("
 CHECKSUM = "    table = remainders()"
+
+
+def interrupt(process, terminal):
+    """Press Ctrl-C until the process reacts. readline misses a signal that arrives just after its prompt."""
+    process.send_signal(signal.SIGINT)
+    while not select.select([terminal], [], [], 10)[0]:
+        process.send_signal(signal.SIGINT)
 
 
 class Work:
@@ -64,7 +73,7 @@ class Work:
                         key = keys[answered] if answered < len(keys) else b"q\n"
                         answered += 1
                         if key == b"\x03":
-                            process.send_signal(2)
+                            interrupt(process, ours)
                         else:
                             os.write(ours, key)
         os.close(ours)
