@@ -64,7 +64,8 @@ def judged(model: Model, *rows: Row) -> tuple[Finding, str, list[str]]:
 
 
 BROKEN: list[tuple[Model, str, list[str], list[Row]]] = [
-    (REGISTER, "Stale read: c3's read of 1 started after c2's write of 2 had completed, superseding c1's write of 1.",
+    (REGISTER, "Stale read: c3's read of 1 started after c2's write of 2 had completed. "
+     "Nevertheless, it saw the older value from c1's write of 1.",
      ["c1", "c2", "c3"],
      [(0, 1, Write(1), None), (2, 3, Write(2), None), (4, 5, Read(), 1)]),
     (REGISTER, "c2's read of None started after c1's write of 1 had completed", ["c1", "c2"],

@@ -167,7 +167,7 @@ PART_G2 = Part(
         ),
         Promise(
             "CG-L2",
-            "A consumer group must not rebalance more often than necessary.",
+            "A change of members or partitions must cause at most one rebalance (two if cooperative).",
             1,
             "no-herd",
             judge=each_group(coordinators.few_rebalances),

@@ -140,7 +140,7 @@ PART_D1 = Part(
         _in_time(6, CHANGED, DIVIDED),
         Promise(
             "RF-L4",
-            "A leader that can reach a majority must not be deposed because of another server's faults.",
+            "A leader that can reach a majority must stay leader, even if a follower crashes or is cut off.",
             4,
             "a-leader-stays",
             judge=judged("RF-L4", liveness.leader_stays),
@@ -185,7 +185,7 @@ PART_D2 = Part(
         ),
         Promise(
             "RF-L2",
-            "Under load, the leader must commit one command per round trip, even with 20% message loss.",
+            "Throughput must be about one command per network round trip or more, even with 20% message loss.",
             3,
             "pace",
             judge=judged("RF-L2", liveness.throughput),
@@ -194,7 +194,7 @@ PART_D2 = Part(
         _caught_up(3, DIVIDED),
         Promise(
             "RF-C3",
-            "An idle leader must send few messages other than heartbeats.",
+            "An idle leader must send each follower at most 45 messages per second.",
             2,
             "quiet",
             judge=judged("RF-C3", cost.quiet_when_idle, cost.batches_are_bounded),

@@ -155,7 +155,7 @@ class Facts:
                 earlier,
                 event.id,
                 expected="one vote per term, even across restarts",
-                got=f"a second vote, in incarnation {event.incarnation + 1}",
+                got="a second vote in the same term",
             )
 
     # -- leaders ----------------------------------------------------------------------------------------------------
@@ -178,7 +178,7 @@ class Facts:
                 first,
                 event.id,
                 expected="at most one leader per term",
-                got=f"{event.node} (incarnation {event.incarnation + 1}) as a second leader",
+                got=f"{event.node} as the second leader of term {term}",
             )
 
     def _entries(self, event: Event) -> None:

@@ -152,8 +152,9 @@ def changes_nothing(solution: Solution) -> None:
         for index, entry in leader.entries.items():
             if entry.members is not None:
                 raise Wrong(
-                    f"{operation} does not change the membership, but the leader set `members` in entry "
-                    f"{index}.",
+                    f"{operation} changes nothing, because the cluster already has the requested members. "
+                    "The leader must log it as an ordinary entry, but it put a new membership list "
+                    f"(`members`) into entry {index}.",
                     "an entry without members",
                     ", ".join(entry.members) or "an empty membership",
                 )
@@ -167,8 +168,8 @@ def somebody_is_left(solution: Solution) -> None:
     status: Status = leader.node.probe()
     if status.members != MEMBERS[:1] or status.role != "leader":
         raise Wrong(
-            "s1 was asked to remove itself as the last member. It must ignore that change and remain "
-            "leader, but it did not.",
+            "s1 is the only member of the cluster and was asked to remove itself. It must ignore that "
+            "request, but afterward it was no longer both the leader and the only member.",
             "s1 as leader and only member",
             f"s1 as {status.role}, with members: {', '.join(status.members) or 'none'}",
         )

@@ -149,8 +149,9 @@ def remembered(run: Run) -> Verdict:
         for position in told.answer.positions:
             if position.offset is not None and position not in asked:
                 return broken(
-                    f"{told.asked.node} returned committed offset {position.offset} for partition "
-                    f"{position.partition}, but no member of this group committed that offset.",
+                    f"Coordinator {told.asked.node} reported {position.offset} as the committed offset of "
+                    f"partition {position.partition}, but no member of this group had committed that "
+                    "offset.",
                     told.asked.id,
                     told.event.id,
                     expected="an offset that a member of this group committed",
@@ -312,8 +313,9 @@ def few_rebalances(run: Run) -> Verdict:
     if len(generations) > allowed:
         first = next(t for t in begun if t.answer.generation == generations[allowed])
         return broken(
-            f"The group rebalanced too often: {len(generations)} times in a fault-free run. Its members "
-            f"or partitions changed at most {'once' if changes(run) == 1 else f'{changes(run)} times'}.",
+            f"The group rebalanced {len(generations)} times in a fault-free run, but at most {allowed} "
+            f"{'rebalance was' if allowed == 1 else 'rebalances were'} needed. Its members or partitions "
+            f"changed at most {'once' if changes(run) == 1 else f'{changes(run)} times'}.",
             first.event.id,
             expected=f"at most {allowed}",
             got=len(generations),
@@ -346,10 +348,11 @@ def joins_once(run: Run) -> Verdict:
         ids.add(event.what.id)
         if len(ids) > allowed:
             return broken(
-                f"{event.node} joined the group too often: {len(ids)} times. The group's members or "
+                f"{event.node} joined the group {len(ids)} times, but at most {allowed} "
+                f"{'join was' if allowed == 1 else 'joins were'} needed. The group's members or "
                 f"partitions changed at most {'once' if changes(run) == 1 else f'{changes(run)} times'}.",
                 event.id,
-                expected=f"at most {allowed} times",
-                got=f"{len(ids)} times",
+                expected=f"at most {allowed}",
+                got=f"{len(ids)}",
             )
     return kept()

@@ -98,8 +98,8 @@ def is_whole(run: Run) -> Verdict:
         is_surplus = tenure.ended is None and tenure.part not in told.what.partitions
         if is_surplus and told.node in running and run.time > told.time + WHOLE_AGAIN:
             return never(
-                f"{told.node} did not release partition {tenure.part} after it was removed from its "
-                "assignment. No other member can take the partition over.",
+                f"Partition {tenure.part} is no longer assigned to {told.node}, but {told.node} did not "
+                "rejoin the group to give it up. Until then, no other member can take over the partition.",
                 told.id,
                 expected="a JoinGroup that does not list the partition as owned",
                 got=f"no such JoinGroup in {(run.time - told.time) // MS} ms",
@@ -293,8 +293,8 @@ def commits_on_the_way(run: Run) -> Verdict:
             if before is not event:
                 return broken(
                     f"The record at offset {offset} of partition {tenure.part} was delivered twice in a "
-                    f"fault-free run, first by {before.node} and then by {event.node}. A member must "
-                    "commit before it releases a partition.",
+                    f"fault-free run. {before.node} delivered it, and later {event.node} delivered it again. "
+                    "A member must commit its offset before it gives up a partition.",
                     before.id,
                     event.id,
                     expected="one delivery",

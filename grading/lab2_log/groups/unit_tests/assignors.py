@@ -132,16 +132,17 @@ def kafka_7026(solution: Solution) -> None:
         kept = set(m.owned) & set(got[m.member])
         require(
             len(got[m.member]) == 2 and len(kept) == 2,
-            f"The sticky assignor did not let {m.member} keep exactly two of its three partitions. It "
-            "must ignore the outdated ownership that member A reported when it rejoined (KAFKA-7026).",
+            f"Member {m.member} owns three partitions, and the sticky assignor must let it keep exactly "
+            f"two, but it assigned {m.member} a different set. Member A also claims one of the three, but "
+            "that claim is from an older generation and must be ignored (Kafka bug KAFKA-7026).",
             f"two of {' '.join(map(str, m.owned))}",
             " ".join(map(str, got[m.member])),
         )
     got = ask(solution, COOPERATIVE, members, {"t": 6})
     require(
         got["A"] == (),
-        "The cooperative assignor gave member A partitions that B or C still owns. A owned them only in "
-        "an older generation (KAFKA-7026).",
+        "The cooperative assignor gave member A partitions that member B or C still owns. A's claim to "
+        "own partitions is from an older generation and must be ignored (Kafka bug KAFKA-7026).",
         "A: nothing",
         shown(got),
     )
@@ -286,8 +287,9 @@ def cuts_each_topic(solution: Solution) -> None:
                 has = [p.number for p in got[reader] if p.topic == topic]
                 require(
                     has == piece,
-                    f"The range assignor split the {size} partitions of topic {topic!r} incorrectly among "
-                    f"{', '.join(readers)}.",
+                    f"The range assignor gave {reader} the wrong partitions of topic {topic!r}. It must "
+                    f"split the {size} partitions among {', '.join(readers)} into consecutive ranges, as "
+                    "evenly as possible and with the longer ranges first.",
                     f"{reader}: {piece}",
                     f"{reader}: {has}",
                 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from distlab.core import MS
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
-from grading.lab2_log.groups.unit_tests.scripted import P0, P1, SOON, Coordinator
+from grading.lab2_log.groups.unit_tests.scripted import P0, P1, SOON, Coordinator, replies
 from labs.lab2_log.groups import (
     ILLEGAL_GENERATION,
     REBALANCE_IN_PROGRESS,
@@ -34,10 +34,11 @@ def zombie(solution: Solution) -> None:
         errors = [c.error for c in group.commit("a-1", generation, 6)]
         require(
             bool(errors) and errors[0] in (UNKNOWN_MEMBER, ILLEGAL_GENERATION),
-            "a-1 was removed from the group, but the coordinator did not reject its commit for "
-            f"generation {generation} with a fencing error.",
+            f"a-1 sent an offset commit for generation {generation} after it had been removed from the "
+            "group. The coordinator must reject that commit with UNKNOWN_MEMBER_ID or "
+            "ILLEGAL_GENERATION, but it did not.",
             UNKNOWN_MEMBER,
-            errors,
+            replies(errors),
         )
     expect(
         group.committed(),
@@ -50,7 +51,7 @@ def zombie(solution: Solution) -> None:
         f"b-1 sent a commit for generation {old} while the group was in generation {new}, but the "
         "coordinator did not reply with ILLEGAL_GENERATION.",
         ILLEGAL_GENERATION,
-        errors,
+        replies(errors),
     )
 
 
@@ -65,7 +66,7 @@ def last_words(solution: Solution) -> None:
         "The coordinator did not accept a commit that a-1 sent during a rebalance, before it rejoined. A "
         "member may commit until the next generation starts.",
         "no error, and offset 5",
-        f"{errors}, {group.committed()}",
+        f"{replies(errors)}, and committed offset {group.committed()}",
     )
     group.join("a-1")
     group.advance(SOON)
@@ -76,7 +77,7 @@ def last_words(solution: Solution) -> None:
         "The coordinator did not reply REBALANCE_IN_PROGRESS to a-1's commit, although the group was "
         "still waiting for its new assignment.",
         REBALANCE_IN_PROGRESS,
-        errors,
+        replies(errors),
     )
 
 
@@ -147,6 +148,7 @@ def overtaken_in_part(solution: Solution) -> None:
         expect(
             (group.committed(P0), group.committed(P1)),
             (5, 8),
-            f"The coordinator stored the wrong offsets after a delayed commit for {P0} and {P1}. It must "
-            f"apply the offset for {P0} and keep the newer commit for {P1}.",
+            f"A delayed commit had offset 5 for {P0} and offset 3 for {P1}, but a newer commit had "
+            f"already set {P1} to 8. The coordinator must then store 5 for {P0} and keep 8 for {P1}, but "
+            "it returned other offsets.",
         )

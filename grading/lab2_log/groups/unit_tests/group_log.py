@@ -6,7 +6,7 @@ from distlab.core import MS
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
 from grading.lab2_log.groups.judges.coordinators import SLACK
-from grading.lab2_log.groups.unit_tests.scripted import P0, P1, SOON, Coordinator
+from grading.lab2_log.groups.unit_tests.scripted import P0, P1, SOON, Coordinator, replies
 from labs.lab2_log.groups import (
     NO_GENERATION,
     UNKNOWN_MEMBER,
@@ -49,11 +49,11 @@ def a_late_word_of_the_log(solution: Solution) -> None:
     got = [s.partitions for s in group.heard("c-1", Synced) if not s.error]
     require(
         bool(got) and got[-1] == (P0,),
-        f"c-1 did not receive {P0}, which the leader assigned to it in generation {second.generation}. "
-        "The write of the previous generation's assignment had completed late, and must not replace the "
-        "new one.",
-        (P0,),
-        got,
+        f"The group leader assigned {P0} to c-1 in generation {second.generation}, but c-1 did not "
+        "receive that assignment. In this test, the log was slow to confirm the previous generation's "
+        "assignment. That late confirmation must not replace the new assignment.",
+        str(P0),
+        (", ".join(map(str, got[-1])) or "an empty assignment") if got else "no assignment",
     )
 
 
@@ -65,9 +65,10 @@ def not_before_the_log(solution: Solution) -> None:
     answers = [c for c in group.commit("a-1", generation, 5) if not c.error]
     require(
         not answers,
-        "The coordinator acknowledged a commit before the log had confirmed the write.",
+        "The coordinator acknowledged an offset commit before the commit was confirmed as stored in its "
+        "log, so a failover could lose it.",
         "no reply yet",
-        answers[:1],
+        "an acknowledgement",
     )
     group = Coordinator(solution)
     group.is_quiet = True
@@ -77,9 +78,10 @@ def not_before_the_log(solution: Solution) -> None:
     got = [s for s in group.heard("a-1", Synced) if not s.error]
     require(
         not got,
-        "The coordinator sent a member its assignment before the log had confirmed the write.",
+        "The coordinator sent a member its assignment before the assignment was confirmed as stored in "
+        "its log, so a failover could lose it.",
         "no reply yet",
-        got[:1],
+        "a reply with the assignment",
     )
 
 
@@ -143,9 +145,10 @@ def not_before_it_is_read(solution: Solution) -> None:
     told = [a for a in group.heard("tool", OffsetsFetched) if not a.error]
     require(
         not told,
-        "The coordinator returned committed offsets before it had loaded its log.",
+        "The coordinator answered an OffsetFetch without an error before it had finished loading the "
+        "committed offsets from its log.",
         "COORDINATOR_LOAD_IN_PROGRESS",
-        told[:1],
+        "a reply without an error",
     )
     group.tell("a-1", Heartbeat(9, "g", generation, "a-1"))
     errors = [a.error for a in group.heard("a-1", HeartbeatAnswer)]
@@ -153,7 +156,7 @@ def not_before_it_is_read(solution: Solution) -> None:
         UNKNOWN_MEMBER not in errors,
         "The coordinator rejected a member as unknown before it had loaded its log.",
         "COORDINATOR_LOAD_IN_PROGRESS",
-        errors,
+        replies(errors),
     )
     group.tell("tool", DescribeGroup(2, "g"))
     group.tell("tool", ListGroups(3))
@@ -167,9 +170,9 @@ def not_before_it_is_read(solution: Solution) -> None:
         told = [answer for answer in answers if not answer.error]
         require(
             not told,
-            f"The coordinator {does} before it had loaded its log.",
+            f"The coordinator {does} before it had finished loading the stored group state from its log.",
             "COORDINATOR_LOAD_IN_PROGRESS",
-            told[:1],
+            "a reply without an error",
         )
 
 
@@ -198,7 +201,7 @@ def _a_tool_sets_an_offset(group: Coordinator, which: str) -> None:
         errors == [""] and group.committed() == 3,
         f"The coordinator did not accept an admin tool's offset commit for a group {which}.",
         "no error, and offset 3",
-        f"{errors}, {group.committed()}",
+        f"{replies(errors)}, and committed offset {group.committed()}",
     )
 
 
@@ -264,7 +267,8 @@ def tools(solution: Solution) -> None:
     expect(
         fetched.positions,
         (Position(P0, 5),),
-        "An OffsetFetch that lists no partitions did not return all of the group's committed offsets.",
+        "An OffsetFetch with an empty list of partitions asks for all of the group's committed offsets, "
+        "but the coordinator's reply did not list exactly those.",
     )
     group.tell("tool", DescribeGroup(3, "g"))
     (described,) = group.heard("tool", GroupDescribed, 3)

@@ -111,9 +111,9 @@ def ignores_stale_fetch(solution: Solution) -> None:
         offsets = group.handed_out()
         require(
             offsets == list(range(new, new + len(offsets))),
-            f"m1 delivered the wrong records of {P0} after a late reply to an old fetch at offset {old}. "
-            "It had since lost and regained the partition, so it must resume at the committed offset "
-            f"{new}.",
+            f"m1 lost partition {P0} and later regained it, so it must resume at the committed offset "
+            f"{new}. But when a late reply arrived for its earlier fetch at offset {old}, m1 delivered "
+            f"records that do not run consecutively from offset {new}.",
             f"consecutive offsets from {new}",
             offsets,
         )

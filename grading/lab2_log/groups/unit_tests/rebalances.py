@@ -6,7 +6,7 @@ from distlab.core import MS
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
 from grading.lab2_log.groups.judges.coordinators import SLACK
-from grading.lab2_log.groups.unit_tests.scripted import P0, P1, SOON, Coordinator
+from grading.lab2_log.groups.unit_tests.scripted import P0, P1, SOON, Coordinator, replies
 from labs.lab2_log.groups import (
     COOPERATIVE,
     INCONSISTENT_PROTOCOL,
@@ -27,10 +27,11 @@ def speaks_by_commits(solution: Solution) -> None:
         errors = [c.error for c in group.commit("a-1", generation, n)]
         require(
             errors == [""],
-            f"The coordinator did not accept a-1's commit at {40 * (n + 1)} ms, although a-1 had "
-            "committed every 40 ms. A commit must renew the member's session.",
+            f"The coordinator did not accept a-1's offset commit at {40 * (n + 1)} ms, although a-1 had "
+            "committed every 40 ms. Like a heartbeat, each commit must restart the member's session "
+            "timeout.",
             "no error",
-            errors,
+            replies(errors),
         )
 
 
@@ -66,8 +67,9 @@ def each_its_own_silence(solution: Solution) -> None:
         error = group.beat("a-1", generation)
         require(
             not error,
-            "b-1 has a session timeout of 600 ms, but the coordinator started a rebalance or removed a "
-            f"member after only {40 * (n + 1)} ms.",
+            "The coordinator started a rebalance or removed a member after b-1 had been silent for only "
+            f"{40 * (n + 1)} ms. It must wait for b-1's own session timeout, 600 ms, even though a-1's is "
+            "shorter.",
             "no error for a-1's heartbeat",
             error,
         )
@@ -89,9 +91,10 @@ def echo_while_it_works(solution: Solution) -> None:
         error = group.beat("a-1", generation)
         require(
             error == REBALANCE_IN_PROGRESS,
-            "The coordinator treated a duplicate of a-1's old JoinGroup as a new request. It must ignore "
-            f"the duplicate, because a-1 had since sent {said}.",
-            f"{REBALANCE_IN_PROGRESS} until a-1 rejoins",
+            "During a rebalance, a duplicate of a-1's JoinGroup from the previous rebalance arrived, and "
+            "the coordinator counted a-1 as rejoined. It must ignore the duplicate, because a-1 had sent "
+            f"{said} after the original, which shows that it got the reply.",
+            f"{REBALANCE_IN_PROGRESS} in reply to a-1's next heartbeat",
             error,
         )
 
@@ -111,7 +114,7 @@ def echo_of_a_farewell(solution: Solution) -> None:
     require(
         not error,
         "a-1 left the group and rejoined, but a duplicate of its old LeaveGroup removed it again.",
-        "no error",
+        "no error in reply to a-1's next heartbeat",
         error,
     )
 
@@ -191,8 +194,8 @@ def does_not_come(solution: Solution) -> None:
     expect(
         (new.leader, [m.member for m in new.members]),
         ("b-1", ["b-1"]),
-        "The new generation has the wrong leader or members. a-1 did not rejoin in time, so b-1 must be "
-        "the leader and only member.",
+        "a-1 did not rejoin in time, so b-1 must be the leader and the only member of the new "
+        "generation. The coordinator's reply to b-1 named a different leader or member list.",
     )
 
 
@@ -232,8 +235,9 @@ def the_answer_is_lost(solution: Solution) -> None:
     group.advance(SOON)
     require(
         group.joined("c-1").generation > old if group.heard("c-1", Joined) else False,
-        "The coordinator did not count a-1's retried JoinGroup in the current rebalance. a-1 retried "
-        "because the reply in the previous rebalance was lost.",
+        "The reply to a-1's JoinGroup was lost, so a-1 sent the request again. By then a new rebalance "
+        "had begun. The coordinator must count the repeated request as a-1 joining that rebalance, but "
+        "the rebalance did not complete.",
         "a new generation, with a-1",
         "no new generation",
     )
@@ -250,8 +254,9 @@ def answers_again(solution: Solution) -> None:
         answers = group.ask(other, joins[other], Joined)
         require(
             [a for a in answers if (a.error, a.generation) == ("", first.generation)],
-            f"The coordinator did not repeat a lost reply when {other} retried its JoinGroup. The retry "
-            f"arrived {when} the leader's SyncGroup.",
+            f"{other} sent its JoinGroup again because the reply was lost, but the coordinator did not "
+            f"send the same reply again. The repeated request arrived {when} the group leader had sent "
+            "the assignment in its SyncGroup.",
             f"Joined, with generation {first.generation}",
             answers or "nothing",
         )
@@ -297,8 +302,9 @@ def waits_for_others(solution: Solution) -> None:
     told = [[a.generation for a in group.heard(m, Joined) if not a.error] for m in ("b-1", "c-1")]
     require(
         all(told) and told[0][0] == told[1][0],
-        "b-1 and c-1 joined an empty group together but did not get the same generation. The coordinator "
-        "must wait initial_delay for further members.",
+        "b-1 and c-1 joined an empty group at the same time, but the coordinator did not put them into "
+        "the same generation. After the first JoinGroup, it must wait for the configured initial_delay "
+        "so that more members can join.",
         "one generation with both",
         f"generations {told[0]} for b-1 and {told[1]} for c-1",
     )
@@ -316,8 +322,9 @@ def says_what_it_was_told(solution: Solution) -> None:
     expect(
         {m.member: (m.topics, m.owned, m.generation) for m in members},
         dict.fromkeys(("a-1", "b-1"), tuple(now.values())),
-        "The coordinator did not pass the members' new subscriptions to the group leader. Both members "
-        "had rejoined with new topics and owned partitions.",
+        "a-1 and b-1 rejoined, each reporting a new list of topics and of partitions that it owns. The "
+        "coordinator must forward these lists to the group leader, but its reply to the leader did not "
+        "contain them.",
     )
 
 
@@ -328,9 +335,9 @@ def rejects_another_assignor(solution: Solution) -> None:
         forming.join("a-1")
         stable.gather("a-1")
         for state, group in (
-            ("was forming", forming),
+            ("was still in its first rebalance", forming),
             ("was stable", stable),
-            ("had a new coordinator", stable.restarted(solution)),
+            ("had just moved to a new coordinator", stable.restarted(solution)),
         ):
             group.advance(SOON)
             group.join("b-1", assignor=assignor)
@@ -338,8 +345,9 @@ def rejects_another_assignor(solution: Solution) -> None:
             errors = [answer.error for answer in group.heard("b-1", Joined)]
             require(
                 set(errors) == {INCONSISTENT_PROTOCOL},
-                "The coordinator did not reject b-1's JoinGroup with the incompatible assignor "
-                f"'{assignor}'. The group used 'range' and {state}.",
+                f"b-1 asked to join with the assignor '{assignor}', but the group uses 'range'. The "
+                f"coordinator must reject that JoinGroup with {INCONSISTENT_PROTOCOL}, but it did not. At "
+                f"that time, the group {state}.",
                 f"Joined with error {INCONSISTENT_PROTOCOL}",
                 ", ".join(error or "Joined without an error" for error in errors) or "no reply",
             )

@@ -36,6 +36,11 @@ SOON = 20 * MS
 """What we grant a coordinator that looks at its groups only now and then."""
 
 
+def replies(errors: list[str]) -> str:
+    """The error codes of some replies, in words for a report."""
+    return ", ".join(error or "a reply without an error" for error in errors) or "no reply"
+
+
 class Coordinator(Bench):
     """A coordinator, and its log."""
 

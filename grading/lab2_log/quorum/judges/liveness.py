@@ -171,7 +171,10 @@ def throughput(run: Run) -> Verdict:
                     "and no messages were lost.",
                     call.call,
                     call.ret,
-                    expected="a round trip to the leader, and one to a follower",
+                    expected=(
+                        "at most the time for a round trip from the client to the leader, plus one from the "
+                        "leader to a follower"
+                    ),
                     got="no reply"
                     if call.ended is None
                     else f"{(call.ended - call.began) / 1000:.0f} ms",
@@ -186,8 +189,8 @@ def throughput(run: Run) -> Verdict:
     )
     if in_time < (most := len(calls) * 9 // 10):  # the last ones may be unlucky
         return broken(
-            f"Throughput is too low: only {in_time} of {len(calls)} commands completed within "
-            f"{len(calls)} round trips.",
+            f"Throughput is too low: only {in_time} of {len(calls)} commands completed in the time that "
+            f"{len(calls)} network round trips take. At least {most} must complete in that time.",
             expected=f"{most} of them by {deadline / 1000:.0f} ms",
             got=in_time,
         )

@@ -265,10 +265,10 @@ def stale(first: Entry | None, last: Entry, other_first: Entry, other_last: Entr
     """The reason for two overlapping zones: another value was current while the first one still had to be."""
     late = f"Stale read: {said(last)} started after {said(other_first)} had completed"
     if first is None:
-        return f"{late}, but does not reflect it."
+        return f"{late}, but it still saw an older value."
     held = f"after {said(first)} had completed"
     if other_first is other_last:
-        return f"{late}, superseding {said(first)}."
+        return f"{late}. Nevertheless, it saw the older value from {said(first)}."
     return (
         f"Not linearizable: {said(other_last)} started {held}, but {said(last)} started after "
         f"{said(other_first)} had completed. Each of the two values would have to be newer than the other."

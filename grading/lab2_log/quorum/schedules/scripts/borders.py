@@ -60,7 +60,12 @@ def taken_and_saved(script: Script) -> Steps:
                     "s1 acknowledged three entries but lost them in a crash. A follower must persist entries "
                     "before it acknowledges them."
                 )
-                script.complain("RF-S3", text, expected="success=True", got=reply)
+                script.complain(
+                    "RF-S3",
+                    text,
+                    expected="success=True for the leader's next AppendEntries",
+                    got=reply,
+                )
             return
 
 
@@ -101,7 +106,9 @@ def after_a_crowd(script: Script) -> Steps:
             "s1 applied a retried command twice after 1,100 other clients had sent commands. It must "
             "remember the last command of every client session."
         )
-        script.complain("RF-S5", reason, expected="once", got=text)
+        script.complain(
+            "RF-S5", reason, expected="the text 'once', appended a single time", got=text
+        )
 
 
 def _would_vote(message: Message) -> Message | None:
@@ -121,7 +128,9 @@ def two_votes_of_four(script: Script) -> Steps:
     leads = yield Hear("", AppendEntries, within=100 * MS)
     if leads is not None:
         text = "s1 became leader with two of four votes, which is not a majority."
-        script.complain("RF-S1", text, expected="three votes", got=leads)
+        script.complain(
+            "RF-S1", text, expected="no AppendEntries until it has three votes", got=leads
+        )
 
 
 def two_logs_of_four(script: Script) -> Steps:

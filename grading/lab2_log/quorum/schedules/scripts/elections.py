@@ -334,8 +334,8 @@ def longest_log_in_an_old_term(script: Script) -> Steps:
     asked = yield Hear("s3", RequestVote, within=1_200 * MS)
     if asked is None:
         text = (
-            "s1 did not move on to a later election after s3 rejected its pre-votes with the newer term "
-            "3. Unless s1 adopts that term, no leader can be elected."
+            "s3 rejected s1's pre-votes with a reply that carried the newer term 3. s1 must adopt that "
+            "term and then start an election for term 4, but it never sent s3 a RequestVote."
         )
         script.complain("RF-L1", text, expected="a RequestVote of term 4")
 

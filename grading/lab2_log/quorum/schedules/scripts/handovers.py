@@ -61,7 +61,12 @@ def _outlasts_a_crash(
     script.say("s2", append(term, log, len(log)))
     reply = yield Hear("s2", AppendReply, within=100 * MS)
     if reply is not None and not reply.success:
-        script.complain(code, text, expected="success=True", got=reply)
+        script.complain(
+            code,
+            text,
+            expected="success=True for the leader's next AppendEntries",
+            got=reply,
+        )
 
 
 def deposed_with_open_entries(script: Script) -> Steps:

@@ -48,10 +48,10 @@ def figure_7(name: str, script: Script) -> Steps:
     status = script.look()
     if status is not None and (status.last_index, status.last_term) != (11, 8):
         text = (
-            f"s1's log still differs from the leader's after replication. s1 started with log ({name}) "
-            "from Figure 7 of the Raft paper."
+            "The leader replicated its log to s1, but s1's log still does not end with the leader's last "
+            f"entry. s1 started with log ({name}) from Figure 7 of the Raft paper."
         )
-        got = (status.last_index, status.last_term)
+        got = f"{status.last_index} entries, the last one of term {status.last_term}"
         script.complain("RF-S3", text, expected="11 entries, the last one of term 8", got=got)
     if status is not None and status.commit != 11:
         text = "s1 has the leader's whole log but did not advance its commit index to the leader's."
@@ -159,7 +159,12 @@ def _still_there(script: Script, term: int, log: tuple[Entry, ...], code: str = 
             f"s1 acknowledged {len(log)} entries, but a stale AppendEntries then removed some of them from "
             "its log."
         )
-        script.complain(code, text, expected="success", got=reply)
+        script.complain(
+            code,
+            text,
+            expected="success=True for the leader's next AppendEntries",
+            got=reply,
+        )
 
 
 def matches_what_was_sent(script: Script) -> Steps:
@@ -202,8 +207,8 @@ def commit_does_not_go_back(script: Script) -> Steps:
     status = script.look()
     if status is not None and (status.commit < 3 or status.applied < 3):
         text = (
-            "s1's commit index or applied index was below 3 after a delayed AppendEntries arrived. An "
-            "old message must never lower either index."
+            "s1 had been told that 3 entries are committed, but after a delayed AppendEntries arrived, "
+            "its commit index or applied index was below 3. An old message must never lower either index."
         )
         script.complain("RF-S5", text, expected="commit 3", got=status.commit)
 
@@ -305,8 +310,8 @@ def overwritten_and_asked_again(script: Script) -> Steps:
     status = script.look()
     if status is not None and status.role == "leader" and status.state.items.get("k1") != "v1":
         text = (
-            "A client retried a command whose log entry had been overwritten, but the leader never applied "
-            "it."
+            "A client's command was overwritten in the log before it was committed, so the client sent "
+            "the command again. The leader must then apply it, but never did."
         )
         script.complain("RF-L1", text, expected="key 'k1' with value 'v1'", got=status.state.items)
 

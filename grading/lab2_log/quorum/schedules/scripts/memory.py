@@ -36,7 +36,12 @@ def _has(script: Script, term: int, log: tuple, code: str, text: str):
         reply = yield Hear("s2", AppendReply, within=100 * MS)
         if reply is not None:
             if not reply.success:
-                script.complain(code, text, expected="success=True", got=reply)
+                script.complain(
+                    code,
+                    text,
+                    expected="success=True for the leader's next AppendEntries",
+                    got=reply,
+                )
             return
 
 
@@ -154,8 +159,8 @@ def term_survives(script: Script) -> Steps:
     reply = yield Hear("s3", AppendReply, within=150 * MS)
     if reply is not None and (reply.success or reply.term < 5):
         text = (
-            "After a restart, s1 did not send its current term, 5, in a rejection to a stale leader of "
-            "term 3. The current term must be persisted."
+            "s1 was in term 5 before it restarted. Afterward, it must reject an AppendEntries from term "
+            "3 and reply with term 5, but it did not. The current term must be stored on disk."
         )
         script.complain("RF-S6", text, expected="success=False, term=5", got=reply)
 
