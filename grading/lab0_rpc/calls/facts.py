@@ -26,10 +26,15 @@ def inner(message: Any) -> Any:
     return message.message if isinstance(message, Traced | Stamped) else message
 
 
-def name_of(message: Call | Answer) -> str:
-    """``call 3 of client c0``, or the reply to it; with the client's incarnation after a restart."""
+def name_of(message: Call | Answer, sender: str = "") -> str:
+    """``call 3 of client c0``, or the reply to it; with the client's incarnation after a restart.
+
+    If the client itself is the ``sender``, the name is ``its call 3``.
+    """
     id_ = message.id
     life = f" (incarnation {id_.incarnation})" if id_.incarnation > 1 else ""
+    if sender == id_.client:
+        return f"its call {id_.number}{life}"
     call = f"call {id_.number} of client {id_.client}{life}"
     return f"the reply to {call}" if isinstance(message, Answer) else call
 

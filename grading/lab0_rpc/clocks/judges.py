@@ -44,7 +44,7 @@ def sends_with_their_past(run: Run) -> list[tuple[Event, Past]]:
 
 
 def _described(send: Event) -> str:
-    return f"{send.node} sent {name_of(inner(send.what))} to {send.peer}"
+    return f"node {send.node!r} sent {name_of(inner(send.what), send.node)} to {send.peer!r}"
 
 
 def _knows_of(past: Past, other: tuple[Event, Past]) -> bool:
@@ -74,8 +74,9 @@ def numbers_rise(run: Run) -> Verdict:
             first = earlier[0]
             if _knows_of(past, earlier) and first.what.stamp.lamport >= event.what.stamp.lamport:
                 return broken(
-                    "One send happened before another, but its Lamport timestamp is not smaller. First, "
-                    f"{_described(first)}. Later, {_described(event)}.",
+                    "Event A happened before event B, but A's Lamport timestamp "
+                    f"({first.what.stamp.lamport}) is not smaller than B's ({event.what.stamp.lamport}). "
+                    f"In A, {_described(first)}. In B, {_described(event)}.",
                     first.id,
                     event.id,
                     expected=f"more than {first.what.stamp.lamport}",
@@ -107,18 +108,20 @@ def vectors_agree(run: Run) -> Verdict:
             back = _less(event.what.stamp.vector, first.what.stamp.vector)
             if said != really or back:
                 relation = (
-                    "One send happened before another" if really else "Two sends were concurrent"
+                    "Event A happened before event B"
+                    if really
+                    else "Events A and B were concurrent"
                 )
                 who = (first, event) if really else (event, first)
                 return broken(
-                    f"{relation}, but their vector clocks do not show that. In the first, "
-                    f"{_described(who[0])}. In the second, {_described(who[1])}.",
+                    f"{relation}, but their vector clocks do not show that. In A, {_described(who[0])}. "
+                    f"In B, {_described(who[1])}.",
                     first.id,
                     event.id,
-                    expected="the first vector less than the second"
+                    expected="A's vector less than B's"
                     if really
                     else "neither vector less than the other",
-                    got=f"{dict(first.what.stamp.vector)} and {dict(event.what.stamp.vector)}",
+                    got=f"{dict(who[0].what.stamp.vector)} for A and {dict(who[1].what.stamp.vector)} for B",
                 )
     return kept()
 

@@ -59,8 +59,8 @@ def lamport_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j:
     if i in events[j][2]:
         require(
             a.lamport < b.lamport,
-            "One event happened before another, but its Lamport timestamp is not smaller. The earlier "
-            f"event has {a}, and the later one has {b}.",
+            f"Event A happened before event B, but A's Lamport timestamp ({a.lamport}) is not smaller "
+            f"than B's ({b.lamport}). A has {a}, and B has {b}.",
             f"less than {b.lamport}",
             a.lamport,
         )
@@ -98,9 +98,9 @@ def order_law(clocks: Any, events: list[tuple[str, Any, set[int]]], i: int, j: i
     if i in past:
         require(
             first < second,
-            "One event happened before another, but total_order() does not sort it first. The earlier "
-            f"event has {a}, and the later one has {b}.",
-            "the first key less than the second",
+            "Event A happened before event B, but total_order() does not give A the smaller sort key. A "
+            f"has {a}, and B has {b}.",
+            "A's key less than B's",
             (first, second),
         )
 
@@ -160,16 +160,16 @@ def not_listed_is_zero(solution: Solution) -> None:
         got = clocks.happened_before(a, b)
         require(
             bool(got) == before,
-            f"happened_before() returned {got!r}, but it must return {before} for the timestamps {a} and "
-            f"{b}. A node that is missing from a vector must count as 0.",
+            f"happened_before(a, b) returned {got!r}, but it must return {before}. A node that is missing "
+            f"from a vector must count as 0. Here a is {a}, and b is {b}.",
             before,
             got,
         )
         got = clocks.concurrent(a, b)
         require(
             bool(got) == apart,
-            f"concurrent() returned {got!r}, but it must return {apart} for the timestamps {a} and {b}. A "
-            "node that is missing from a vector must count as 0.",
+            f"concurrent(a, b) returned {got!r}, but it must return {apart}. A node that is missing from "
+            f"a vector must count as 0. Here a is {a}, and b is {b}.",
             apart,
             got,
         )
@@ -188,8 +188,9 @@ def clock_only_grows(solution: Solution) -> None:
     for earlier, later in pairwise([*seen, clock]):
         require(
             earlier.lamport < later.lamport,
-            "An event did not increase the Lamport timestamp. ticked() or received() changed the clock "
-            f"from {earlier} to {later}.",
+            f"Every event must increase the Lamport timestamp, but it went from {earlier.lamport} to "
+            f"{later.lamport} in a call to ticked() or received(). The clock was {earlier} before the "
+            f"call and {later} after it.",
             f"a timestamp greater than {earlier.lamport}",
             later.lamport,
         )

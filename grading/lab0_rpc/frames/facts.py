@@ -31,8 +31,12 @@ def differences(expected: bytes, got: object) -> str:
         if len(offsets) > MAX_OFFSETS_SHOWN:
             shown += f" and {len(offsets) - MAX_OFFSETS_SHOWN} more"
         fields = ", ".join(dict.fromkeys(map(_field_at, offsets)))
-        noun, verb = ("byte", "differs") if len(offsets) == 1 else ("bytes", "differ")
-        found.append(f"{noun} {shown} ({fields}) {verb}")
+        noun, verb = (
+            ("the byte at offset", "differs")
+            if len(offsets) == 1
+            else ("the bytes at offsets", "differ")
+        )
+        found.append(f"{noun} {shown} (in the {fields}) {verb}")
     if len(got) != len(expected):
         found.append(f"there are {len(got)} bytes instead of {len(expected)}")
     return ", and ".join(found)

@@ -110,14 +110,14 @@ def whole_packets_work(run: Run) -> Verdict:
         answer = _answer_to(query.what.frame)
         if answers[answer] > came[answer]:
             return broken(
-                "The echo server replied to a query more often than it received it. The query was "
-                f"{frame_name(query.what.frame)}.",
+                "The echo server sent more replies to one query than it had received copies of that "
+                f"query. The query was {frame_name(query.what.frame)}.",
                 query.id,
             )
         if last.get(answer, 0) < query.id and query.time + MOMENT < run.time:
             return broken(
-                "The echo server did not reply correctly to a valid query, "
-                f"{frame_name(query.what.frame)}. The reply must have the same ID and the reversed body.",
+                "The echo server received a valid query, but sent no reply with the same ID and the "
+                f"reversed body. The query was {frame_name(query.what.frame)}.",
                 query.id,
             )
     meant_for = {_answer_to(query.what.frame): call for call, query in queries.items()}

@@ -62,8 +62,8 @@ def a_timer_is_moved(solution: Solution) -> None:
     requests = [said.span.request for said in node.said(protocol.Traced)]
     require(
         requests[-1:] == ["second"],
-        "A timer fired with the wrong request ID. Two requests set the same timer in turn, so it must "
-        "carry the ID of the second one.",
+        "A timer did not fire with the ID of the request that set it last. One request set the timer, "
+        "and a second request set it again before it fired, so it must carry the second request's ID.",
         "a message for the second request",
         f"a message for the {requests[-1]} request" if requests else "no traced message",
     )

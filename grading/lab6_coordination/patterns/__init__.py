@@ -95,7 +95,7 @@ QUEUEING = Part(
     promises=(
         Promise(
             "PT-S5",
-            "A work item must take effect at most once, and must not be reported as done before it has.",
+            "A work item must take effect at most once, and must not be reported as done before it takes effect.",
             3,
             "one-effect",
             judge=queueing.effect_once,

@@ -55,7 +55,7 @@ CHILDREN_WATCH = Part(
     promises=(
         Promise(
             "ZK-S14",
-            "A client that watches a znode must report only real lists of its children, from oldest to "
+            "A client that watches a znode must report only child lists that existed, from oldest to "
             "newest.",
             5,
             "true-lists",
@@ -157,7 +157,7 @@ ELECTION = Part(
     promises=(
         Promise(
             "ZK-S16",
-            "An election observer must announce only real leaders, in the order in which they were "
+            "An election observer must announce only elected leaders, in the order in which they were "
             "elected.",
             3,
             "true-leaders",

@@ -19,9 +19,9 @@ def answers_each_use(solution: Solution) -> None:
             expect(
                 set(resource.said(Used)[before:]),
                 {wanted},
-                f"The resource replied incorrectly to a request with fencing token {token}. It must "
-                "reject a token if and only if it has accepted a greater one, and must remember that "
-                "across crashes.",
+                f"The resource had to {'accept' if is_accepted else 'reject'} a request with fencing "
+                f"token {token}, but did not send that reply. It must reject a token if and only if it "
+                "has accepted a greater one, and must remember that across crashes.",
             )
             if crashes:
                 resource.crash()

@@ -58,7 +58,13 @@ def _compare(solution: Solution, view: View, writes: Sequence[Write]) -> None:
         ours, theirs = view(wanted), view(got)
         keys = [key for key in ours if ours[key] != theirs.get(key)]
         shown = [{key: fields.get(key) for key in keys} for fields in (ours, theirs)]
-        require(not keys, f"{asked} returned the wrong result.", shown[0], shown[1], steps=steps)
+        require(
+            not keys,
+            f"The result of {asked} has the wrong value for {' and '.join(map(repr, keys))}.",
+            shown[0],
+            shown[1],
+            steps=steps,
+        )
 
     def look_at(*paths: str) -> None:
         for read in (kind(path) for path in paths for kind in (p.GetData, p.GetChildren, p.Exists)):
@@ -75,7 +81,7 @@ def _compare(solution: Solution, view: View, writes: Sequence[Write]) -> None:
 
     for operation, session, zxid in writes:
         nodes, wanted = updated(nodes, operation, session, zxid)
-        asked = f"{operation} (session {session}, zxid {zxid})"
+        asked = f"{operation} by session {session} at zxid {zxid}"
         check(asked, tree.write(operation, session, zxid), wanted)
         steps.append(asked)
         path = wanted.path or p.ROOT + operation.path.strip("/")

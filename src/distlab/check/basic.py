@@ -125,7 +125,7 @@ def bounded_liveness(
         )
     if done_at > deadline:
         return broken(
-            f"Deadline missed: {goal} came too late.",
+            f"Deadline missed: {goal} was due by {deadline / 1000:.0f} ms but came at {done_at / 1000:.0f} ms.",
             expected=f"by {deadline / 1000:.0f} ms",
             got=f"{done_at / 1000:.0f} ms",
         )

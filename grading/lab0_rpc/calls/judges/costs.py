@@ -56,9 +56,9 @@ def memory_is_bounded(run: Run) -> Verdict:
         view = run.probes.get(server)
         if view is not None and view.entries > bound:
             return broken(
-                f"{server} uses too much memory: it stores {view.entries} values after "
-                f"{len(run.history.of_type(Add))} operations. Its memory must not grow with the number of "
-                "operations.",
+                f"{server} uses too much memory: its state holds {view.entries} values (numbers, strings "
+                f"and so on) after {len(run.history.of_type(Add))} operations. Its memory must not grow "
+                "with the number of operations.",
                 expected=f"at most {bound}",
                 got=f"{view.entries}",
             )
@@ -78,13 +78,14 @@ def _windows_are_kept(run: Run) -> Verdict:
             newest[id_.client, id_.incarnation] = event
         elif id_.number <= last.what.id.number - window:
             return broken(
-                f"{id_.client} had too many calls in flight: it sent call {id_.number} after call "
-                f"{last.what.id.number}. Its window allows only {window} consecutive calls at a time.",
+                f"{id_.client} had too many calls in flight: it sent call {id_.number} after it had "
+                f"already sent call {last.what.id.number}. The numbers of a client's unfinished calls "
+                f"must differ by less than {window} (its window size).",
                 last.id,
                 event.id,
                 expected=(
-                    f"call {last.what.id.number} only after all calls up to {last.what.id.number - window} "
-                    "are settled"
+                    f"call {last.what.id.number} only after all calls up to "
+                    f"{last.what.id.number - window} have finished"
                 ),
                 got=f"call {id_.number} still in flight",
             )
@@ -107,8 +108,8 @@ def attempts_do_no_harm(run: Run) -> Verdict:
         if len(sends) > MOST_ATTEMPTS:
             took = (sends[-1].time - sends[0].time) / SECOND
             return broken(
-                f"{id_.client} retried too often: it made {len(sends)} attempts at call {id_.number} in "
-                f"{took:.1f} s.",
+                f"{id_.client} retried too often: it sent the same request (call number {id_.number}) "
+                f"{len(sends)} times in {took:.1f} s.",
                 sends[0].id,
                 sends[-1].id,
                 expected=f"at most {MOST_ATTEMPTS}",
@@ -270,7 +271,8 @@ def _waits_keep_their_limits(run: Run, disturbed: dict[str, list[tuple[int, int]
             held = (*disturbed[client], *synced)
             if not any(began <= after.time and before.time < ended for began, ended in held):
                 return broken(
-                    f"{client} waited longer than config.{name} before it retried call {id_.number}.",
+                    f"{client} waited {waited / MS:.0f} ms before it retried call number {id_.number}, "
+                    f"but config.{name} limits this wait to {limit / MS:.0f} ms.",
                     before.id,
                     after.id,
                     expected=f"at most {limit / MS:.0f} ms",
@@ -302,7 +304,7 @@ def _answers_are_handed_on(run: Run) -> Verdict:
             if answer is not None and answer.time + MOMENT < (entry.ended or 0):
                 return broken(
                     f"{entry.client} reported the outcome of {entry.operation!r} as unknown, although the "
-                    "reply had reached that node.",
+                    f"server's reply had already been delivered to {entry.client}.",
                     answer.id,
                     entry.ret,
                     expected="Ok or Fail",
@@ -332,9 +334,9 @@ def _none_turned_away(run: Run) -> Verdict:
         under_way = len(is_open) - is_open.index(True) if any(is_open) else 0
         if under_way < window:
             return broken(
-                f"{entry.client} rejected {entry.operation!r} without sending it, although it had room "
-                f"for another call. It was using only {under_way} of its {window} slots for calls in "
-                "flight.",
+                f"{entry.client} rejected {entry.operation!r} without sending it. A client may do that "
+                f"only if its window of {window} calls in flight is full, but the window held only "
+                f"{under_way}.",
                 entry.call,
                 entry.ret,
                 expected="an attempt",

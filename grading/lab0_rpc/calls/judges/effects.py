@@ -77,7 +77,8 @@ def _explained(ok: list[Entry], doubtful: set[int], excess: int) -> tuple[str, E
             names = ", ".join(f"{e.operation.amount:+}" for e in some)
             if excess + amount in doubtful:
                 return (
-                    f"the client got Ok for {names}, but the balance does not include that amount",
+                    f"the client got Ok for changing the balance by {names}, but that change is missing "
+                    "from the balance",
                     some[-1],
                 )
             if excess - amount in doubtful:
@@ -112,8 +113,9 @@ def outcomes_are_true(run: Run) -> Verdict:
         ok = [e for e in entries if e.is_ok]
         if len(ok) > len(requests.granted[what]):
             return broken(
-                f"{ok[-1].client} reported Ok for {ok[-1].operation!r}, but no server had replied that it "
-                "succeeded.",
+                f"{ok[-1].client} reported Ok for {ok[-1].operation!r}, although it had not received a "
+                "successful reply from any server. Without a reply, it must report Info (outcome "
+                "unknown).",
                 ok[-1].call,
                 ok[-1].ret,
                 expected="Info",
@@ -162,7 +164,8 @@ def _fails_without_effect(run: Run) -> Verdict:
         for entry in entries:
             if entry.is_failed and excess - entry.operation.amount in doubtful:
                 return broken(
-                    f"{entry.client} reported Fail for {entry.operation!r}, but the operation took effect.",
+                    f"{entry.client} reported Fail for {entry.operation!r}, but the operation took "
+                    "effect: the account's final balance includes it.",
                     entry.call,
                     entry.ret,
                     *_written(run, entry),
@@ -195,8 +198,9 @@ def _refused_below_zero_only(run: Run) -> Verdict:
             if answer.refused != (held + call.what.amount < 0):
                 did = "refused" if answer.refused else "accepted"
                 return broken(
-                    f"{event.node} wrongly {did} a change of {call.what.amount:+} to account "
-                    f"{call.what.account!r}, whose balance was {held}.",
+                    f"{event.node} {did} a change of {call.what.amount:+} to account "
+                    f"{call.what.account!r}, whose balance was {held}. A server must refuse a change if "
+                    "and only if the balance would become negative.",
                     call.id,
                     event.id,
                     expected="a refusal if and only if the balance would become negative",

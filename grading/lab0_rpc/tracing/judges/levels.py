@@ -78,9 +78,10 @@ def levels_are_obeyed(run: Run) -> Verdict:
             if found.count(level) < times:
                 others = sorted({_name(each) for each in found if each != level})
                 return broken(
-                    f"{node} omitted a required {text!r} log line when it handled {described(event)}. "
-                    f"Subsystem {subsystem!r} is set to {_name(levels[node, subsystem])}, so the line "
-                    f"must be logged at level {_name(level)}.",
+                    f"{node} did not write a required log line when it handled {described(event)}. The "
+                    f"line must have the text {text!r}, the subsystem {subsystem!r} and the level "
+                    f"{_name(level)}. That subsystem's log level was {_name(levels[node, subsystem])}, so "
+                    "the line was enabled.",
                     *_since(changed, node, subsystem),
                     event.id,
                     expected=f"{times}",
@@ -133,7 +134,9 @@ def _without_request(node: str, wrote: list[Event], sends: list[Event] | None) -
             about == ("timer", "set") and None in said
         ):
             return broken(
-                f"{node} logged a {line.what.text!r} line without the correct 'request' and 'span' fields.",
+                f"{node} wrote a log line with the text {line.what.text!r}, but the line does not "
+                "identify the current request and span. Their IDs must be in the fields 'request' and "
+                "'span'.",
                 line.id,
                 expected="the current request and span",
                 got=fields_of(line) or "no fields",

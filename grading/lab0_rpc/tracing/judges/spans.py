@@ -75,8 +75,8 @@ def logs_tell_the_story(run: Run) -> Verdict:
         line = found[0]
         if (sent := first_sent.get(event.id)) is not None and sent.id < line.id:
             return broken(
-                f"{event.node} sent a message before it logged the current span. It must log the span "
-                f"first when it handles {described(event)}.",
+                f"While handling {described(event)}, {event.node} sent a message before it logged the "
+                "handler's span. It must log the span first.",
                 event.id,
                 sent.id,
                 line.id,
@@ -162,8 +162,8 @@ def ids_stay_with_their_work(run: Run) -> Verdict:
             continue  # see the next promise
         if not isinstance(event.what, Traced):
             return broken(
-                f"{event.node} sent {name_of(event.what)} without a request ID, because the message was "
-                "not wrapped in Traced.",
+                f"{event.node} sent {name_of(event.what, event.node)} without a request ID, because the "
+                "message was not wrapped in Traced.",
                 event.id,
                 expected="Traced",
             )
@@ -171,8 +171,8 @@ def ids_stay_with_their_work(run: Run) -> Verdict:
         known, first = request_of.setdefault(about, (span.request, event))
         if known != span.request:
             return broken(
-                f"{event.node} sent {name_of(inner(event.what))} with a different request ID than earlier "
-                "messages about the same call.",
+                f"{event.node} sent {name_of(inner(event.what), event.node)} with the request ID "
+                f"{span.request!r}, but earlier messages about the same call had the request ID {known!r}.",
                 first.id,
                 event.id,
                 expected=known,
@@ -181,8 +181,8 @@ def ids_stay_with_their_work(run: Run) -> Verdict:
         other, first = call_of.setdefault(span.request, (about, event))
         if other != about:
             return broken(
-                f"{event.node} sent {name_of(inner(event.what))} with a request ID that belongs to a "
-                "different call.",
+                f"{event.node} sent {name_of(inner(event.what), event.node)} with the request ID "
+                f"{span.request!r}, which already belongs to a different call.",
                 first.id,
                 event.id,
                 expected="a separate request ID for each call",
@@ -190,8 +190,8 @@ def ids_stay_with_their_work(run: Run) -> Verdict:
             )
         if is_logged and (event.node, span.request, span.span) not in spans:
             return broken(
-                f"{event.node} sent {name_of(inner(event.what))} with a span that does not appear in its "
-                "own log.",
+                f"{event.node} sent {name_of(inner(event.what), event.node)} with a span that does not "
+                "appear in its own log.",
                 event.id,
                 expected="a span that this node has logged",
                 got=span,

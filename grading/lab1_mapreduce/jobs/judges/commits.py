@@ -21,8 +21,8 @@ def whole_or_absent(run: Run) -> Verdict:
                 verb = event.what[0]
                 if first is not None:
                     return broken(
-                        f"{event.node} modified the output {key!r} after it had become visible in the "
-                        f"store. A visible output must never change, but the node called {verb}.",
+                        f"{event.node} modified the output {key!r} with {verb}() after the output had "
+                        "become visible in the store. A visible output must never change.",
                         first.id,
                         event.id,
                         expected="an output that appears atomically and never changes",
@@ -56,9 +56,9 @@ def _one_attempt_commits(run: Run) -> Verdict:
             # The attempt may have looked whether the output exists, but time has passed since.
             for other, attempt in _under_way(run, key, event):
                 return broken(
-                    f"Two attempts of one task could both write the output {key!r}, because it was not "
-                    f"committed atomically. The append came from {by}, while attempt {attempt.number} was "
-                    f"running on {other.node}.",
+                    f"The output {key!r} was written with append() instead of being committed atomically, "
+                    f"so two attempts could both write it. The writer was {by}, while attempt "
+                    f"{attempt.number} of the same task was running on {other.node}.",
                     other.id,
                     event.id,
                     expected="rename or put_if_absent, which fail if the key exists",

@@ -27,8 +27,8 @@ def ends_in_time(run: Run) -> Verdict:
         kills, most = _kills_of_a_reduce_task(run, job.spec.name), _max_failures(run)
         if len(kills) > 2 * most:
             return broken(
-                f"A reduce task of job {job.spec.name!r} failed {len(kills)} times, but the master did "
-                "not abort the job in time.",
+                f"A reduce task of job {job.spec.name!r} failed {len(kills)} times, but the master must "
+                f"abort a job once one of its tasks has failed {most} times.",
                 *kills[-3:],
                 expected=f"an aborted job after {most} failures of one task (max_failures)",
                 got=job.entry.outcome,
@@ -180,5 +180,8 @@ def kills_cost_little(run: Run) -> Verdict:
     """MR-L4, after the paper's figure 3 (c)."""
     if not run.scenario.shape.get("kills"):
         return kept()
-    why = "The job took too long after one worker in nine was killed."
+    why = (
+        "After one of nine workers was killed, the job took more than 1.15 times as long as it does without "
+        "failures."
+    )
     return _takes_at_most(run, 1.15, why)

@@ -37,7 +37,8 @@ def known_jobs_are_remembered(run: Run) -> Verdict:
                     if job not in jobs and not any(end.id < event.id for end in over[job]):
                         return broken(
                             f"{event.node} forgot job {job!r} when it restarted, although it had "
-                            "acknowledged the job. Its Idle reply no longer lists the job as running.",
+                            "acknowledged the job. The job is missing from the list of running jobs that "
+                            "it sends to workers in its Idle message.",
                             said.id,
                             event.id,
                             expected=f"{job!r} among the running jobs",

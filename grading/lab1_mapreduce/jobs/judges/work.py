@@ -85,8 +85,8 @@ def one_output_of_each_map(run: Run) -> Verdict:
                 values_of = consumed.get(name, [])
                 if len(values_of) != 1:
                     return broken(
-                        f"Reduce task {part} read {len(values_of)} copies of a map task's output, but it "
-                        f"must read exactly one. The map task's input was {name.decode()!r}.",
+                        f"Reduce task {part} read {len(values_of)} copies of one map task's output, but "
+                        f"it must read exactly one. That map task processed the text {name.decode()!r}.",
                         job.entry.ret,
                         *_how_it_came(run, key, job.maps),
                         expected="exactly one",
@@ -95,7 +95,8 @@ def one_output_of_each_map(run: Run) -> Verdict:
                 if int(values_of[0]) not in numbers:
                     return broken(
                         f"Reduce task {part} read output from a map attempt that no master had accepted. "
-                        f"The map task's input was {name.decode()!r}.",
+                        f"That map task processed the text {name.decode()!r}. In this test, each attempt "
+                        "identifies itself by a random number.",
                         job.entry.ret,
                         *_how_it_came(run, key, job.maps),
                         expected=f"one of the accepted attempts: {sorted(n for n in numbers if n is not None)}",
@@ -146,8 +147,9 @@ def counters_of_accepted(run: Run) -> Verdict:
             sums = {sum(choice) for choice in product(*(c[-4:] for c in choices))}
             if job.entry.value.get("number", 0) not in sums:
                 return broken(
-                    "The job's counter 'number' has the wrong total. It must count each map task once, "
-                    "using the attempt that the master accepted.",
+                    "The job's counter 'number' is not the sum over the map attempts that the master "
+                    "accepted, one for each task. In this test, each attempt adds a random amount to "
+                    "that counter.",
                     job.entry.ret,
                     expected=sorted(sums)[:2],
                     got=job.entry.value.get("number"),
@@ -217,8 +219,8 @@ def fetches_few(run: Run) -> Verdict:
     most = 3 * needed + 3 * lost + silence // (20 * MS) + 10
     if asked > most:
         return broken(
-            f"The reducers sent too many requests for map output: {asked} requests to fetch {needed} "
-            f"pieces. The network lost {lost} of the requests and replies.",
+            f"The reducers sent too many requests for map output: {asked} requests, where {needed} are "
+            f"enough if no message is lost. The network lost {lost} of the requests and replies.",
             run.trace.sent(Fetch)[-1].id,
             expected=f"at most {most} requests",
             got=asked,

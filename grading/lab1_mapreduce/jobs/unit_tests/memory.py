@@ -41,7 +41,10 @@ def mapped_in_little_memory(solution: Solution) -> None:
         spec = JobSpec("job", app, ("in/0",), 1, 10_000_000)
         attempt = Attempt("job", "map", 0, "master-1", 1, 1)
         order = RunMap((1, 1), attempt, spec, Split("in/0", 0, len(text)), careful)
-        what = f"A {'careful ' if careful else ''}map attempt of {app}"
+        what = (
+            "A map attempt of the program "
+            f"{app!r}{' (in careful mode, which reports each record)' if careful else ''}"
+        )
         _run_metered(MapAttempt(order, _LIMITS), solo, what, len(text))
 
 
@@ -58,7 +61,10 @@ def reduced_in_little_memory(solution: Solution) -> None:
     attempt = Attempt("job", "reduce", 0, "master-1", 1, 1)
     weight = sum(map(solo.disk.size, files))
     _run_metered(
-        ReduceAttempt(attempt, spec, files, _LIMITS), solo, "A reduce attempt of Sort", weight
+        ReduceAttempt(attempt, spec, files, _LIMITS),
+        solo,
+        "A reduce attempt of the program 'Sort'",
+        weight,
     )
 
 
@@ -73,17 +79,18 @@ def _run_metered(job: Any, solo: Solo, what: str, weight: int) -> None:
     finish(job, meter)
     if meter.widest > _LIMITS.ways:
         raise Wrong(
-            f"{what} had {meter.widest} files open at the same time, which is more than limits.ways "
-            "allows.",
+            f"{what} had {meter.widest} files open at the same time, but at most {_LIMITS.ways} are "
+            "allowed (limits.ways).",
             f"at most {_LIMITS.ways} files",
             meter.widest,
         )
     if meter.most > _MOST:
         raise Wrong(
-            f"{what} used too much memory. It held {meter.most:,} bytes that it had read but not yet "
-            f"written, and limits.memory is {_LIMITS.memory:,} bytes.",
+            f"{what} used too much memory: it held {meter.most:,} bytes that it had read but not yet "
+            f"written. The grader allows {_MOST:,} bytes, which is {_MOST // _LIMITS.memory} times "
+            "limits.memory.",
             f"at most {_MOST:,} bytes",
-            f"{meter.most:,} of the input's {weight:,} bytes",
+            f"{meter.most:,} bytes, for an input of {weight:,} bytes",
         )
 
 

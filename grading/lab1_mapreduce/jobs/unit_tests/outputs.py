@@ -45,10 +45,15 @@ def mean_of_means(solution: Solution) -> None:
     pairs = [pair for tenths in (10, 20, 90) for pair in mean.map(b"x;%d" % tenths, "in/0")]
     values = [value for _, value in pairs]
     ways = {
-        "the combiner is not used": values,
-        "all three values are combined at once": mean.combine(b"x", list(values)),
-        "only the first two values are combined": [*mean.combine(b"x", values[:2]), *values[2:]],
-        "the first two values are combined, and the result is combined with the third": mean.combine(
+        "the combiner was not used": values,
+        "the combiner merged all three values before the reduce step": mean.combine(
+            b"x", list(values)
+        ),
+        "the combiner merged only the first two values before the reduce step": [
+            *mean.combine(b"x", values[:2]),
+            *values[2:],
+        ],
+        "the combiner merged the first two values, and then merged the result with the third": mean.combine(
             b"x", [*mean.combine(b"x", values[:2]), *values[2:]]
         ),
     }
@@ -56,7 +61,7 @@ def mean_of_means(solution: Solution) -> None:
         expect(
             list(mean.reduce(b"x", list(combined))),
             [b"x\t40"],
-            f"The Mean program returned the wrong average of 10, 20 and 90. In this test, {how}.",
+            f"The Mean program did not return 40 as the average of 10, 20 and 90. In this test, {how}.",
         )
 
 
@@ -72,7 +77,10 @@ def every_line_in_one_split(solution: Solution) -> None:
         (got,), _ = run_alone(spec, {"in/0": text}, limits)
         expected = sorted(lines_of(text))
         if got != b"".join(line + b"\n" for line in expected):
-            how = f"with a split size of {spec.split_size} bytes and a read size of {limits.batch}"
+            how = (
+                f"with splits of {spec.split_size} bytes and a read buffer (limits.batch) of {limits.batch} "
+                "bytes"
+            )
             found.append(
                 (
                     len(text),
@@ -118,8 +126,9 @@ def lines_longer_than_a_read(solution: Solution) -> None:
     expect(
         sizes,
         sorted(map(len, lines)),
-        "The Sort job output lines of the wrong lengths. Its input had lines of up to 150,000 bytes, "
-        "longer than the split size of 20,000 bytes.",
+        "The Sort job lost, duplicated or cut a line: the lengths of its output lines differ from those "
+        "of its input lines. The input had lines of up to 150,000 bytes, longer than the split size of "
+        "20,000 bytes.",
     )
 
 
@@ -143,8 +152,11 @@ def merge_of_many_runs(solution: Solution) -> None:
                 dict(zip(keys, answer, strict=True)), dict(zip(keys, got, strict=True))
             )
             if verdict.is_broken:
-                how = f"{app} produced the wrong output with {memory} bytes of memory and a {ways}-way merge"
-                raise Wrong(f"{how}: {verdict.reason}", verdict.expected, verdict.got)
+                how = (
+                    f"The MapReduce program {app!r} produced the wrong output when it was limited to {memory} "
+                    f"bytes of memory and to merging {ways} files at a time"
+                )
+                raise Wrong(f"{how}. {verdict.reason}", verdict.expected, verdict.got)
 
 
 def reported_is_durable(solution: Solution) -> None:
@@ -189,8 +201,8 @@ def reduced_more_than_once(solution: Solution) -> None:
     got = lines_of(solo.objects.get(part_key("job", 0)))
     require(
         got == lines,
-        "A reduce task produced the wrong output when its first attempt was interrupted and two more "
-        "attempts ran to completion.",
+        "A reduce task's output must contain each input line once, in order, but it did not. The task "
+        "ran three times: the first attempt was interrupted, and the other two finished.",
         f"{len(lines)} lines, each once (written with commit.write, then commit.commit)",
         f"{len(got)} lines",
     )
@@ -216,8 +228,8 @@ def mapped_more_than_once(solution: Solution) -> None:
     got = lines_of(solo.objects.get(part_key("job", 0)))
     require(
         got == sorted(lines),
-        "A map task produced the wrong output when its first attempt was interrupted and a second "
-        "attempt ran on the same worker.",
+        "A map task's output must contain each input line once, but it did not. The task ran twice on "
+        "the same worker, and the first attempt was interrupted.",
         f"{len(lines)} lines, each once (every attempt uses only files under its own attempt.path)",
         f"{len(got)} lines",
     )
@@ -239,8 +251,9 @@ def no_record_is_blamed_for_the_disk(solution: Solution) -> None:
             progress = progress if reported is None else reported
         require(
             progress != 2 or not io.has_synced,
-            f"A crash while a map attempt of {app} syncs its output would be blamed on the last input "
-            "record. In careful mode, the attempt must yield NO_RECORD before it syncs.",
+            f"A map attempt of {app} still reported its last input record as in progress while it synced "
+            "its output, so a crash during the sync would be blamed on that record. An attempt that "
+            "reports each record (careful mode) must yield NO_RECORD before it syncs.",
             "NO_RECORD, yielded after the last record is mapped",
             f"record number {progress} as the last value yielded",
         )
@@ -284,7 +297,8 @@ def rows_are_dealt(solution: Solution) -> None:
         outputs, _ = run_alone(spec, {"in/0": b"\n".join(rows)}, Limits(50, memory, 4))
         dealt = [lines_of(output) for output in outputs]
         how = (
-            f"The job repartitioned 60 rows, half of them identical, with {memory} bytes of memory."
+            "The job had to spread 60 rows, half of them identical, evenly over 3 outputs, using "
+            f"{memory} bytes of memory."
         )
         expect(
             [len(hand) for hand in dealt],

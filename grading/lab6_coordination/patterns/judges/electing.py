@@ -86,7 +86,8 @@ def under_lease(run: Run) -> Verdict:
         if last.lease.holder != pod or start.time >= last.time + last.lease.duration:
             got = f"{last.lease}, written at {ms(last.time)}"
             return broken(
-                f"{pod} started its app without holding an unexpired lease.",
+                f"{pod} started its app at {ms(start.time)}, but did not hold an unexpired lease at that "
+                "time.",
                 last.event,
                 start.id,
                 got=got,
@@ -96,7 +97,10 @@ def under_lease(run: Run) -> Verdict:
             if write.lease.holder == pod and write.time <= due:
                 last = write
             elif write.by == pod and not write.lease.holder:
-                text = f"{pod} released the lease before its app had stopped."
+                text = (
+                    f"{pod} released the lease at {ms(write.time)}, while its app was still running. It must "
+                    "wait until the app has stopped."
+                )
                 return broken(text, start.id, write.event, expected=f"not before {ms(end)}")
             else:
                 break
@@ -152,7 +156,10 @@ def steps_down(run: Run) -> Verdict:
         held = _lease_at(run, due)
         is_owed = resign.time >= _reachable_from(run) and due < end_of(known.run, life(resign))
         if is_owed and held.lease.holder == pod and due < held.time + held.lease.duration:
-            text = f"{pod} resigned, but did not release the lease in time."
+            text = (
+                f"{pod} was told to resign as the leader at {ms(resign.time)}, but had still not released its "
+                f"lease by {ms(due)}."
+            )
             return never(text, held.event, resign.id, expected=f"by {ms(due)}")
     return kept()
 

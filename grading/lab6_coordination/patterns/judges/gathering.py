@@ -77,7 +77,10 @@ def honest(run: Run) -> Verdict:
         found = (scores_of(n, call.what.term) for n in range(len(heard)) if n not in missing)
         best = tuple(sorted(sum(found, ()), reverse=True)[: call.what.limit])
         if got.scores != best:
-            text += " does not contain the best scores of the shards that replied."
+            text += (
+                " must consist of the highest scores from the shards that replied, in descending order and "
+                f"at most {call.what.limit} of them, but it does not."
+            )
             shown = sorted(one.id for one in heard if one)
             return broken(text, call.id, *shown, end.id, expected=best, got=got.scores)
     return kept()
@@ -119,8 +122,9 @@ def persistent(run: Run) -> Verdict:
                 for since, then in [*pairwise(times)][: only_first or None]:
                     if min(then, over) > (due := after(run, "root", since, gap)):
                         text = (
-                            f"The root server was too slow to send the query {call.what.term!r} to "
-                            f"{whom}. It had been waiting for that shard's reply since {ms(since)}."
+                            "The server that coordinates the search did not send the query "
+                            f"{call.what.term!r} to {whom} by {ms(due)}. It must query every shard "
+                            "immediately, and then try the shard's replicas in turn until one replies."
                         )
                         return never(text, call.id, expected=f"a Query by {ms(due)}")
     return kept()
@@ -130,11 +134,15 @@ def sparing(run: Run) -> Verdict:
     for call, _, until, asked, heard in fans(run):
         for shard, (queries, one) in enumerate(zip(asked, heard, strict=True)):
             for n, query in enumerate(queries):
-                text = f"The root server sent the query {call.what.term!r} to shard {shard}"
+                text = (
+                    f"The server that coordinates the search sent the query {call.what.term!r} to shard "
+                    f"{shard}"
+                )
                 if query.time < (least := call.time + n * config(run, "root").hedge - MOMENT):
                     expected = f"not before {ms(least)}"
                     return broken(
-                        f"{text} again too soon. It must wait config.hedge between queries to one shard.",
+                        f"{text} again too soon. It must wait for the hedging delay (config.hedge) "
+                        "between queries to one shard.",
                         call.id,
                         query.id,
                         expected=expected,

@@ -113,8 +113,8 @@ def _untrue(known: Facts, one: Subscription) -> Iterator[Verdict]:
         fits = (z for z in range(least, most + 1) if one.view(known.log[z].nodes) == word)
         if (zxid := next(fits, None)) is None:
             why = (
-                f"{tells}, which is stale or wrong. That was not true at any point from zxid {least} to "
-                f"zxid {most}."
+                f"{tells}, but that was not true at any point that it may report on, from log position "
+                f"(zxid) {least} to {most}."
             )
             yield broken(
                 why,
@@ -155,8 +155,8 @@ def _untold(known: Facts, one: Subscription) -> Iterator[Verdict]:
             if (time := max(next(true, until), note.event.time, since)) <= end:
                 until = min(until, time)
         why = (
-            f"{one.story.name} did not report an up-to-date value for {one.about} in time. At zxid "
-            f"{zxid}, the value was {_in_words(views[zxid])}."
+            f"{one.story.name} did not report {_in_words(views[zxid])} (or a newer value) as {one.about} "
+            f"in time. That was the value at log position (zxid) {zxid}."
         )
         yield from one.story.late(known, why, known.log[zxid].commit, since, until, TOLD_IN)
 
@@ -207,8 +207,8 @@ def woken_by_leaders_only(run: Run) -> Verdict:
         most = 3 * (changes + sum(note.status == CONNECTED for note in story.of(Became)))
         if len(events) > most:
             why = (
-                f"{story.name} was woken by too many watch events: {len(events)}. It must be woken only "
-                f"when the leader changes, and the number of changes was {changes}."
+                f"{story.name} was woken by {len(events)} watch events, but the number of leader changes "
+                f"was only {changes}. An observer must be woken only when the leader changes."
             )
             return broken(
                 why,

@@ -78,8 +78,8 @@ def _wrong_results(run: Run) -> Iterator[Difference]:
                 wanted = looked_up(step.nodes, operation)
             if reply.what.result != wanted:
                 why = (
-                    f"{stay.server} returned the wrong result for {operation}. The result must match the "
-                    f"state of the tree at zxid {zxid}."
+                    f"{stay.server} returned a result for {operation} that does not match the state of "
+                    f"the tree after log entry {zxid} (the zxid in its reply)."
                 )
                 verdict = broken(why, request.id, reply.id, expected=wanted, got=reply.what.result)
                 path = getattr(operation, "path", "")
@@ -95,8 +95,9 @@ def _wrong_trees(run: Run) -> Iterator[Difference]:
                 wanted = looked_up(nodes, p.GetData(path))
                 if (got := status.nodes.get(path, p.Result(p.NO_NODE))) != wanted:
                     why = (
-                        f"{server} ended the run with the wrong state for znode {path!r}. The state must "
-                        f"match the log entries that it has applied, up to zxid {status.zxid}."
+                        f"At the end of the run, {server}'s copy of znode {path!r} does not match the "
+                        f"log. The server has applied the entries up to zxid {status.zxid}, and they lead "
+                        "to a different state."
                     )
                     yield Difference(
                         "tree", path, status.zxid, never(why, expected=wanted, got=got)
@@ -150,7 +151,9 @@ def _wrong_writes(run: Run) -> Iterator[Verdict]:
             answers = f"{stay.server} replied to {operation}"
             if step is None or step.commit > reply.id:
                 yield broken(
-                    f"{answers} before the write was committed to the log.", request.id, reply.id
+                    f"{answers} before that request was committed to the replicated log.",
+                    request.id,
+                    reply.id,
                 )
             elif not step.has_effect:
                 yield broken(
@@ -192,8 +195,8 @@ def _disorder(known: Facts, stay: Stay) -> Iterator[Verdict]:
             if index and zxid <= least:
                 why = (
                     f"{stay.server} executed the requests of {stay.client} out of order. Request {xid} is "
-                    f"a write at zxid {zxid}, but the reply to an earlier request already included its "
-                    "effect."
+                    f"a write at log position (zxid) {zxid}, but an earlier request was answered from the "
+                    f"state at position {least}, which already includes that write."
                 )
                 yield broken(
                     why,
@@ -251,8 +254,8 @@ def _delays(run: Run, stay: Stay) -> Iterator[Verdict]:
         due, reply = after(known.run, stay.server, ready, MOMENT), replies.get(request.what.xid)
         if (reply.time if reply else end) > due < end:
             why = (
-                f"{stay.server} delayed its reply to {request.what.operation}. It had everything that it "
-                f"needed to reply at {ms(ready)}."
+                f"{stay.server} could have replied to {request.what.operation} at {ms(ready)}, but it had "
+                f"still not replied by {ms(due)}."
             )
             yield never(
                 why, request.id, expected=f"by {ms(due)}", got=ms(reply.time) if reply else "never"

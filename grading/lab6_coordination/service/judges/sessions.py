@@ -85,14 +85,15 @@ def _wrong_connections(known: Facts) -> Iterator[Verdict]:
         welcomes = f"{stay.server} accepted connection {stay.number} of session {stay.session}"
         if stay.began is None or stay.began.server != stay.server:
             why = (
-                f"{welcomes} without a valid Attach entry in the log. The server must first commit its "
-                "own Attach, which moves the session to that connection."
+                f"{welcomes}, but the log does not assign the session to that connection on this server. "
+                "Before it accepts a connection, a server must commit an Attach entry, which records "
+                "that assignment."
             )
             yield broken(why, stay.welcome.id)
         elif (zxid := known.fetched_before(stay.welcome)[0]) < stay.began.zxid:
             why = (
                 f"{welcomes} before catching up with the log, so the client could read stale data. It "
-                "must apply the connection's Attach entry before it sends Welcome."
+                "must first apply the log up to the entry that records this connection (Attach)."
             )
             yield broken(why, stay.welcome.id, expected=f"zxid {stay.began.zxid}", got=zxid)
         if stay.ended is None or (applied := known.applied(stay.life, stay.ended.zxid)) is None:
@@ -100,8 +101,9 @@ def _wrong_connections(known: Facts) -> Iterator[Verdict]:
         for event in stay.of(p.Reply, p.Event, p.Pong):
             if event.time > after(known.run, stay.server, applied.time, MOMENT):
                 why = (
-                    f"{stay.server} kept serving a connection of {stay.client} after applying log entry "
-                    f"{stay.ended.zxid}, which ended that connection."
+                    f"{stay.server} kept sending to {stay.client} on a connection that had ended. The "
+                    f"server had already applied log entry {stay.ended.zxid}, which closed or replaced "
+                    "that connection."
                 )
                 yield broken(why, applied.id, event.id)
 
@@ -149,7 +151,10 @@ def _early_expiries(known: Facts) -> Iterator[Verdict]:
         if change.session not in step.sessions or change.epoch < step.epoch:
             continue  # outdated already
         if (step.leader, step.epoch) != (event.node, change.epoch):
-            why = f"{expires} in epoch {change.epoch}, but it is not the leader of that epoch."
+            why = (
+                f"{expires} as the leader of epoch {change.epoch}, but it is not that epoch's leader. Only "
+                "the leader may expire a session."
+            )
             yield broken(why, event.id, expected=f"{step.leader} in epoch {step.epoch}")
             continue
         timeout = _timeout_of(known, change.session)
@@ -223,9 +228,9 @@ def _unreported(known: Facts) -> Iterator[Verdict]:
                 for touch in touches
             ):
                 why = (
-                    f"{stay.server} did not tell the leader, {step.leader}, in time that client "
-                    f"{stay.client} was alive. After it replies to a ping, it must send the leader a "
-                    "Touch message."
+                    f"{stay.server} answered a ping from client {stay.client}, but did not pass this sign "
+                    f"of life on to the leader, {step.leader}, in time. It must send the leader a Touch "
+                    "message, so that the session does not expire."
                 )
                 yield broken(
                     why, ping.id, pong.id, expected=f"a Touch by {ms(due)}", got="later, or never"
