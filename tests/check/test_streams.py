@@ -27,9 +27,15 @@ def test_how_often_records_may_come_out(got: str, kept: set[Delivery]) -> None:
 
 
 def test_the_record_is_named() -> None:
-    assert delivered("aab", "ab").reason == "Record 'a' is missing from the output."
+    assert (
+        delivered("aab", "ab").reason
+        == "Record 'a' must be emitted twice, but was emitted only once."
+    )
     assert (delivered("aab", "ab").expected, delivered("aab", "ab").got) == ("twice", "once")
-    assert delivered("aab", "aabb").reason == "Record 'b' was emitted too many times."
+    assert (
+        delivered("aab", "aabb").reason
+        == "Record 'b' was emitted twice, but must be emitted only once."
+    )
     assert (
         delivered("a", "ac").reason
         == "Record 'c' was emitted, but it is not in the expected output."
@@ -67,13 +73,22 @@ BOTH = ["a", "b"]
 def test_replicas_are_equal_in_time_and_stay_so() -> None:
     assert converged_by(100, 50, [(0, "a", 1), (0, "b", 2), (140, "b", 1)], BOTH).is_kept
     late = converged_by(100, 50, [(0, "a", 1), (0, "b", 2), (160, "b", 1)], BOTH)
-    assert late.reason == "Replicas a and b have diverged. They must be equal at time 150."
+    assert (
+        late.reason
+        == "Replicas a and b have diverged. They had to be equal at time 150, because the time "
+        "allowed for converging after the network healed was over."
+    )
     again = converged_by(100, 50, [(0, "a", 1), (0, "b", 1), (160, "b", 2)], BOTH)
-    assert again.reason == "Replicas a and b have diverged. They must be equal at time 160."
+    assert (
+        again.reason
+        == "Replicas a and b have diverged. They had to be equal at time 160, because the time "
+        "allowed for converging after the network healed was over."
+    )
     for_a_while = [(0, "a", 1), (0, "b", 1), (160, "b", 2), (170, "a", 2)]
     assert (
         converged_by(100, 50, for_a_while, BOTH).reason
-        == "Replicas a and b have diverged. They must be equal at time 160."
+        == "Replicas a and b have diverged. They had to be equal at time 160, because the time "
+        "allowed for converging after the network healed was over."
     )
     assert converged_by(100, 50, [(0, "a", 1), (0, "b", 2), (150, "a", 2)], BOTH).is_kept
     assert converged_by(100, 50, [(0, "a", 1), (0, "b", 1), (150, "a", 2)], BOTH).is_broken

@@ -73,7 +73,7 @@ PARTS = (
             ),
             Promise(
                 "SM-C1",
-                "Tracking tuples must not cause extra acknowledgements, early replays or memory leaks.",
+                "Bolts must not ack a tuple twice, spouts must not replay early, and ackers must not leak memory.",
                 2,
                 "ackers-forget",
                 judge=judges.costs_little,

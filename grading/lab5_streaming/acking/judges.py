@@ -40,11 +40,12 @@ def done_means_done(run: Run) -> Verdict:
             if missing := tree_of(op.message, op.fan) - worked[op.message]:
                 return broken(
                     f"Message {op.message} was reported as done before all tuples derived from it had "
-                    f"been processed. No bolt had processed tuple {min(missing)}.",
+                    f"been processed. No bolt had processed the tuple at position {min(missing)} of its "
+                    "tuple tree (one child index per level).",
                     entries[event.id].call,
                     event.id,
-                    expected=f"{len(tree_of(op.message, op.fan))} tuples",
-                    got=f"{len(worked[op.message])} tuples",
+                    expected=f"{len(tree_of(op.message, op.fan))} processed tuples",
+                    got=f"{len(worked[op.message])} processed",
                 )
     return kept()
 

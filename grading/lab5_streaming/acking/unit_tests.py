@@ -35,9 +35,10 @@ def every_order(solution: Solution) -> None:
             expected = "spout" if number == len(TREE) else ""
             if got != expected:
                 raise Wrong(
-                    f"The Ledger returned the wrong result for call {number} of 4 on one tuple tree. Only "
-                    f"the last call must complete the tree. The calls came in the order {order}, where 0 "
-                    "is the Init and 1 to 3 are the Acks.",
+                    f"The Ledger reported a tuple tree as {'done' if got else 'not done'} after {number} "
+                    "of the tree's 4 messages. Only the last message must complete the tree, and the "
+                    f"result must then name the tree's spout. The messages came in the order {order}, "
+                    "where 0 is the Init and 1 to 3 are the Acks.",
                     expected or "not done",
                     got or "not done",
                 )
@@ -75,8 +76,9 @@ def its_time(solution: Solution) -> None:
     expect(
         [tuple(pair) for pair in ledger.rotate()],
         [(ROOT, "spout")],
-        "In a Ledger with 3 buckets, an incomplete tree did not fail at the third rotate(). The Ack that "
-        "it received just before must not extend its timeout.",
+        "In a Ledger with 3 buckets, an incomplete tuple tree must time out at the third call of "
+        "rotate() after its Init, but that call did not return exactly this tree's root ID and spout. An "
+        "Ack arrived just before the call, and must not extend the timeout.",
     )
 
 
@@ -90,7 +92,8 @@ def begins_twice(solution: Solution) -> None:
         if told(ledger, 0):
             reason = (
                 "The Ledger reported a tuple tree as done after a duplicate Init, although no Ack had "
-                f"arrived. The number of rotations between the two Inits was {age}."
+                "arrived. Between the two Inits, the test called rotate() "
+                f"{('zero times', 'once', 'twice')[age]}."
             )
             raise Wrong(reason, "not done", "done")
 

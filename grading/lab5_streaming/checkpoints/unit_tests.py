@@ -64,21 +64,26 @@ def _compare(alignment: Any, steps: tuple[Step, ...], channels: int) -> None:
             whole.append(number)
         wanted, waiting = expected(steps[:count], channels)
         told = ", ".join(
-            f"{'abort' if c == 'abort' else 'barrier'} {n}{'' if c == 'abort' else ' on ' + c}"
+            (
+                f"{'abort of checkpoint' if c == 'abort' else 'barrier of checkpoint'} "
+                f"{n}{'' if c == 'abort' else ' on channel ' + c}"
+            )
             for c, n in steps[:count]
         )
         if whole != wanted:
             raise Wrong(
-                f"Alignment({channels}).barrier() reported the wrong checkpoints as aligned. A checkpoint "
-                "is aligned once its barrier has arrived on every channel, unless it was aborted or "
-                f"superseded. The events were: {told}.",
+                f"With {channels} input channel(s), Alignment.barrier() reported checkpoints {whole} as "
+                f"aligned, but the correct list is {wanted}. A checkpoint is aligned once its barrier has "
+                "arrived on every channel, unless it was aborted or a newer one has begun. The events "
+                f"were: {told}.",
                 f"checkpoints {wanted}",
                 whole,
             )
         if (got := {channel.peer for channel in alignment.came}) != waiting:
             raise Wrong(
-                f"Alignment({channels}) blocks the wrong channels. Its `came` must hold exactly the "
-                f"channels that have delivered the pending checkpoint's barrier. The events were: {told}.",
+                f"With {channels} input channel(s), Alignment blocks the wrong channels. Its attribute "
+                "`came` must hold exactly the channels that have delivered the pending checkpoint's "
+                f"barrier, and none if no checkpoint is pending. The events were: {told}.",
                 sorted(waiting) or "no channels",
                 sorted(got) or "no channels",
             )

@@ -40,6 +40,15 @@ KEYS = 150_000
 SAMPLE = 3000
 """The first of them, which show whether it remembers keys at all, and with how many entries each."""
 
+SPREAD = {
+    "rebalance": "It must use round-robin, so the counts may differ by at most one.",
+    "shuffle": "It must choose at random, so each subtask must get more than half of an equal share.",
+    "global": "It must send every record to subtask 0.",
+    "key_by": "The records have 40 different keys, so every subtask must get some.",
+    "partial_key": "All records have the same key, so that key's two candidate subtasks must share them evenly.",
+}
+"""Partitioner -> how it must spread records, for failure messages."""
+
 
 def batch(first: int, count: int, keys: int) -> Records:
     numbers = range(first, first + count)
@@ -135,7 +144,10 @@ def _check_spread(kind: str, targets: int, counts: list[int]) -> None:
         "key_by": used == targets,
         "partial_key": used == min(2, targets) and max(counts) - min(c for c in counts if c) <= 1,
     }
-    why = f"The {kind} partitioner did not spread 310 records over {targets} targets as its rule requires."
+    why = (
+        f"The {kind} partitioner divided 310 records among {targets} downstream subtasks as {counts}. "
+        f"{SPREAD.get(kind)}"
+    )
     require(is_right.get(kind, True), why, got=counts)
 
 
@@ -191,8 +203,10 @@ def by_load(solution: Solution) -> None:
             rival = other if target == first else first
             if given[target] > given[rival]:
                 raise Wrong(
-                    f"The partial_key partitioner sent key {key!r} to subtask {target}, the more loaded "
-                    f"of its two candidates, {first} and {other}.",
+                    f"The partial_key partitioner sent key {key!r} to subtask {target}, although this "
+                    f"sender had sent fewer records to subtask {rival} ({given[rival]} versus "
+                    f"{given[target]}). Of a key's two candidate subtasks, here {first} and {other}, it "
+                    "must choose the less loaded one.",
                     f"subtask {rival}, which has received fewer records from this sender",
                     dict(sorted(given.items())),
                 )
@@ -205,8 +219,8 @@ def beginnings(solution: Solution) -> None:
     firsts = [next(iter(make("rebalance", n, 4).deal(batch(0, 1, 1), Random(n)))) for n in range(8)]
     if len(set(firsts)) == 1:
         raise Wrong(
-            "Eight rebalance senders all sent their first record to the same target. Different senders "
-            "must start at different targets.",
+            "Eight senders that use the round-robin (rebalance) partitioner all sent their first record "
+            "to the same subtask. They must not all start at the same one.",
             got=firsts,
         )
 
@@ -282,8 +296,9 @@ def by_its_tag(solution: Solution) -> None:
         expect(
             sorted(e.to for e in effects if isinstance(e, Sent) and isinstance(e.message, Batch)),
             expected,
-            f"The task sent a record with tag {tag!r} to the wrong targets. Untagged records must go to "
-            "one-0, two-0 and two-1. Records with tag 'bad' must go to bad-0.",
+            f"The task sent {f'a record tagged {tag!r}' if tag else 'an untagged record'} to the wrong "
+            "downstream tasks. A record's tag selects the outputs that carry it: in this job, it must go "
+            f"to {', '.join(expected)} and nowhere else.",
         )
 
 
@@ -293,8 +308,8 @@ def ends_everywhere(solution: Solution) -> None:
     expect(
         sorted(e.to for e in effects if isinstance(e, Sent) and isinstance(e.message, EndOfInput)),
         ["bad-0", "one-0", "two-0", "two-1"],
-        "When its input ended, the task did not send exactly one EndOfInput to each target of its three "
-        "outputs, including the output with tag 'bad'.",
+        "When its input ended, the task did not send exactly one EndOfInput to each downstream task. All "
+        "three of its outputs need one, including the side output for records tagged 'bad'.",
     )
 
 
@@ -310,8 +325,9 @@ def held_by_any(solution: Solution) -> None:
             solo.advance(10 * MS)
             if (held := came - len(solo.said(Batch, to=slow))) > most:
                 reason = (
-                    f"One of the task's targets, {slow}, stopped granting credit, but the task kept accepting "
-                    "input. A blocked output on any edge must cause backpressure."
+                    f"The downstream task {slow} stopped granting credit, but the task under test kept "
+                    "accepting input. A task must apply backpressure when any one of its outputs is "
+                    "blocked."
                 )
                 raise Wrong(reason, f"at most {most} buffered batches", held)
             if came > 2 * most:  # it sends without credit, which every run shows
@@ -338,10 +354,11 @@ def every_channel_in_turn(solution: Solution) -> None:
                 since[channel] = len(taken)
             if len(taken) - since[channel] > most and channel not in taken[-most:]:
                 raise Wrong(
-                    "Starvation: a slow sink kept reading its other three input channels while a batch "
-                    f"from {peer} on edge {edge} was waiting.",
+                    "Starvation: a slow sink kept reading three of its four input channels while a batch "
+                    f"was waiting on the fourth (the channel from task {peer!r} on edge {edge} of the job "
+                    "graph).",
                     f"at most {most} other batches first",
-                    "more than that",
+                    f"more than {most}",
                 )
             for _ in range(min(2, solo.granted(edge, peer) - count)):
                 came[channel] += 1
@@ -358,8 +375,9 @@ def costs_nothing(solution: Solution) -> None:
         output.put(element)
     if (got := list(output.ready())) != line:
         raise Wrong(
-            "An Output with one credit held back or reordered elements. It must release all three "
-            "watermarks and the one batch in order, because only batches need credit.",
+            "An Output (the sending end of a channel) had one credit and was given three watermarks and "
+            "one batch. It held some back or reordered them. It must release all four in order, because "
+            "only batches need credit.",
             "all four elements, in order",
             f"{len(got)} elements",
         )
@@ -375,8 +393,9 @@ def makes_no_room(solution: Solution) -> None:
         granted += end.grant()
     if granted > 2:
         raise Wrong(
-            "An Input with 2 buffers granted extra credit after five watermarks were taken from it. Only "
-            "taking a batch frees a buffer.",
+            "An Input (the receiving end of a channel) with 2 buffers granted extra credit after five "
+            "watermarks were taken from it. Watermarks use no buffer, so only taking a batch may grant "
+            "new credit.",
             "2 credits in total",
             granted,
         )

@@ -82,11 +82,17 @@ def _lists(told: str, saved: list[Saved], shares: Any, is_new: bool) -> None:
         items = sorted(item for one in saved for item in one.split.get(name, ()))
         dealt = [list(share.split.get(name, ())) for share in shares]
         if sorted(item for share in dealt for item in share) != items:
-            raise Wrong(f"{told} lost or duplicated items of a split list.", items, dealt)
+            raise Wrong(
+                f"{told} lost or duplicated items of a split list, which is list state whose items must each "
+                "go to exactly one subtask.",
+                items,
+                dealt,
+            )
         sizes = sorted(map(len, dealt))
         if is_new and sizes[-1] - sizes[0] > 1:
             raise Wrong(
-                f"{told} distributed the {len(items)} items of a split list unevenly.",
+                f"{told} divided the {len(items)} items of a split list (list state that is divided among "
+                "the subtasks) unevenly.",
                 "list sizes that differ by at most one",
                 sizes,
             )
@@ -96,8 +102,8 @@ def _lists(told: str, saved: list[Saved], shares: Any, is_new: bool) -> None:
             if sorted(share.union.get(name, ())) != everything:
                 got = list(share.union.get(name, ()))
                 reason = (
-                    f"{told} did not give subtask {subtask} exactly the items of the whole union list "
-                    f"{name!r}."
+                    f"{told} did not give subtask {subtask} exactly the items of the union list {name!r}. "
+                    "For a union list, every new subtask must receive the items of all old subtasks."
                 )
                 raise Wrong(reason, everything, got)
         expect(
@@ -114,7 +120,8 @@ def three(solution: Solution) -> None:
     expect(
         tuple((min(share.groups), max(share.groups)) for share in shares if share.groups),
         THREE,
-        "redistribute() assigned the wrong ranges of key groups to 3 subtasks.",
+        "redistribute() assigned the wrong key groups to 3 subtasks. Each subtask must get one "
+        "contiguous third of the 128 key groups, shown here as (first, last).",
     )
 
 
@@ -166,8 +173,9 @@ def two_kinds(solution: Solution) -> None:
     expect(
         (store.items("todo", False), store.items("todo", True)),
         ([1], [2]),
-        "After restoring a split list and a union list that are both named 'todo', items() did not "
-        "return them as two separate lists.",
+        "The test restored two lists that are both named 'todo': a split list (divided among subtasks on "
+        "rescaling) and a union list (copied to all subtasks). items() must keep them separate, but did "
+        "not return [1] for the split list and [2] for the union list.",
     )
     store.snapshot()
     again = store.snapshot()

@@ -45,7 +45,8 @@ def delivered(
             )
         if times > wanted[record] and delivery is not Delivery.AT_LEAST_ONCE:
             return broken(
-                f"Record {record!r} was emitted too many times.",
+                f"Record {record!r} was emitted {_times(times)}, but must be emitted only "
+                f"{_times(wanted[record])}.",
                 expected=_times(wanted[record]),
                 got=_times(times),
             )
@@ -53,7 +54,8 @@ def delivered(
         for record, times in wanted.items():
             if came[record] < times:
                 return broken(
-                    f"Record {record!r} is missing from the output.",
+                    f"Record {record!r} must be emitted {_times(times)}, but was "
+                    f"{f'emitted only {_times(came[record])}' if came[record] else 'never emitted'}.",
                     expected=_times(times),
                     got=_times(came[record]),
                 )
@@ -135,7 +137,8 @@ def _all_equal(names: list[str], state: dict[str, Any], time: int) -> Verdict:
     if not verdict.is_broken:
         return verdict
     return broken(
-        f"{verdict.reason} They must be equal at time {time}.",
+        f"{verdict.reason} They had to be equal at time {time}, because the time allowed for converging "
+        "after the network healed was over.",
         expected=verdict.expected,
         got=verdict.got,
     )

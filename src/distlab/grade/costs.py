@@ -100,10 +100,11 @@ def under_load(
                 (node, _), *_ = growth.most_common(1)
                 where = f", with the largest increase on {node}" if node else ""
                 return broken(
-                    f"Resource use grows too fast: raising the load from {SMALL} to {LARGE} units "
-                    f"increased {cost!r} by {grown:,}{where}.",
+                    "Resource use grows too fast: when the test made its fault-free workload "
+                    f"{LARGE // SMALL} times as large, the measured cost {cost!r} rose by "
+                    f"{grown:,}{where}.",
                     expected=f"an increase of at most {most:,} ({normal:,} in our solutions)",
-                    got=f"{small[cost].total():,} at {SMALL} units, {at.total():,} at {LARGE} units",
+                    got=f"{small[cost].total():,} for the small workload, {at.total():,} for the large one",
                 )
         return kept()
 

@@ -145,8 +145,9 @@ def _time_has_ended(run: Run) -> Verdict:
         for task, part in copy.parts.items():
             if inputs_of(run, task) and part.progress.watermark != MAX_TIME:
                 return broken(
-                    f"{task} lost the final watermark during recovery. It is finished in checkpoint "
-                    f"{copy.number}, but its watermark never reached MAX_TIME.",
+                    f"{task} lost the final watermark during recovery. Checkpoint {copy.number} shows "
+                    "that the task has finished, but the task's saved watermark is below MAX_TIME, the "
+                    "watermark that marks the end of the input.",
                     made_at(run, copy.number),
                     expected="MAX_TIME, which every input sent before it ended",
                     got=part.progress.watermark,
@@ -230,7 +231,7 @@ def _all_timers_are_due(run: Run) -> Verdict:
                 expected="records and watermarks in their original order, even after a restart",
             )
     for what, missing in (
-        ("event-time timer with the key and timestamp", keys - rounds),
+        ("event-time timer for (key, timestamp) =", keys - rounds),
         ("processing-time timer for key", {key for key, _ in keys} - rang),
     ):
         if missing:

@@ -72,8 +72,8 @@ def visible_once(run: Run) -> Verdict:
         return broken(
             f"Record {missing[0]} was never committed: {what}.",
             *events,
-            expected=f"{len(_input_rows(run))} records",
-            got=f"{len(missing)} missing",
+            expected="every input record committed",
+            got=f"{len(missing)} of {len(_input_rows(run))} not committed",
         )
     return _lives_long_enough(run)
 

@@ -30,20 +30,23 @@ def disorder(solution: Solution) -> None:
             one.seen((time,)),
             expected,
             "BoundedDisorder(3000).seen() returned the wrong watermark after the timestamps "
-            f"{[t for t, _ in DISORDER[:number]]}.",
+            f"{[t for t, _ in DISORDER[:number]]}. The watermark must be the highest timestamp so far, "
+            "minus the allowed disorder of 3000, minus 1.",
         )
     expect(
         module.BoundedDisorder(3).seen((5, 9, 2)),
         5,
-        "BoundedDisorder(3).seen() returned the wrong watermark for one batch with the timestamps 5, 9 and 2.",
+        "BoundedDisorder(3).seen() returned the wrong watermark for one batch with the timestamps 5, 9 "
+        "and 2. The watermark must be the highest timestamp, minus the allowed disorder of 3, minus 1.",
     )
     two = module.BoundedDisorder(0)
     two.seen((-7,))
     expect(
         two.seen((-12, -30)),
         -8,
-        "BoundedDisorder(0).seen() returned the wrong watermark after the timestamp -7 and then a batch with "
-        "-12 and -30.",
+        "BoundedDisorder(0).seen() returned the wrong watermark after the timestamp -7 and then a batch "
+        "with -12 and -30. With no allowed disorder, the watermark must be the highest timestamp so far, "
+        "minus 1.",
     )
 
 
@@ -53,6 +56,13 @@ def _said(elements: Any) -> list[tuple[str, int]]:
         for e in elements
         if isinstance(e, (Watermark, Status))
     ]
+
+
+def _in_words(said: list[tuple[str, int]]) -> str:
+    """Describe watermarks and changes of status for a failure message."""
+    statuses = ("the status 'active'", "the status 'idle'")
+    words = [_watermark([n]) if kind == "watermark" else statuses[bool(n)] for kind, n in said]
+    return " and then ".join(words) or "nothing"
 
 
 def _tell(valve: Any, step: str) -> Any:
@@ -75,9 +85,10 @@ def _compare(solution: Solution, inputs: int, script: Sequence[str]) -> None:
         expect(
             got,
             expected,
-            f"Valve({inputs}) emitted the wrong watermark or idle status. Its watermark must follow the "
-            "slowest active input. It failed at the last of these updates, each written as 'input: "
-            f"value': {', '.join(script[:number])}.",
+            f"A Valve, which merges the watermarks of its inputs ({inputs} here), emitted "
+            f"{_in_words(got)} after the last update below, but must emit {_in_words(expected)}. Its "
+            "watermark must follow the slowest input that is not idle. The updates, each written as "
+            f"'input number: watermark or status', were: {', '.join(script[:number])}.",
         )
 
 
@@ -147,13 +158,16 @@ def ended(solution: Solution) -> None:
             if got == expected:
                 continue
             reason = (
-                f"Valve({inputs}) emitted the wrong watermark while its inputs were ending one by one. It "
-                f"failed at the last of these updates, each written as 'input: value': {', '.join(told)}."
+                f"A Valve, which merges the watermarks of its inputs ({inputs} here), emitted "
+                f"{_watermark(got)} after the last update below, but must emit {_watermark(expected)}. An "
+                "input ends by sending MAX_TIME. The updates, each written as 'input number: watermark "
+                f"or status', were: {', '.join(told)}."
             )
             if got == [MAX_TIME]:
                 reason += (
-                    " MAX_TIME means that no more records will arrive, but one input has not ended. If "
-                    "an idle input resumes, all its records will be late (FLINK-38477)."
+                    " The Valve's MAX_TIME promises that no more records will arrive, but one input has "
+                    "not ended. If an idle input resumes, all its records will be late (Flink had this "
+                    "bug: FLINK-38477)."
                 )
             raise Wrong(reason, _watermark(expected), _watermark(got))
 
@@ -183,11 +197,16 @@ def silence(solution: Solution) -> None:
     for number, (what, arguments, expected) in enumerate(steps, 1):
         got = _said(getattr(clock, what)(*arguments))
         if got != expected:
-            told = ", ".join(f"{name}{given}" for name, given, _ in steps[:number])
+            told = ", ".join(
+                f"{name}({', '.join(map(str, given))})" for name, given, _ in steps[:number]
+            )
             raise Wrong(
-                f"SourceClock.{what}() returned the wrong watermark or idle status at time "
-                f"{arguments[-1]}. The watermark must follow the slowest partition that is not idle. The "
-                f"calls on SourceClock(2, 10, 100, 0) were: {told}.",
+                f"At time {arguments[-1]}, SourceClock.{what}() returned {_in_words(got)}, but must "
+                f"return {_in_words(expected)}. The source has 2 partitions and an allowed disorder of "
+                "10. A partition is idle after 100 time units without a record. The watermark must "
+                "follow the slowest partition that is not idle, and the source is idle when all "
+                "partitions are. The calls of tick(now) and seen(partition, timestamps, now) were: "
+                f"{told}.",
                 expected,
                 got,
             )
@@ -205,8 +224,9 @@ def silence(solution: Solution) -> None:
         expect(
             _said(young.tick(now)),
             expected,
-            f"tick({now}) reported the wrong idle status. The source was opened at time 1000 and has had "
-            "no records, so with idle_after 100 it must become idle at time 1100.",
+            f"SourceClock.tick({now}) must return {_in_words(expected)}, but returned something else. The "
+            "source was opened at time 1000 and has had no records. With an idle timeout (idle_after) of "
+            "100, it must become idle at exactly time 1100.",
         )
     _check_end(late, True, "an idle source")
 
@@ -217,8 +237,8 @@ def _check_end(clock: Any, is_idle: bool, what: str) -> None:
     statuses = [is_idle, *(value for kind, value in got if kind == "idle")]
     if statuses[-1] or got[-1:] != [("watermark", MAX_TIME)]:
         reason = (
-            f"end() returned the wrong result for {what}. It must leave the source active and return the "
-            "watermark MAX_TIME last."
+            f"For {what}, SourceClock.end() returned {_in_words(got)}. It must mark the source as active "
+            "if it is idle, and its last element must be the final watermark, MAX_TIME."
         )
         raise Wrong(reason, "active status, then watermark MAX_TIME", got)
 
@@ -238,12 +258,17 @@ def every_channel(solution: Solution) -> None:
         channels.append(channels.pop(0))
         for count, (edge, peer) in enumerate(channels, 1):
             effects = [*solo.deliver(Watermark(time, edge), peer), *solo.advance(SOON)]
+            fault = (
+                "forwarded a watermark too early"
+                if count < len(channels)
+                else "did not forward exactly that watermark"
+            )
             expect(
                 [one.time for one in sent(effects, Watermark)],
                 [time] * (count == len(channels)),
-                f"A task forwarded the wrong watermarks after {count} of its 4 input channels had "
-                f"delivered watermark {time}. It must forward that watermark once all four have delivered "
-                "it.",
+                f"After {count} of its 4 input channels had delivered watermark {time}, a task "
+                f"{fault}. "
+                f"It must forward watermark {time} once, when all four channels have delivered it.",
             )
 
 
@@ -270,9 +295,11 @@ def sets_going(solution: Solution) -> None:
         expect(
             sent(effects, Struck, Reached, Watermark),
             expected,
-            f"The task handled watermark {now} incorrectly. It must fire due timers one at a time, call "
-            f"on_watermark, and then forward the watermark. In this test, the timer for {first} sets a "
-            f"timer for {first + 1} and deletes the one for {first + 2}.",
+            f"On receiving watermark {'MAX_TIME' if now == MAX_TIME else now}, the task did not take "
+            "exactly these steps in this order: fire the due timers one at a time (shown as Struck), "
+            "call the operator's on_watermark (shown as Reached), and forward the watermark. In this "
+            f"test, the timer for time {first} sets a timer for time {first + 1} and deletes the one for "
+            f"time {first + 2}.",
         )
 
 
@@ -288,6 +315,7 @@ def rings(solution: Solution) -> None:
     expect(
         solo.said(Rang),
         [Rang("k"), Rang("l")],
-        "The task did not fire two processing-time timers once each and in order. They were set for "
-        f"{PATIENCE // MS} ms and must fire even if no more input arrives.",
+        "The task did not fire the processing-time timers of keys 'k' and 'l' once each and in that "
+        f"order (each firing is shown as Rang). Each timer was set {PATIENCE // MS} ms ahead and must "
+        "fire even if no more input arrives.",
     )

@@ -63,19 +63,28 @@ def assignment(solution: Solution) -> None:
     for time, offset, size, start in TUMBLING:
         if (got := module.tumbling(time, size, offset)) != Window(start, start + size):
             raise Wrong(
-                f"tumbling({time}, {size}, {offset}) returned the wrong window.",
+                f"tumbling() returned the wrong window for timestamp {time}, with window size {size} and "
+                f"offset {offset}. It must return the (start, end) of the window that contains the "
+                "timestamp.",
                 (start, start + size),
                 _pair(got),
             )
     for arguments, windows in SLIDING:
         got = [_pair(window) for window in module.sliding(*arguments)]
-        expect(got, windows, f"sliding{arguments} did not return the right windows, latest first.")
+        expect(
+            got,
+            windows,
+            f"sliding() did not return exactly the windows that contain timestamp {arguments[0]}, latest "
+            f"first. The window size is {arguments[1]}, the slide is {arguments[2]} and the offset is "
+            f"{arguments[3]}.",
+        )
     for before, after in MERGED:
         got = [_pair(window) for window in module.merged([Window(*pair) for pair in before])]
         expect(
             got,
             after,
-            f"merged({before}) did not return the right session windows, earliest first.",
+            f"merged() did not merge the session windows {before} correctly. It must merge windows that "
+            "overlap, keep apart windows that only touch, and return the earliest first.",
         )
 
 
@@ -99,13 +108,16 @@ def assignment_law(solution: Solution) -> None:
         expect(
             [_pair(module.tumbling(*arguments))],
             containing(size),
-            f"tumbling{arguments} returned the wrong window.",
+            f"tumbling() returned the wrong window for timestamp {time}, with window size {size} and "
+            f"offset {arguments[2]}. It must return the (start, end) of the window that contains the "
+            "timestamp.",
         )
         arguments = (time, size, slide, shift % slide)
         expect(
             [*map(_pair, module.sliding(*arguments))],
             containing(slide),
-            f"sliding{arguments} did not return the right windows, latest first.",
+            f"sliding() did not return exactly the windows that contain timestamp {time}, latest first. "
+            f"The window size is {size}, the slide is {slide} and the offset is {arguments[3]}.",
         )
 
     holds()
@@ -140,9 +152,17 @@ def timers(solution: Solution) -> None:
                 got, allowed = timers.due(now), plain.due(now)
                 if (got is None) != (not allowed) or (got is not None and got not in allowed):
                     expected = sorted(((d.time, d.key, d.namespace) for d in allowed), key=repr)
+                    fault = (
+                        "returned None although a timer was due"
+                        if got is None
+                        else "returned a timer that is not the earliest pending one, or is not due yet"
+                    )
                     reason = (
-                        f"Timers.due({now}) returned the wrong result. It must return the earliest timer that "
-                        f"is due, or None if none is due. The calls were: {', '.join(told)}."
+                        f"Timers.due({now}) "
+                        f"{fault}. "
+                        f"It must remove and return the earliest timer whose time is at most {now}, or "
+                        "return None if there is none. With timers written as (time, key, namespace), "
+                        f"the calls were: {', '.join(told)}."
                     )
                     raise Wrong(reason, f"one of {expected}" if allowed else None, got)
                 plain.timers.discard(got)
@@ -151,11 +171,18 @@ def timers(solution: Solution) -> None:
             if (None if first is None else first.time) != earliest or timers.count() != len(
                 plain.timers
             ):
+                fault = (
+                    f"Timers.count() returned {timers.count()} instead of {len(plain.timers)}"
+                    if timers.count() != len(plain.timers)
+                    else "Timers.first() did not return the earliest pending timer, or None if there is none"
+                )
                 raise Wrong(
-                    "Timers reported the wrong earliest timer in first() or the wrong number of timers "
-                    f"in count(). The calls were: {', '.join(told)}.",
-                    f"{earliest}, {len(plain.timers)}",
-                    f"{first}, {timers.count()}",
+                    f"{fault}. "
+                    "A timer is pending from set() until it is deleted or due() returns it, and setting "
+                    "it twice counts once. With timers written as (time, key, namespace), the calls "
+                    f"were: {', '.join(told)}.",
+                    f"earliest time {earliest}, count {len(plain.timers)}",
+                    f"earliest timer {first}, count {timers.count()}",
                 )
 
 

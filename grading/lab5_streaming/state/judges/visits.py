@@ -55,8 +55,8 @@ def state_goes_with_its_key(run: Run) -> Verdict:
             if got != expected:
                 return broken(
                     f"Subtask {output.subtask} read the wrong state for key {output.key!r} in run "
-                    f"{output.life + 1} of the job. The state must reflect all earlier records with that "
-                    "key.",
+                    f"{output.life + 1} of the job. The state must reflect all clicks with that key so "
+                    "far. It is shown as [click IDs, clicks per page, a bit that flips with each click].",
                     output.event.id,
                     expected=expected,
                     got=got,
@@ -177,7 +177,10 @@ def timers_fire_once(run: Run) -> Verdict:
         return never(
             f"Timer {timer[0]!r} of key {click.key!r} was set, but the job finished without firing it.",
             click.event.id,
-            expected=f"a firing at {at} (set by click {click.value[0]} in execution {click.life + 1} of the job)",
+            expected=(
+                f"a firing at time {at} (set while processing record {click.value[0]} in run {click.life + 1} "
+                "of the job)"
+            ),
         )
     return kept()
 
@@ -221,8 +224,9 @@ def same_everywhere(run: Run) -> Verdict:
             got = {name: state.shared.get(name, {}) for name in expected}
             if got != expected:
                 reason = (
-                    f"{node} saved the wrong broadcast state in savepoint {life + 1}. The state does not "
-                    "match the elements that were broadcast."
+                    f"{node} saved the wrong broadcast state in savepoint {life + 1}. For each name "
+                    "broadcast so far, 'notices' must hold the highest value and 'counts' must hold the "
+                    "number of broadcasts."
                 )
                 return broken(reason, *_save_of(run, node), expected=expected, got=got)
     return _reads_what_it_was_told(run)
