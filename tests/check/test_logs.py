@@ -95,13 +95,14 @@ def test_a_phenomenon_is_found_with_the_operations_that_show_it(name: str) -> No
 def test_a_reason_is_a_sentence() -> None:
     assert judge(*STORIES["lost write"][0]).verdict().reason == (
         "Lost write: value 1 was acknowledged at offset 0 of partition 0, but no consumer ever read it, "
-        "although poll 3 by c reached offset 1."
+        "although c's poll (operation 3) reached offset 1."
     )
     assert judge(*STORIES["poll skip"][0]).verdict().reason == (
-        "Poll skip: poll 5 by c jumped from offset 0 to offset 2 of partition 0, skipping value 1 at offset 1."
+        "Poll skip: c's poll (operation 5) jumped from offset 0 to offset 2 of partition 0, "
+        "skipping value 1 at offset 1."
     )
     assert judge(*STORIES["commit too high"][0]).verdict().reason == (
-        "Commit too high: commit 4 by c moved group '' to offset 2 of partition 0, "
+        "Commit too high: c's commit (operation 4) moved group '' to offset 2 of partition 0, "
         "but the group had not read value 2 at offset 1."
     )
 

@@ -65,7 +65,8 @@ PART_E = Part(
         ),
         Promise(
             "RL-S9",
-            "A leader must not commit a record until every replica in the current or proposed ISR has it.",
+            "A leader must commit a record only when all in-sync replicas, and any it has asked to add, "
+            "have it.",
             9,
             "compare-and-set",
             judge=judged_apart(durability.changed_by_asking),

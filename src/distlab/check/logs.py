@@ -190,7 +190,8 @@ class _Log:
             place = f"offset {offset} of partition {partition}"
             self._wrong(
                 "inconsistent offset",
-                f"{_who(told)} reported {other!r} at {place}, but {_who(entry)} reported {value!r} there",
+                f"two different values were seen at {place}. According to {_who(told)}, it holds "
+                f"{other!r}; according to {_who(entry)}, it holds {value!r}",
                 told,
                 entry,
             )
@@ -293,8 +294,8 @@ class _Log:
                     done += 1
                 if highest is not None and send.value <= highest.value:
                     reason = (
-                        f"{_who(send)} was assigned offset {send.value}, although the earlier {_who(highest)} "
-                        f"had been assigned offset {highest.value}"
+                        f"{_who(send)} was assigned offset {send.value}, although {_who(highest)} had "
+                        f"finished earlier and been assigned offset {highest.value}"
                     )
                     self._wrong("nonmonotonic send", reason, highest, send)
 
@@ -402,4 +403,4 @@ def _is_offset(value: Any) -> bool:
 def _who(entry: Entry) -> str:
     verbs: dict[type, str] = {Send: "send", Poll: "poll", Commit: "commit"}
     verb = verbs.get(type(entry.operation), "operation")
-    return f"{verb} {entry.ticket} by {entry.client}"
+    return f"{entry.client}'s {verb} (operation {entry.ticket})"

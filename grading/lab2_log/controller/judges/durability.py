@@ -57,7 +57,8 @@ def acknowledged(run: Run) -> Verdict:
         if lacking:
             return broken(
                 f"{done.life[0]} acknowledged offset {end - 1} with acks=all before {lacking[0]} had "
-                "replicated it. The leader must wait for every replica in the current or proposed ISR.",
+                "replicated it. The leader must wait for every in-sync replica, including any that it "
+                "has asked the controller to add.",
                 done.asked.id,
                 done.event.id,
                 expected=f"a fetch by {lacking[0]} at offset {end} before the acknowledgement",
@@ -91,8 +92,8 @@ def nothing_lost(run: Run) -> Verdict:
                     "offset.",
                     done.asked.id,
                     done.event.id,
-                    expected=f"offsets {base} to {end - 1}",
-                    got=f"a log that ends at offset {view.end}"
+                    expected=f"the acknowledged batch, from offset {base} through {end - 1}",
+                    got=f"no such batch; the log's next free offset is {view.end}"
                     if base not in there
                     else "another batch",
                 )

@@ -44,15 +44,15 @@ def led(run: Run) -> Verdict:
     if view is None or (view.leader, view.leader_epoch) != (state.leader, state.leader_epoch):
         return broken(
             (
-                f"The partition had no working leader {when}. The controller had elected {state.leader} "
-                f"in epoch {state.leader_epoch}, but "
+                f"No broker was acting as the partition's leader {when}. The controller had elected "
+                f"{state.leader} in epoch {state.leader_epoch}, but "
             )
             + (
                 "that broker was down."
                 if state.leader not in up
-                else "that broker had not applied the state."
+                else "that broker had not taken over as the leader of that epoch."
             ),
-            expected=f"a running leader (one of {', '.join(up)}) that has applied the latest state",
+            expected=f"a running broker (one of {', '.join(up)}) that acts as the leader in the latest epoch",
             got=f"on {state.leader}: leader {view.leader or 'none'}, epoch {view.leader_epoch}"
             if view
             else "nothing",

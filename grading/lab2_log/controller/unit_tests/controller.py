@@ -124,8 +124,9 @@ def the_operator_waits_in_line(solution: Solution) -> None:
     controller.pass_time(400 * MS)
     for ticket in tickets:
         why = (
-            "ElectPreferred did not return b1, the preferred in-sync replica. The request arrived while "
-            "the controller was committing another decision."
+            "An ElectPreferred request had to make b1, the first in-sync replica in the replica list, "
+            "the leader and return 'b1', but it did not return that. The request arrived while the "
+            "controller was committing another decision."
         )
         expect(controller.outcome(ticket) or "no reply", Ok("b1"), why)
 
@@ -221,8 +222,9 @@ def it_stood_still(solution: Solution) -> None:
     expect(
         controller.state,
         before,
-        "The active controller changed the partition state after it had been paused for 260 ms. It must "
-        "not treat its own pause as missed broker heartbeats.",
+        "The active controller was paused for 260 ms, and then changed the partition's leader or replica "
+        "sets. It must not conclude that brokers have failed from heartbeats that it missed during its "
+        "own pause.",
     )
 
 

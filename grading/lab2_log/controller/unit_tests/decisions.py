@@ -116,7 +116,7 @@ ELECTIONS: tuple[Row, ...] = (
     ("the leader of an ISR of two is fenced", "1/12/", "", (silent(1),), TWO, "2/2/1"),
     ("the last live replica is fenced", "1/1/", "23", (silent(1),), TWO, "//1"),
     (
-        "the last ISR member is fenced while other replicas are alive",
+        "the last ISR member is declared dead (fenced) while other replicas are alive",
         "1/1/",
         "",
         (silent(1),),
@@ -170,16 +170,30 @@ ELECTIONS: tuple[Row, ...] = (
         "//",
     ),
     ("the last ISR member restarts after a clean shutdown", "3/3/", "12", (ended(3),), ONE, "3/3/"),
-    ("a late heartbeat from an earlier incarnation", "1/123/", "", (back(1, 9),), TWO, "1/123/"),
     (
-        "a late heartbeat from two incarnations ago",
+        "a heartbeat that a broker sent before its last restart arrives late",
+        "1/123/",
+        "",
+        (back(1, 9),),
+        TWO,
+        "1/123/",
+    ),
+    (
+        "a heartbeat that a broker sent two restarts ago arrives late",
         "1/123/",
         "",
         (ended(2), back(2, 9)),
         TWO,
         "1/123/",
     ),
-    ("an earlier incarnation is fenced", "1/123/", "", (silent(1, 9),), TWO, "1/123/"),
+    (
+        "a broker's run from before its last restart is declared dead",
+        "1/123/",
+        "",
+        (silent(1, 9),),
+        TWO,
+        "1/123/",
+    ),
     (
         "a follower is fenced and returns without a restart",
         "1/123/",
@@ -245,9 +259,10 @@ def elections(solution: Solution) -> None:
         if got != wanted:
             told = ", then ".join(map(repr, commands))
             raise Wrong(
-                f"decisions.apply returned the wrong leader, ISR or ELR in this case: {story}. The "
-                f"initial state was [{_told(before)}] with min_insync={rules.min_insync}. The input was "
-                f"{told}.",
+                f"decisions.apply had to produce [{_told(wanted)}], but produced [{_told(got)}]. The "
+                f"case: {story}. The initial state was [{_told(before)}] with "
+                f"min_insync={rules.min_insync}. (The ISR is the set of in-sync replicas; the ELR is the "
+                f"set of other replicas that may be elected.) The input was {told}.",
                 _told(wanted),
                 _told(got),
             )
@@ -270,8 +285,9 @@ def elections(solution: Solution) -> None:
         expect(
             new.unclean,
             unclean,
-            "decisions.apply returned the wrong `unclean` field, which must hold the epoch of the latest "
-            f"unclean election ({story}).",
+            f"decisions.apply left `unclean` at {new.unclean}, but it must be {unclean}. That field holds "
+            "the epoch of the latest unclean election (one whose winner may lack committed records), or "
+            f"-1 if there was none. The case: {story}.",
         )
 
 
@@ -317,8 +333,9 @@ def compare_and_set(solution: Solution) -> None:
         new = decisions.apply(before, request, TWO).partitions[P]
         if _digits(new.isr) != isr:
             raise Wrong(
-                f"decisions.apply returned the wrong ISR for a request {story}: {request.broker} sent "
-                f"{request.request!r}.",
+                f"The controller received a request to change the in-sync replicas (ISR) {story}. After "
+                f"it, the ISR had to be [{', '.join(_named(isr))}], but decisions.apply returned "
+                f"[{', '.join(new.isr)}]. {request.broker} had sent {request.request!r}.",
                 f"ISR {', '.join(_named(isr))}",
                 f"ISR {', '.join(new.isr)}",
             )
@@ -356,7 +373,7 @@ def in_time(solution: Solution) -> None:
     state = led_by("1", "123")
     for story, b2, wanted in (
         (
-            "is 10,000 records behind but was caught up 2 ms ago",
+            "is 10,000 records behind, but it had all of the leader's records only 2 ms ago",
             Progress(0, now - 2 * MS, 10_000, now),
             "123",
         ),
@@ -376,7 +393,9 @@ def in_time(solution: Solution) -> None:
         got = insync.wanted_isr(state, progress, 10, now, lag)
         if _digits(got) != wanted:
             raise Wrong(
-                f"wanted_isr returned the wrong ISR. In this test, b2 is in the ISR and {story}.",
+                f"b2 is one of the in-sync replicas (ISR) and {story}. wanted_isr had to "
+                f"{'keep' if '2' in wanted else 'remove'} b2 and return [{', '.join(_named(wanted))}], "
+                f"but it returned [{', '.join(got)}].",
                 f"ISR {', '.join(_named(wanted))}",
                 f"ISR {', '.join(got)}",
             )
@@ -403,7 +422,9 @@ def caught_up(solution: Solution) -> None:
         got = insync.wanted_isr(state, progress, 10, now, lag)
         if _digits(got) != wanted:
             raise Wrong(
-                f"wanted_isr returned the wrong ISR. In this test, b2 is outside the ISR and {story}.",
+                f"b2 is not one of the in-sync replicas (ISR), and it {story}. wanted_isr had to "
+                f"{'add b2' if '2' in wanted else 'leave b2 out'} and return "
+                f"[{', '.join(_named(wanted))}], but it returned [{', '.join(got)}].",
                 f"ISR {', '.join(_named(wanted))}",
                 f"ISR {', '.join(got)}",
             )

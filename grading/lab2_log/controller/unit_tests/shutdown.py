@@ -33,16 +33,18 @@ def farewells(solution: Solution) -> None:
     second = _first_word(broker.start(), "after a clean shutdown")
     is_told = second.previous == first.life
     why = (
-        "The broker shut down cleanly and then lost power. After restarting, it did not report the clean "
-        "shutdown in Alive.previous."
+        "The broker shut down cleanly, lost power and restarted. Its first heartbeat (Alive) had to "
+        "report the clean shutdown by setting `previous` to the ID of the run that had shut down, but it "
+        "did not."
     )
     require(is_told, why, f"previous={first.life}", second.previous)
     broker.crash()
     third = _first_word(broker.start(), "after a crash")
     if third.previous != 0:
         raise Wrong(
-            "The broker shut down cleanly, restarted and then crashed. After the crash, it still "
-            "reported a clean shutdown in Alive.previous.",
+            "The broker shut down cleanly, restarted, crashed and restarted again. Its heartbeat (Alive) "
+            "then claimed that its last run had ended cleanly. After a crash, the heartbeat's `previous` "
+            "field must be 0.",
             "previous=0",
             third.previous,
         )

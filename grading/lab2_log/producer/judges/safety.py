@@ -279,8 +279,8 @@ def _no_silent_hole(found: Facts) -> Verdict:
             if found.life_of(entry) == found.life_of(missing) and not is_reported:
                 return broken(
                     f"Record {value!r} is missing from the log, but the later record {place.value!r} was "
-                    f"written. The application had not been told that {value!r} failed when it sent "
-                    f"{place.value!r}.",
+                    f"written. The application sent {place.value!r} before it was told of any failure of "
+                    f"{value!r}, so the producer must not write {place.value!r} without {value!r}.",
                     missing.call,
                     entry.call,
                     *found.attempts(place.value)[-1:],

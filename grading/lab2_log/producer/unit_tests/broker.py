@@ -81,9 +81,13 @@ class Partition(Brokers):
         wanted = (error, offset if error == NONE else got[1])
         if got != wanted:
             producer, epoch, sequence, count = batch
+            due = (
+                f"acknowledge it at offset {offset}" if error == NONE else f"reject it with {error}"
+            )
+            did = f"rejected it with {got[0]}" if got[0] else f"acknowledged it at offset {got[1]}"
             raise Wrong(
-                f"{leader} replied incorrectly to {why}. The batch had producer ID {producer}, epoch "
-                f"{epoch}, sequence number {sequence} and record count {count}.",
+                f"{leader} received {why}. {leader} had to {due}, but {did}. The batch had producer ID "
+                f"{producer}, epoch {epoch}, sequence number {sequence} and record count {count}.",
                 f"offset {offset}" if error == NONE else error,
                 got[0] or f"offset {got[1]}",
                 code,
@@ -128,14 +132,16 @@ def next_repeat_gap(solution: Solution) -> None:
     partition = leading(solution)
     partition.takes("b1", (7, 0, 0, 3), NONE, 0, "a producer's first batch")
     partition.takes("b1", (7, 0, 3, 1), NONE, 3, "the next batch in sequence")
-    partition.takes("b1", (7, 0, 3, 1), NONE, 3, "a retry of the newest batch")
-    partition.takes("b1", (7, 0, 0, 3), NONE, 0, "a retry of the second-newest batch")
+    partition.takes("b1", (7, 0, 3, 1), NONE, 3, "a retry of the batch that it had just appended")
+    partition.takes(
+        "b1", (7, 0, 0, 3), NONE, 0, "a retry of the second-to-last batch that it had appended"
+    )
     partition.takes(
         "b1",
         (7, 0, 3, 2),
         OUT_OF_ORDER_SEQUENCE,
         -1,
-        "a batch that repeats a sequence number with more records",
+        "a batch with the same sequence number as the previous batch, but with more records",
     )
     partition.takes(
         "b1", (7, 0, 5, 1), OUT_OF_ORDER_SEQUENCE, -1, "a batch that skips a sequence number"
@@ -190,14 +196,14 @@ def epochs(solution: Solution) -> None:
         (7, 0, 3, 1),
         INVALID_PRODUCER_EPOCH,
         -1,
-        "the next batch of an epoch that a newer one has replaced",
+        "a batch from a producer's old epoch, after it had accepted a batch from a newer epoch",
     )
     partition.takes(
         "b1",
         (7, 0, 2, 1),
         INVALID_PRODUCER_EPOCH,
         -1,
-        "a retry from an epoch that a newer one has replaced",
+        "a retry from a producer's old epoch, after it had accepted a batch from a newer epoch",
     )
     partition.takes("b1", (7, 1, 1, 1), NONE, 4, "the second batch of a new epoch")
     partition.takes(
@@ -213,7 +219,7 @@ def unknown(solution: Solution) -> None:
         (7, 0, 4, 1),
         UNKNOWN_PRODUCER_ID,
         -1,
-        "an unknown producer's batch with a sequence number other than 0",
+        "a batch whose sequence number is not 0 from a producer that it had never seen",
     )
     partition.takes(
         "b1", (7, 3, 0, 1), NONE, 0, "an unknown producer's first batch, in an epoch other than 0"
@@ -251,14 +257,16 @@ def wraps(solution: Solution) -> None:
             (7, 0, 1, 1),
             OUT_OF_ORDER_SEQUENCE,
             -1,
-            f"a batch that skips a sequence number after {last}, near the wraparound to 0",
+            f"a batch that skips ahead after sequence number {last} (sequence numbers wrap around to 0 "
+            "after 2147483647)",
         )
         partition.takes(
             "b1",
             (7, 0, following, 4),
             NONE,
             3,
-            f"the next batch after sequence number {last}, near the wraparound to 0",
+            f"the batch that follows sequence number {last} (sequence numbers wrap around to 0 after "
+            "2147483647)",
         )
         after = (following + 4) % (MAX_SEQUENCE + 1)
         partition.takes(
@@ -297,11 +305,17 @@ def forgets_in_time(solution: Solution) -> None:
         (7, 0, 1, 1),
         NONE,
         2,
-        "a producer's next batch after 700 idle ms, with producer_expiry=1,000 ms",
+        "the next batch of a producer that had been idle for only 700 ms (a broker must remember a "
+        "producer for producer_expiry, 1,000 ms)",
     )
     partition._collect("b1", solo.advance(700 * MS))
     partition.takes(
-        "b1", (7, 0, 1, 1), NONE, 2, "a retry after 700 idle ms, with producer_expiry=1,000 ms"
+        "b1",
+        (7, 0, 1, 1),
+        NONE,
+        2,
+        "a retry from a producer that had been idle for only 700 ms (a broker must remember a producer "
+        "for producer_expiry, 1,000 ms)",
     )
     partition.takes(
         "b1", (7, 0, 2, 1), NONE, 3, "the next batch of a producer that has not expired"
@@ -312,7 +326,8 @@ def forgets_in_time(solution: Solution) -> None:
         (8, 0, 1, 1),
         UNKNOWN_PRODUCER_ID,
         -1,
-        "a batch from a producer that was idle for 1,500 ms, with producer_expiry=1,000 ms",
+        "a batch from a producer that had been idle for 1,500 ms (a broker must forget a producer after "
+        "producer_expiry, 1,000 ms)",
     )
     partition.takes("b1", (8, 1, 0, 1), NONE, 4, "an expired producer's first batch in a new epoch")
     partition.takes(

@@ -141,12 +141,24 @@ def murmur_values(solution: Solution) -> None:
     """Values that everybody's MurmurHash2 has."""
     murmur2 = solution.module("partitioner").murmur2
     for data, wanted in MURMUR.items():
-        expect(murmur2(data), wanted, f"murmur2({data!r}) returned the wrong hash.", "PR-S3")
+        expect(
+            murmur2(data),
+            wanted,
+            f"murmur2({data!r}) must return {wanted}, as Kafka's murmur2 hash function does, but it returned "
+            "a different value.",
+            "PR-S3",
+        )
     for length in range(40):
         data = bytes((length * 7 + n * 31) % 256 for n in range(length))
         number = hashing.murmur2(data)
         wanted = number - (1 << 32) if number >> 31 else number
-        expect(murmur2(data), wanted, f"murmur2({data!r}) returned the wrong hash.", "PR-S3")
+        expect(
+            murmur2(data),
+            wanted,
+            f"murmur2({data!r}) must return {wanted}, as Kafka's murmur2 hash function does, but it returned "
+            "a different value.",
+            "PR-S3",
+        )
 
 
 def partition_law(solution: Solution) -> None:
@@ -406,9 +418,9 @@ def _begins_anew(producer: Producer) -> None:
     is_newer = new.producer_id != old.producer_id or new.epoch > old.epoch
     if new.sequence != 0 or not is_newer:
         raise Wrong(
-            f"The producer resent a batch incorrectly after the error {UNKNOWN_PRODUCER_ID}. The broker "
-            "has forgotten this producer, so the producer must restart at sequence number 0 with a new "
-            f"producer ID or an epoch above {old.epoch}.",
+            f"After the error {UNKNOWN_PRODUCER_ID}, the producer resent a batch without starting a new "
+            "sequence. That error means that the broker has forgotten the producer. The producer must "
+            f"restart at sequence number 0, with a new producer ID or an epoch above {old.epoch}.",
             "sequence 0 in a newer epoch, or with a new producer ID",
             f"sequence {new.sequence} in epoch {new.epoch}, with the same producer ID"
             if new.producer_id == old.producer_id
@@ -580,8 +592,9 @@ def fills_and_lingers(solution: Solution) -> None:
             else f"{len(producer.batches)} batches sent"
         )
         raise Wrong(
-            "A flush must immediately send the lingering records of both partitions, and must not return "
-            "before they are acknowledged.",
+            "The application called flush while records for two partitions were waiting in unsent "
+            "batches. The producer must send both batches at once, and flush must not return until both "
+            "are acknowledged.",
             "two batches sent and the flush still pending",
             got,
             "PR-L1",

@@ -26,8 +26,9 @@ def sent_batch_is_unknown(solution: Solution) -> None:
         for value, ticket in tickets.items():
             require(
                 value not in sent or not isinstance(producer.outcome(ticket), Fail),
-                "The producer reported Fail for a batch that timed out, although the batch may still be "
-                f"appended. Every attempt got {error or 'no reply'}.",
+                "The producer reported Fail (certainly not written) for a batch that timed out. Every "
+                f"attempt got {error or 'no reply'}, but a delayed copy of a request could still be "
+                "appended, so the producer must report Info (outcome unknown).",
                 "Info, because a duplicate of a request may still be appended",
                 producer.outcome(ticket),
                 "PR-S2",

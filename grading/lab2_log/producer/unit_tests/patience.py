@@ -42,8 +42,9 @@ def grows(solution: Solution) -> None:
     took, least = producer.sent_at[-1] - producer.sent_at[0], (times - 8) * 80 * MS
     if took < least:
         raise Wrong(
-            f"The producer retried a rejected batch {times} times too quickly. The backoff must grow to "
-            "at least half of retry_backoff_max (160 ms).",
+            f"The producer did not wait long enough between retries: {times} retries of a rejected batch "
+            f"took only {took // MS} ms. The wait must grow to at least 80 ms, which is half of "
+            "retry_backoff_max.",
             f"at least {least // MS} ms for all retries",
             f"{took // MS} ms",
             "PR-C1",

@@ -56,9 +56,9 @@ def high_watermark(run: Run, known: Facts | None = None) -> Verdict:
             lacking = found.lacking(served.life, state, mark, served.at)
             if lacking and not found.was_committed(served.life[0], mark, served.at):
                 return broken(
-                    f"{served.life[0]} advanced its high watermark to {mark} before {lacking[0]} had "
-                    "fetched up to that offset. The leader must wait for every replica in the current or "
-                    "proposed ISR.",
+                    f"{served.life[0]} advanced its high watermark to {mark} before {lacking[0]} had fetched "
+                    "up to that offset. The leader must wait for every in-sync replica, including any that "
+                    "it has asked the controller to add.",
                     served.asked.id,
                     event,
                     expected=f"a fetch by {lacking[0]} at offset {mark} in epoch {epoch}",
@@ -106,7 +106,8 @@ def acknowledged(run: Run) -> Verdict:
         lacking = found.lacking(done.life, state, end, done.at)
         return broken(
             f"{broker} acknowledged offset {end - 1} with acks=all before {lacking[0]} had replicated it. "
-            "The leader must wait for every replica in the current or proposed ISR.",
+            "The leader must wait for every in-sync replica, including any that it has asked the "
+            "controller to add.",
             done.asked.id,
             event,
             expected=f"a fetch by {lacking[0]} at offset {end} before the acknowledgement",
@@ -181,8 +182,9 @@ def _refused_is_refused(run: Run, found: Facts) -> Verdict:
             if crc in there and copies[crc] == 1:
                 name, offset = there[crc]
                 return broken(
-                    f"{given.life[0]} told the producer that its batch was not appended, but the batch is "
-                    f"in {name}'s log at offset {offset}.",
+                    f"{given.life[0]} rejected a batch with {given.answer.error}, which tells the "
+                    f"producer that the batch was not appended. However, the batch is in {name}'s log at "
+                    f"offset {offset}.",
                     given.asked.id,
                     given.event.id,
                     expected="nothing appended",
@@ -229,7 +231,7 @@ def all_in_sync(run: Run) -> Verdict:
     when = f"{IN_TIME // MS} ms after the last fault ended"
     if leader is None:
         return broken(
-            f"The partition had no working leader {when}.",
+            f"The partition had no running leader {when}.",
             expected="a leader",
             got=state.leader or "none",
         )
@@ -296,8 +298,11 @@ def nothing_lost(run: Run) -> Verdict:
                 "that offset.",
                 done.asked.id,
                 done.event.id,
-                expected=f"offsets {base} to {end - 1}",
-                got=f"a log from offset {view.log_start} to {view.end}"
+                expected=f"the acknowledged batch, starting at offset {base}",
+                got=(
+                    f"no such batch; the log starts at offset {view.log_start}, and its next free offset is "
+                    f"{view.end}"
+                )
                 if base not in there
                 else "another batch",
             )

@@ -135,8 +135,9 @@ def times_of_the_committed(solution: Solution) -> None:
         broker.wait(PROMPT)
         found = [m.offset for m in broker.said(ListedOffset)]
         why = (
-            "b1 did not reply correctly to a consumer's ListOffsets for the first record. The log's only "
-            f"record {story}."
+            "A consumer asked b1 for the offset of the first committed record (ListOffsets), and b1 did "
+            f"not reply with offset {offset}. The log's only record {story}. Offset -1 means that there "
+            "is no such record."
         )
         broker.require(found == [offset], why, f"offset {offset}", found or "no reply")
 
@@ -192,7 +193,8 @@ def only_leaders_answer(solution: Solution) -> None:
     broker.wait(PROMPT)
     errors = [m.error for m in broker.said(ListedOffset)]
     why = "b1 is a follower, but it did not reject a consumer's ListOffsets request."
-    broker.require(errors == [NOT_LEADER], why, NOT_LEADER, errors or "no reply")
+    got = ", ".join(error or "a successful reply" for error in errors)
+    broker.require(errors == [NOT_LEADER], why, NOT_LEADER, got or "no reply")
 
 
 def _follows(solution: Solution) -> tuple[Broker, OffsetForEpoch | Fetch]:
@@ -302,7 +304,8 @@ def still_committed(solution: Solution) -> None:
         is_read = answer is not None and answer.records
         broker.require(is_read, why, "the record", got)
         why += (
-            " b1 had been reelected, but records that it knew to be committed must stay committed."
+            " b1 had just been elected leader again, in a new epoch. Records that it had already "
+            "committed must stay readable."
         )
 
 

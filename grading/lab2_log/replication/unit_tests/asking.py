@@ -245,9 +245,9 @@ def where_the_epoch_began(solution: Solution) -> None:
         asked = any("b3" in m.isr for m in broker.said(AlterPartition))
         broker.require(
             asked == may_come,
-            f"b1 {'did not ask' if may_come else 'asked'} to add b3 to the ISR when b3 had replicated up "
-            f"to offset {offset}. b3 must be added once it reaches offset 3, where the leader's epoch "
-            "began.",
+            f"b1 {'did not ask' if may_come else 'asked'} the controller to add b3 to the in-sync "
+            f"replicas (ISR) when b3 had replicated up to offset {offset}. b3 must be added as soon as it "
+            "reaches offset 3, where b1's current epoch began, and no sooner.",
             "an AlterPartition that adds b3" if may_come else "no AlterPartition that adds b3",
             "an AlterPartition that adds b3" if asked else "none",
         )
@@ -283,8 +283,8 @@ def behind_and_ahead(solution: Solution) -> None:
             answer = broker.answer(asked)
             got = "no reply" if answer is None else answer.error or "no error"
             why = (
-                f"b1, the leader in epoch 2, did not reject a follower's request from epoch {epoch} with the "
-                "correct error."
+                f"b1, the leader in epoch 2, received a follower's request from epoch {epoch}. It had to "
+                f"reject the request with {error}, but did not."
             )
             broker.require(got == error, why, error, got)
 
@@ -303,8 +303,8 @@ def keeps_up(solution: Solution) -> None:
         for message in broker.said(AlterPartition):
             broker.require(
                 "b2" in message.isr,
-                "b1 tried to remove b2 from the ISR, although b2 was keeping up. At each fetch, b2 had "
-                "every record that b1 had 20 ms earlier, at the previous fetch.",
+                "b1 tried to remove b2 from the in-sync replicas (ISR), although b2 was keeping up. b2 "
+                "fetched every 20 ms and was never more than one fetch behind b1.",
                 "an ISR with b2",
                 ", ".join(message.isr),
             )
@@ -425,8 +425,9 @@ def only_fetches(solution: Solution) -> None:
         if parting:
             broker.require(
                 answer is not None and answer.diverging == EpochEnd(0, 3) and not answer.records,
-                f"b1 did not tell b3 correctly where their logs diverge. b3 fetched at offset {offset} "
-                f"with last_epoch={last}. In b1's log, epoch 0 ends at offset 3 and the next epoch is 2.",
+                f"b3 fetched at offset {offset}, saying that its last record is from epoch {last}. b1's "
+                "log has only epoch 0, which ends at offset 3, and epoch 2, so the two logs diverge. b1 "
+                "had to reply that epoch 0 ends at offset 3 and send no records, but it did not.",
                 "diverging=EpochEnd(0, 3) and no records",
                 got,
             )

@@ -80,7 +80,8 @@ def layout(solution: Solution) -> None:
         got = batch.seal(drawn)
         require(
             got == expected,
-            f"seal() returned bytes that do not follow Kafka's batch format. The input was {drawn}.",
+            "seal() encoded a batch as bytes that differ from Kafka's batch format. The expected and "
+            f"actual bytes are shown in hexadecimal. The input was {drawn}.",
             expected.hex(" "),
             got.hex(" "),
         )
@@ -214,13 +215,15 @@ def retention_works(solution: Solution) -> None:
 def one_reason_is_enough(solution: Solution) -> None:
     """Segments go because they are too many, or because they are old; also in a log that is cleaned."""
     for why, config in {
-        "With retention_bytes=1200 and a retention_time of one hour": LogConfig(
-            segment_bytes=400, retention_bytes=1200, retention_time=3600 * SECOND
-        ),
-        "With retention_time=500 ms and a retention_bytes of one megabyte": LogConfig(
-            segment_bytes=400, retention_bytes=1_000_000, retention_time=500 * MS
-        ),
-        "With retention_bytes=1200 in a compacted log": LogConfig(
+        (
+            "The log was larger than retention_bytes (1200 bytes), though not older than retention_time (one "
+            "hour)"
+        ): LogConfig(segment_bytes=400, retention_bytes=1200, retention_time=3600 * SECOND),
+        (
+            "The log's records were older than retention_time (500 ms), though the log was smaller than "
+            "retention_bytes (one megabyte)"
+        ): LogConfig(segment_bytes=400, retention_bytes=1_000_000, retention_time=500 * MS),
+        "A log with compaction enabled was larger than retention_bytes (1200 bytes)": LogConfig(
             segment_bytes=400, retention_bytes=1200, compact=True
         ),
     }.items():
@@ -231,7 +234,7 @@ def one_reason_is_enough(solution: Solution) -> None:
         storage.fetch(storage.oracle.end)
         require(
             storage.oracle.start > 0,
-            f"{why}, retention deleted no segment, although the log exceeds a limit.",
+            f"{why}. Retention had to delete the oldest segments, but it deleted none.",
         )
 
 
@@ -369,8 +372,9 @@ def compaction_works(solution: Solution) -> None:
     keys = [r.key for r in records if r.offset < tail]
     require(
         len(keys) == len(set(keys)),
-        "Compaction left more than one record with the same key in the closed segments.",
-        got=keys,
+        "Compaction left several records with the same key in the closed segments (those that are no "
+        "longer appended to). It must keep only the newest record of each key there.",
+        got=f"repeated keys: {list(dict.fromkeys(key for key in keys if keys.count(key) > 1))}",
     )
 
 
@@ -824,6 +828,16 @@ def _refuses_copy(solo: Bench, log: Any, copy: bytes, why: str) -> None:
     raise Wrong(why, "Corrupt", "no exception")
 
 
+_STEPS = {
+    "append": "an append",
+    "cut": "a truncation",
+    "tend": "a call of tend()",
+    "flush": "a flush",
+    "crash": "a crash",
+    "anew": "one that may call restart_at()",
+}
+
+
 def _same_log(solo: Bench, log: Any, expected: list[bytes], start: int, kind: str) -> None:
     end = codec.opened(expected[-1]).next_offset if expected else start
     at = log.start
@@ -833,8 +847,9 @@ def _same_log(solo: Bench, log: Any, expected: list[bytes], start: int, kind: st
         at = codec.opened(found[-1]).next_offset
     require(
         found == expected and (log.end == end or not expected),
-        "The log has the wrong batches or end offset after a random series of appends, truncations and "
-        f"crashes. The last step was {kind!r}.",
+        "After a series of appends, truncations and crashes, the log does not hold exactly the batches "
+        f"that should remain, or does not end after the last of them. The last step was {_STEPS[kind]}. "
+        "Batches are shown as (first offset, offset after the last record).",
         [(codec.opened(b).base_offset, codec.opened(b).next_offset) for b in expected],
         [(codec.opened(b).base_offset, codec.opened(b).next_offset) for b in found],
         "LOG-S3",
@@ -898,7 +913,8 @@ def _price(storage: CheckedStorage, meter: Metered) -> None:
         limit = 20_000 if what.startswith("A restart") else 4_000
         require(
             cost <= limit,
-            f"{what} read {cost:,} bytes from disk, which is too many. The whole log has {size:,} bytes.",
+            f"{what} caused {cost:,} bytes of disk reads, but at most {limit:,} are allowed. The whole "
+            f"log has {size:,} bytes.",
             f"{limit:,}",
             cost,
         )

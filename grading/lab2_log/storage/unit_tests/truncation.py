@@ -78,7 +78,8 @@ def _interrupted_truncations(
             cause = "The power failed" if loses_power else "The process was killed"
             yield (
                 crashed,
-                f"{cause} before sync {number} of truncate({end}) in a log of {BATCHES} batches",
+                f"{cause} while truncate({end}) was shortening a log of {BATCHES} batches, just before "
+                f"its disk sync number {number}",
             )
 
 
@@ -105,7 +106,8 @@ def _check_contents(bench: Bench, log: Any, batches: list[bytes], crash: str) ->
         found = log.read(bench.disk, offset, len(batch)) if offset >= log.start else b""
         require(
             found == batch,
-            f"{crash}. A read at offset {offset} does not return the batch that was appended there.",
+            f"{crash}. After recovery, a read at offset {offset} did not return the batch that had been "
+            "appended there.",
             f"that batch of {len(batch)} bytes",
             f"{len(found)} other bytes" if found else "nothing",
         )
