@@ -34,9 +34,7 @@ class PaysInMemoryWhenFull(Initiator):
 
 @mutant("TX2-S12")
 class DecisionBeside(Initiator):
-    """The initiator debits the buyer and then stores the decision in a second transaction, so a crash can separate
-    them.
-    """
+    """The initiator debits the buyer and stores the decision in a later transaction; a crash can separate them."""
 
     def commit_locally(self, payment: int) -> None:
         activity = self.activity(payment)
@@ -54,9 +52,7 @@ class DecisionBeside(Initiator):
 
 @mutant("TX2-S12")
 class DecisionFirst(Initiator):
-    """The initiator stores the decision and then debits the buyer in a second transaction, so a crash can separate
-    them.
-    """
+    """The initiator stores the decision and debits the buyer in a later transaction; a crash can separate them."""
 
     def commit_locally(self, payment: int) -> None:
         activity = self.activity(payment)
@@ -99,9 +95,7 @@ class KeepsTheLastCoinUnpaid(Initiator):
 
 @mutant("TX2-S12")
 class AnyPaymentOfThatId(Initiator):
-    """The initiator compares only a payment's ID, so a different payment with a known ID returns Ok but is never
-    executed.
-    """
+    """The initiator compares only IDs, so a different payment with a known ID returns Ok but is never executed."""
 
     def on_pay(self, op: Pay, ticket: Ticket) -> None:
         activity = self.db.get(Activity, op.id)
@@ -112,9 +106,7 @@ class AnyPaymentOfThatId(Initiator):
 
 @mutant("TX2-L2")
 class BegunInMemory(Initiator):
-    """The initiator stores a payment only when it decides, so after a crash in phase 1 the tried branches are never
-    canceled.
-    """
+    """The initiator stores a payment only when it decides, so a crash in phase 1 leaves branches uncanceled."""
 
     def on_pay(self, op: Pay, ticket: Ticket) -> None:
         if self.db.get(Activity, op.id) is not None or self.objection(op):
@@ -389,9 +381,7 @@ class CancelsInMemory(Initiator):
 
 @mutant("TX2-L2")
 class OnePaymentOfABuyer(Initiator):
-    """The initiator refuses a payment while the same buyer has another one in flight, even if the balance covers
-    both.
-    """
+    """The initiator refuses a payment while the buyer has another in flight, even if the balance covers both."""
 
     def objection(self, op: Pay) -> str:
         is_busy = any(self.activity(other).buyer == op.buyer for other in self.trying)

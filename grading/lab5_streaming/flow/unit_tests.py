@@ -178,10 +178,7 @@ def key_by_law(solution: Solution) -> None:
             wanted.setdefault(key_group(key) * targets // MAX_PARALLELISM, []).append(number)
         dealt = make("key_by", 0, targets).deal(Records(tuple(keys), numbers, numbers), Random(1))
         got = {target: list(share.values) for target, share in dealt.items() if share.values}
-        why = (
-            f"The key_by partitioner with {targets} targets misrouted or reordered the records with keys "
-            f"{keys!r}."
-        )
+        why = f"key_by with {targets} targets misrouted or reordered the records with the keys {keys!r}."
         expect(got, wanted, why)
 
     holds()

@@ -1,25 +1,17 @@
-"""Judges of part 4D, on each saga's messages in the order in which the orchestrator saw them.
-
-A crash may take what the orchestrator had heard and not stored. So a decline counts only in the life that heard it, and
-after a crash one step may be undone that was never begun.
-"""
+"""Finds the violations in the order of a saga's steps and compensations."""
 
 from __future__ import annotations
-
-from collections import Counter
 
 from msgspec import Struct
 
 from distlab.check import Entry, Verdict, broken, kept
-from distlab.core import MS, Address
-from distlab.grade.facts import once_per_run, stated
+from distlab.core import MS
+from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
-from grading.lab4_transactions.saga.cluster import IN_TIME, SERVICES, STOCK
-from grading.lab4_transactions.twophase.judges.expected import late
+from grading.lab4_transactions.saga.cluster import SERVICES
 from labs.lab4_transactions import saga as m
-from labs.lab4_transactions.saga_service import Books
 
 FREE = 300 * MS
 """Time within which a short saga ends if its services are well and its subject is free, whatever other sagas do."""
@@ -58,7 +50,7 @@ def bookings(run: Run) -> dict[str, m.Book]:
     """Name -> the saga that ran under it. Missing where two were asked for and the messages fit both."""
     asked: dict[str, list[Entry]] = {}
     for entry in run.history.of_type(m.Book):
-        asked.setdefault(_op(entry).saga, []).append(entry)
+        asked.setdefault(booking_of(entry).saga, []).append(entry)
     dos = run.trace.sent(m.Do)
     found: dict[str, m.Book] = {}
     for name, entries in asked.items():
@@ -68,15 +60,16 @@ def bookings(run: Run) -> dict[str, m.Book]:
         fitting = [
             entry
             for entry in entries
-            if begun <= {(n, s.service, s.item, s.amount) for n, s in enumerate(_op(entry).steps)}
+            if begun
+            <= {(n, s.service, s.item, s.amount) for n, s in enumerate(booking_of(entry).steps)}
         ]
         likely = [entry for entry in fitting if entry.is_ok] or fitting
         if likely and all(entry.operation == likely[0].operation for entry in likely):
-            found[name] = _op(likely[0])
+            found[name] = booking_of(likely[0])
     return found
 
 
-def _op(entry: Entry) -> m.Book:
+def booking_of(entry: Entry) -> m.Book:
     assert isinstance(entry.operation, m.Book)
     return entry.operation
 
@@ -227,185 +220,5 @@ def _violation(code: str, reason: str, *events: int) -> Violation:
     return Violation(code, broken(reason, *events))
 
 
-def _first(run: Run, code: str) -> Verdict:
+def first_violation(run: Run, code: str) -> Verdict:
     return next((found.verdict for found in violations(run) if found.code == code), kept())
-
-
-# -- the promises -----------------------------------------------------------------------------------------------------
-
-
-def compensates_exactly(run: Run) -> Verdict:
-    """TX2-S8: steps are done and undone in order, and at the end the services hold what the answers say."""
-    verdict = _first(run, "TX2-S8")
-    return _ends_match(run) if verdict.is_kept else verdict
-
-
-def one_saga_per_subject(run: Run) -> Verdict:
-    """TX2-S9: of sagas about one subject, one runs at a time."""
-    return _first(run, "TX2-S9")
-
-
-def no_way_back(run: Run) -> Verdict:
-    """TX2-S10: no step is undone once the pivot is done or may be."""
-    return _first(run, "TX2-S10")
-
-
-def _ends_match(run: Run) -> Verdict:
-    """The services hold exactly the steps of the sagas that were answered Ok."""
-    books: dict[str, Books] = {s: run.probes[Address(s)] for s in SERVICES if s in run.probes}
-    if len(books) < len(SERVICES) or any(entry.is_open for entry in run.history):
-        return kept()
-    wanted = bookings(run)
-    outcomes: dict[str, Entry] = {}
-    for entry in run.history.of_type(m.Book):
-        op = _op(entry)
-        first = outcomes.setdefault(op.saga, entry)
-        if entry.operation == first.operation and entry.is_ok != first.is_ok:
-            return broken(
-                f"Two identical requests for saga {op.saga!r} got different results: one returned Ok and the "
-                "other Fail.",
-                first.ret,
-                entry.ret,
-            )
-        if entry.is_ok and not op.steps:
-            return broken(
-                f"Saga {op.saga!r} returned Ok, but a saga without steps must be rejected.",
-                entry.ret,
-            )
-        if entry.is_ok and not all(0 < step.amount <= m.MAX_AMOUNT for step in op.steps):
-            return broken(
-                f"Saga {op.saga!r} returned Ok, but one of its amounts is below 1 or above MAX_AMOUNT.",
-                entry.ret,
-                got=op.steps,
-            )
-        if entry.is_ok and op != wanted.get(op.saga):
-            return broken(
-                f"A request for saga {op.saga!r} returned Ok, but the orchestrator ran a different saga "
-                "with the same name.",
-                entry.ret,
-            )
-        if entry.is_ok:
-            outcomes[op.saga] = entry
-    left = Counter({(s, item): count for s in SERVICES for item, count in STOCK})
-    for entry in outcomes.values():
-        op = _op(entry)
-        for number, step in enumerate(op.steps):
-            deeds = _deeds(books, step.service)
-            state = deeds.get((op.saga, number), "not done")
-            if entry.is_ok and state != "done":
-                return broken(
-                    f"Saga {op.saga!r} returned Ok, but the service shows its step {number} as {state!r}.",
-                    entry.ret,
-                    expected="every step done",
-                )
-            if entry.is_failed and state == "done" and op == wanted.get(op.saga):
-                return broken(
-                    f"Saga {op.saga!r} returned Fail, but its step {number} was executed and never "
-                    "compensated.",
-                    entry.ret,
-                    expected="no step left in effect",
-                )
-            if entry.is_ok:
-                left[step.service, step.item] -= step.amount
-    for service, shown in books.items():
-        for stock in shown.stock:
-            if stock.left != left[service, stock.item]:
-                return broken(
-                    f"Service '{service}' has {stock.left} of item {stock.item!r} left, which does not "
-                    "match the sagas that returned Ok.",
-                    expected=f"{left[service, stock.item]}",
-                    got=stock.left,
-                )
-    return kept()
-
-
-def _deeds(books: dict[str, Books], service: str) -> dict[tuple[str, int], str]:
-    return {(d.saga, d.step): d.state for d in books[service].deeds} if service in books else {}
-
-
-def ends_in_time(run: Run) -> Verdict:
-    """TX2-L8: every saga is answered in time."""
-    heal_at = run.well_from
-    for entry in run.history:
-        op = _op(entry)
-        deadline, what = max(heal_at, entry.began) + IN_TIME, ""
-        if op.subject in (stated(run, "free") or ()):
-            deadline, what = (
-                entry.began + FREE,
-                ", although it did not have to wait for another saga that works on the same object",
-            )
-        if (entry.ended or run.time) > deadline or entry.is_open:
-            return late(f"Saga {op.saga!r} did not finish in time{what}.", entry, deadline)
-        if stated(run, "fine") and entry.is_failed:
-            return broken(
-                "A saga failed, although all of its steps could have been executed.",
-                entry.ret,
-                expected="Ok",
-                got=entry.outcome,
-            )
-    return kept()
-
-
-# -- situations -------------------------------------------------------------------------------------------------------
-
-
-def several_undone(run: Run) -> bool:
-    return any(e.what.step >= 1 for e in run.trace.sent(m.Undo))
-
-
-def outcome_unknown(run: Run) -> bool:
-    """A step before the pivot had no answer for longer than the orchestrator's patience."""
-    pivots = {op.saga: op.pivot for op in bookings(run).values()}
-    asked: dict[tuple[str, int], int] = {}
-    for event in run.trace.of(Kind.SEND, Kind.DELIVER):
-        if event.kind == Kind.SEND and isinstance(event.what, m.Do):
-            if event.what.step < pivots.get(event.what.saga, 0):
-                asked.setdefault((event.what.saga, event.what.step), event.time)
-        elif event.kind == Kind.DELIVER and isinstance(event.what, (m.Done, m.Declined)):
-            name = event.what.saga, event.what.step
-            if name in asked and event.time - asked.pop(name) > PATIENCE:
-                return True
-    return any(run.time - time > PATIENCE for time in asked.values())
-
-
-def died_going_back(run: Run) -> bool:
-    is_going_back = False
-    for event in run.trace.of(Kind.SEND, Kind.CRASH):
-        is_going_back = is_going_back or isinstance(event.what, m.Undo)
-        if event.kind == Kind.CRASH and event.node == "orchestrator" and is_going_back:
-            return True
-    return False
-
-
-def waited_for_subject(run: Run) -> bool:
-    """Two sagas about one subject were under way at once."""
-    entries = run.history.of_type(m.Book)
-    return any(
-        a.operation.subject == b.operation.subject
-        and a.operation.saga != b.operation.saga
-        and a.ended is not None
-        and a.began <= b.began < a.ended
-        for a in entries
-        for b in entries
-    )
-
-
-def pivot_in_doubt(run: Run) -> bool:
-    """A pivot was asked for again and again: its outcome was unknown."""
-    pivots = {op.saga: op.pivot for op in bookings(run).values()}
-    asked = Counter(
-        e.what.saga for e in run.trace.sent(m.Do) if pivots.get(e.what.saga) == e.what.step
-    )
-    return any(count > 6 for count in asked.values())
-
-
-def refused_to_undo(run: Run) -> bool:
-    """A compensation was answered NotNow."""
-    undoing: set[tuple[str, int]] = set()
-    for event in run.trace.of(Kind.SEND, Kind.DELIVER):
-        if event.kind == Kind.SEND and isinstance(event.what, m.Undo):
-            undoing.add((event.what.saga, event.what.step))
-        is_mood = event.kind == Kind.DELIVER and isinstance(event.what, m.NotNow)
-        if is_mood and (event.what.saga, event.what.step) in undoing:
-            return True
-    return False

@@ -1,0 +1,213 @@
+"""A bank under test, and the unit test that sends it Try, Confirm and Cancel in every order."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from functools import lru_cache
+from typing import Any
+
+from distlab.core import SECOND, Message
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, Wrong, require, sent
+from labs.lab4_transactions import tcc as m
+
+NONE, TRIED, COMMITTED, CANCELLED = "none", "tried", "confirmed", "cancelled"
+
+ROOM = 20
+"""Fence rows that a bank may keep of two hundred branches below the horizon."""
+
+
+class Bank(Bench):
+    """A bank with two accounts, and the messages that it was sent."""
+
+    def __init__(self, solution: Solution) -> None:
+        self.steps: list[str] = []
+        config = m.BankConfig((("alice", 100), ("bob", 0)))
+        super().__init__(solution.module("tcc_bank").Bank, config, "bank-1")
+
+    def say(self, message: Message) -> list[Any]:
+        self.steps.append(_short(message))
+        return sent(self.deliver(message, "manager"))
+
+    def crash(self) -> None:
+        self.steps.append("crash")
+        super().crash()
+        self.start()
+
+    def wait(self, duration: int = 31 * SECOND) -> None:
+        self.steps.append(f"a pause of {duration // SECOND} s")
+        self.advance(duration)
+
+    def money(self, name: str = "alice") -> tuple[int, int]:
+        statement: m.Statement = self.node.probe()
+        shown = {a.name: (a.available, a.frozen) for a in statement.accounts}
+        return shown.get(name, (0, 0))
+
+    def require(self, holds: object, code: str, why: str, wanted: object, got: object) -> None:
+        require(
+            holds,
+            f"{why} The test ran these steps on one bank: {', '.join(self.steps)}.",
+            wanted,
+            got,
+            code,
+        )
+
+    def has(self, money: tuple[int, int], code: str, why: str) -> None:
+        """Require what alice has: (available, frozen)."""
+        words = "{} available, {} frozen".format
+        self.require(self.money() == money, code, why, words(*money), words(*self.money()))
+
+
+def _short(message: Any) -> str:
+    fields = [str(getattr(message, name)) for name in message.__struct_fields__]
+    return f"{type(message).__name__}({', '.join(fields)})"
+
+
+# -- every order ------------------------------------------------------------------------------------------------------
+
+
+@lru_cache(maxsize=1)
+def orders() -> tuple[str, ...]:
+    """All 90 orders of two Trys (T), two Confirms (C) and two Cancels (X)."""
+
+    def walk(left: str) -> Iterator[str]:
+        if not left:
+            yield ""
+        for letter in sorted(set(left)):
+            for rest in walk(left.replace(letter, "", 1)):
+                yield letter + rest
+
+    return tuple(walk("CCTTXX"))
+
+
+Between = Callable[[Bank, int], None]
+
+
+def _variants(amount: int) -> Iterator[Between]:
+    def nothing(bank: Bank, place: int) -> None:
+        pass
+
+    def crash(bank: Bank, place: int) -> None:
+        bank.crash()
+
+    def wait(bank: Bank, place: int) -> None:
+        bank.wait()
+
+    def both(bank: Bank, place: int) -> None:
+        bank.wait()
+        bank.crash()
+
+    yield from (nothing, crash, wait, both)
+    if amount < 0:
+        for chosen in range(1, 6):
+
+            def once(bank: Bank, place: int, chosen: int = chosen) -> None:
+                if place == chosen:
+                    bank.crash()
+
+            yield once
+
+
+@lru_cache(maxsize=4)
+def every_order(solution: Solution) -> dict[str, Wrong]:
+    """Promise -> what is wrong: from the first variant that shows it, the order with the fewest steps."""
+    found: dict[str, Wrong] = {}
+    for amount in (-30, 30):
+        for between in _variants(amount):
+            shortest: dict[str, tuple[int, Wrong]] = {}
+            for order in orders():
+                bank = Bank(solution)
+                try:
+                    _send_in_order(bank, order, amount, between)
+                except Wrong as wrong:
+                    length = len(bank.steps)
+                    if length < shortest.get(wrong.code, (length + 1,))[0]:
+                        shortest[wrong.code] = length, wrong
+            found = {code: wrong for code, (_, wrong) in shortest.items()} | found
+            if len(found) == 2:
+                return found
+    return found
+
+
+def _send_in_order(bank: Bank, order: str, amount: int, between: Between) -> None:
+    state = NONE
+    for place, letter in enumerate(order):
+        between(bank, place)
+        code = "TX2-S6" if letter in order[:place] and _is_own(letter, state) else "TX2-S5"
+        message = {"T": m.Try(1, 0, "alice", amount), "C": m.Confirm(1, 0), "X": m.Cancel(1, 0)}[
+            letter
+        ]
+        before = state
+        state = _after(state, letter)
+        answers = bank.say(message)
+        wanted, unwanted = _answers(before, letter)
+        names = {type(answer) for answer in answers}
+        got = ", ".join(_short(a) for a in answers) or "no reply"
+        if wanted is not None:
+            bank.require(
+                wanted in names,
+                code,
+                f"The bank did not send the required reply to a {type(message).__name__} request, the "
+                "test's last step.",
+                wanted.__name__,
+                got,
+            )
+        for bad in unwanted:
+            bank.require(
+                bad not in names,
+                code,
+                f"The bank wrongly replied {bad.__name__} to a {type(message).__name__} request, the "
+                "test's last step.",
+                f"not {bad.__name__}",
+                got,
+            )
+        expected = _account(state, amount)
+        bank.require(
+            bank.money() == expected,
+            code,
+            f"Account 'alice' has the wrong balance after a {type(message).__name__} request, the test's "
+            "last step.",
+            f"{expected[0]} available, {expected[1]} frozen",
+            "{} available, {} frozen".format(*bank.money()),
+        )
+
+
+def _is_own(letter: str, state: str) -> bool:
+    """Whether the first copy of this message has led to the state."""
+    return {"T": TRIED, "C": COMMITTED, "X": CANCELLED}[letter] == state
+
+
+def _after(state: str, letter: str) -> str:
+    table = {(NONE, "T"): TRIED, (NONE, "X"): CANCELLED}
+    table |= {(TRIED, "C"): COMMITTED, (TRIED, "X"): CANCELLED}
+    return table.get((state, letter), state)
+
+
+def _answers(state: str, letter: str) -> tuple[type | None, tuple[type, ...]]:
+    """(answer that must come, answers that must not)."""
+    match letter, state:
+        case "T", "none" | "tried":
+            return m.Tried, ()
+        case "T", "confirmed":
+            return None, (m.Impossible,)
+        case "T", _:
+            return None, (m.Tried,)
+        case "C", "tried" | "confirmed":
+            return m.Confirmed, (m.Impossible,)
+        case "C", _:
+            return m.Impossible, (m.Confirmed,)
+        case "X", "confirmed":
+            return m.Impossible, (m.Cancelled,)
+        case _:
+            return m.Cancelled, (m.Impossible,)
+
+
+def _account(state: str, amount: int) -> tuple[int, int]:
+    if amount > 0:
+        return (100 + amount, 0) if state == COMMITTED else (100, 0)
+    return {
+        NONE: (100, 0),
+        TRIED: (100 + amount, -amount),
+        COMMITTED: (100 + amount, 0),
+        CANCELLED: (100, 0),
+    }[state]
