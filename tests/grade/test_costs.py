@@ -53,7 +53,14 @@ def test_a_price_that_grows_faster_than_ours_is_told(tmp_path: Path, line: str, 
     assert result.broken.found == "exam: a fault-free workload at 1x and 4x size"
     assert result.broken.found_in == "unit test"
     assert price in result.broken.reason
-    assert result.broken.reason.endswith("on server.") or price == "lines executed"
+    details = {
+        "entries in memory": ", in self.seen",
+        "messages sent": ", from Stored",
+        "bytes written": ", in 'note-",
+    }
+    assert (
+        f"on server{details.get(price, '.')}" in result.broken.reason or price == "lines executed"
+    )
     assert "in our solutions" in result.broken.expected
 
 

@@ -105,7 +105,7 @@ def test_what_only_counts_on_is_no_news() -> None:
 
 def test_a_node_that_ended_for_good_is_told_with_its_fault() -> None:
     end = (1, "a", Kind.STOP, 0, "", "DiskFull: 9 bytes left")
-    assert stopped_before(run_of([end])) == "a has stopped itself: DiskFull: 9 bytes left"
+    assert stopped_before(run_of([end])) == "a stopped itself: DiskFull: 9 bytes left"
     assert stopped_before(run_of([end, (2, "a", Kind.START, 0, "", "")])) == ""
     assert stopped_before(run_of([(1, "a", Kind.STOP, 0, "", "asked to")])) == ""
 
