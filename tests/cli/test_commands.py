@@ -108,8 +108,9 @@ def test_a_broken_promise_is_exit_code_1_and_its_screen_comes_last(
     assert "FAIL     0/10   TOY-S1" in done.stdout
     assert "Broken:   Keep(id=7) returned Ok, but its effect was lost" in done.stdout
     assert "server crashes" in done.stdout
+    assert "self.kept: [7] -> []" in done.stdout
+    assert "Most likely cause" in done.stdout
     assert "in on_put\n" in done.stdout
-    assert "|         self.send(sender, Stored(put.id))\n" in done.stdout
     assert done.stdout.rstrip().endswith(f"make show ID={saved_id(toy)}")
 
 
