@@ -5,7 +5,6 @@ import json
 import os
 import pty
 import re
-import select
 import shutil
 import signal
 import subprocess
@@ -22,11 +21,12 @@ LOOKUP = "        ticket = self.asked.pop("
 CHECKSUM = "    table = remainders()"
 
 
-def interrupt(process, terminal):
-    """Press Ctrl-C until the process reacts. readline misses a signal that arrives just after its prompt."""
-    process.send_signal(signal.SIGINT)
-    while not select.select([terminal], [], [], 10)[0]:
+def interrupt(process):
+    """Press Ctrl-C until the process ends. readline misses a signal that arrives just after its prompt."""
+    while process.poll() is None:
         process.send_signal(signal.SIGINT)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(10)
 
 
 class Work:
@@ -73,7 +73,7 @@ class Work:
                         key = keys[answered] if answered < len(keys) else b"q\n"
                         answered += 1
                         if key == b"\x03":
-                            interrupt(process, ours)
+                            interrupt(process)
                         else:
                             os.write(ours, key)
         os.close(ours)
