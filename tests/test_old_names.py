@@ -8,6 +8,7 @@ from operator import attrgetter
 
 import pytest
 
+from distlab.grade.solution import load_lab
 from distlab.old_names.tables import KEYWORDS, MEMBERS, MODULES
 
 
@@ -148,6 +149,7 @@ def test_the_old_name_of_a_labs_unit_tests_is_the_module_itself() -> None:
 
 
 def test_a_solution_can_be_imported_from_where_it_used_to_be():
+    load_lab("0")  # an earlier test may have unloaded it
     with pytest.warns(DeprecationWarning, match="solutions.lab0_rpc.reference"):
         framing = import_module("grading.lab0_rpc.reference.framing")
     assert framing.crc32c(b"123456789") == 0xE3069283

@@ -103,7 +103,7 @@ def test_a_broken_promise_is_shown_with_what_was_printed_in_its_run_or_unit_test
         + "\n\ndef crc32c(data):\n    print('asked for', len(data))\n    return 7\n"
     )
     graded(page, **sources | {"framing": wrong})
-    assert re.search(r"prints there:\s+asked for \d", page.inner_text("#result"))
+    assert re.search(r"your code printed:\s+asked for \d", page.inner_text("#result"))
 
 
 def test_an_endless_loop_ends_at_its_line(page: Page) -> None:

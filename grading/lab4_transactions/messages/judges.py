@@ -6,9 +6,9 @@ from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
+from distlab.grade.narrator import counted
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
-from distlab.trace.phrases import counted
 from grading.lab4_transactions.messages.cluster import (
     BROKER,
     BROKER_CONFIG,

@@ -10,9 +10,9 @@ from itertools import product
 from typing import Any
 
 from distlab.core import DamagedFile
+from distlab.grade.narrator import counted
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Wrong, expect, require
-from distlab.trace.phrases import counted
 from grading.lab4_transactions.twophase.fakes import CrashingDisk, crash_results
 
 PATH = "wal"

@@ -8,8 +8,8 @@ from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS, Address
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run, all_of
+from distlab.grade.narrator import counted
 from distlab.trace import Event, Kind
-from distlab.trace.phrases import counted
 from grading.lab4_transactions.xts.cluster import BANKS, BUYERS, CONFIG, IN_TIME
 from labs.lab4_transactions.tcc import Cancel, Confirm, Confirmed, Statement
 from labs.lab4_transactions.xts import InitiatorView, Pay, SetPeak

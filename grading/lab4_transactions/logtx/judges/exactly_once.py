@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from distlab.check import Verdict, broken, kept, never
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
+from distlab.grade.narrator import counted
 from distlab.trace import Kind
-from distlab.trace.phrases import counted
 from grading.lab4_transactions.logtx.cluster import INPUTS, OUTPUTS
 from grading.lab4_transactions.logtx.facts import Facts, facts, is_all_there
 from grading.lab4_transactions.logtx.judges.liveness import nothing_hangs

@@ -6,8 +6,8 @@ from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
+from distlab.grade.narrator import counted
 from distlab.trace import Kind
-from distlab.trace.phrases import counted
 from grading.lab4_transactions.logtx.cluster import IN_TIME, READER, writes_end_at
 from grading.lab4_transactions.logtx.facts import facts, is_all_there
 from grading.lab4_transactions.logtx.judges.safety import end_of, shown

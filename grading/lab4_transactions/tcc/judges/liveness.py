@@ -6,7 +6,7 @@ from distlab.check import Verdict, broken, kept, never, unknown
 from distlab.core import MS
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.trace.phrases import counted
+from distlab.grade.narrator import counted
 from grading.lab4_transactions.tcc.cluster import IN_TIME
 from grading.lab4_transactions.tcc.facts import committed, statements
 from grading.lab4_transactions.twophase.judges.expected import expected, late

@@ -5,9 +5,9 @@ from __future__ import annotations
 from distlab.check import Entry, Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Fail, Info
 from distlab.grade.lab import Run
+from distlab.grade.narrator import counted
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
-from distlab.trace.phrases import counted
 from grading.lab4_transactions.twophase.cluster import ANSWERED_IN, CLEAN_IN
 from grading.lab4_transactions.twophase.facts import must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import (
