@@ -56,7 +56,6 @@ def test_a_price_that_grows_faster_than_ours_is_told(tmp_path: Path, line: str, 
     details = {
         "entries in memory": ", in self.seen",
         "messages sent": ", from Stored",
-        "bytes written": ", in 'note-",
     }
     assert (
         f"on server{details.get(price, '.')}" in result.broken.reason or price == "lines executed"

@@ -35,7 +35,7 @@ def test_a_run_that_takes_too_long_ends_without_a_verdict(tmp_path: Path) -> Non
     stage = staged("grading.lab0_rpc.live", solution, None, tmp_path)
     stage.limit = 0
     report = perform(stage, tmp_path, lambda moment: None)
-    assert report.given_up.startswith("after 0 s Add of c")
+    assert report.given_up.startswith("after 0 s, Add of c")
     assert "this machine is too busy" in report.given_up
     assert not report.judged
     assert not report.is_passed

@@ -30,11 +30,23 @@ def project(folder: Path, monkeypatch: pytest.MonkeyPatch, lab: str, **classes: 
 
 
 CASES = (
-    ("lab0_rpc", "C", "tracing", ENTER, "Tracing.enter: Server"),
-    ("lab0_rpc", "C", "tracing", "\n    incarnation: int\n", "Tracing.incarnation: Client"),
-    ("lab0_rpc", "D", "clocks", "\n    sessions: int\n", "Clocked.sessions: Server"),
-    ("lab2_log", "E", "controller", "\n    peers: int\n", "Controller.peers: Server"),
-    ("lab5_streaming", "B1", "timed", "\n    last: int\n", "TimedTask.last: Task"),
+    ("lab0_rpc", "C", "tracing", ENTER, "Tracing.enter: our version of Server"),
+    (
+        "lab0_rpc",
+        "C",
+        "tracing",
+        "\n    incarnation: int\n",
+        "Tracing.incarnation: our version of Client",
+    ),
+    ("lab0_rpc", "D", "clocks", "\n    sessions: int\n", "Clocked.sessions: our version of Server"),
+    (
+        "lab2_log",
+        "E",
+        "controller",
+        "\n    peers: int\n",
+        "Controller.peers: our version of Server",
+    ),
+    ("lab5_streaming", "B1", "timed", "\n    last: int\n", "TimedTask.last: our version of Task"),
 )
 
 
@@ -73,4 +85,4 @@ def test_the_report_names_it_beside_what_went_wrong(
     (lab,) = grade(Request(labs=("lab0_rpc",), part="C", runs=1)).labs
     (part,) = lab.parts
     assert part.earned < part.points
-    assert any("Tracing.enter: Server" in warning for warning in part.warnings)
+    assert any("Tracing.enter: our version of Server" in warning for warning in part.warnings)

@@ -58,7 +58,7 @@ _WRITTEN = ("labs.", "distlab.grade.sandbox.")
 """Packages of the classes whose nodes have costs: those of a lab, and stand-ins for sandboxed ones."""
 
 Costs = dict[str, Counter[str]]
-"""For each cost: its amount by place, which is a node and maybe a field, type or file; "" if there is no node."""
+"""For each cost: its amount by place, which is a node and maybe a field or a type; "" if there is no node."""
 
 
 class CostTest(UnitTest, frozen=True, kw_only=True):
@@ -207,10 +207,10 @@ def _costs(
 
 
 def _place(event: Event) -> str:
-    """The node of the event, with the type of its message or timer, or its file."""
+    """The node of the event, with the type of its message or timer."""
     if event.kind in (Kind.SEND, Kind.TIMER):
         return f"{event.node}, from {type(event.what).__name__}"
-    return f"{event.node}, in {event.what[1]!r}" if event.kind == Kind.WRITE else event.node
+    return event.node
 
 
 def _cost(event: Event) -> Iterator[tuple[str, int]]:

@@ -234,7 +234,7 @@ class Solution:
         """The problem to report if other code raises because of the program; None if the program is distlab's."""
         if self.name != "own":
             return None
-        text = f"an answer that makes no sense: {headline(error)}. Is a return missing?"
+        text = f"Your code returned an invalid value ({headline(error)}). A return statement may be missing."
         return Problem(State.CRASHED, text)
 
     @contextlib.contextmanager
