@@ -57,7 +57,7 @@ def test_an_answer_that_makes_no_sense_is_the_students_fault_and_names_the_funct
     found = graded_with(check)
     assert found.state is State.CRASHED
     assert found.broken is not None
-    assert "makes no sense: TypeError" in found.broken.reason
+    assert "returned an invalid value (TypeError" in found.broken.reason
     assert "unseal(), which returned None" in found.broken.reason
     assert found.broken.problem is not None
     assert found.broken.problem.frames[-1].code.startswith("def unseal(")
