@@ -59,7 +59,7 @@ def test_a_bug_that_keeps_full_points_is_found(tmp_path, bug, expected):
     replayed = toy.run("replay", "--id", re.search(r"replay ID=(\w+)", shown)[1])
     assert replayed.returncode == (3 if "_exit" in bug else 1), words(replayed)
     if "BROKEN" in expected:
-        assert "cut down from" in shown
+        assert "minimized from" in shown
         assert "still broken" in words(replayed).lower()
 
 

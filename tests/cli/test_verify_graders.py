@@ -62,7 +62,7 @@ def test_only_witnesses_that_are_missing_or_show_nothing_are_written(toy: Toy) -
         written = [line for line in done.stdout.splitlines() if "witness written" in line]
         assert len(written) == 1
         assert "forgets-to-sync" in written[0]
-        assert json.loads(file.read_text().splitlines()[1]) == good
+        assert json.loads(file.read_text().splitlines()[1]) == good | {"test": None}
     assert "witness written" not in toy.run(*QUICK, "--record").stdout
 
 
