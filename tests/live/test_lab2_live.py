@@ -10,7 +10,7 @@ from tests.live.helpers import said_by_live
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 def test_the_whole_log_survives_real_kills(tmp_path: Path, solution: str) -> None:
     said = said_by_live(tmp_path, "--lab", "2", "--solution", solution)
-    assert "ok      RL-S8 " in said
+    assert "ok      RL-S8   The consumer group must read every" in said
     assert said.count("killed (kill -9)") == 2
     assert "group g: generation" in said
 
