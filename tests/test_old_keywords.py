@@ -23,6 +23,7 @@ from distlab.grade.live import LiveReport, LiveStage
 from distlab.grade.reports.result import Report
 from distlab.grade.runs.perform import Performance
 from distlab.grade.solution import load_lab, load_solution
+from distlab.live.wire.child_protocol import StartNode, StartProxy
 
 
 @pytest.mark.filterwarnings("ignore:.* is deprecated")
@@ -84,3 +85,10 @@ def test_a_labs_costs_are_read_under_their_old_file_name(tmp_path, monkeypatch):
     file.write_text('{"A": {"syncs": 30}}')
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
     assert costs._read(Lab(number=9, name="lab9_old", title="", parts=())) == {"A": {"syncs": 30}}
+
+
+@pytest.mark.parametrize("message", [StartNode, StartProxy])
+def test_a_start_message_takes_its_transport_as_wiring(message):
+    others = dict.fromkeys(set(message.__struct_fields__) - {"transport"})
+    with pytest.warns(DeprecationWarning, match="wiring"):
+        assert message(wiring="config", **others).transport == "config"

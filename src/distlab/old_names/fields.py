@@ -19,6 +19,8 @@ _FIELDS: dict[str, dict[str, Callable[[Any], dict[str, Any]]]] = {
         "trouble": lambda kinds: {"faults": kinds},
     },
     "Promise": {"exams": lambda tests: {"unit_tests": tests}},
+    "StartNode": {"wiring": lambda wiring: {"transport": wiring}},
+    "StartProxy": {"wiring": lambda wiring: {"transport": wiring}},
     "Performance": {"lines": lambda lines: {"calls": lines}},
 }
 """For each class and old keyword: a function that converts its value to today's keyword arguments."""

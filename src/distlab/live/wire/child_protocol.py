@@ -15,6 +15,7 @@ import msgspec
 from msgspec import Struct
 
 from distlab.faults import AnyAction, Noise, Plan
+from distlab.old_names.fields import WithOldFields
 
 _LENGTH = 4
 
@@ -64,7 +65,7 @@ class TransportConfig(ControlMessage, frozen=True):
     secret_key: bytes = b""
 
 
-class StartNode(ControlMessage, frozen=True):
+class StartNode(ControlMessage, frozen=True, metaclass=WithOldFields):
     """First message to a child that is a node."""
 
     address: str
@@ -89,7 +90,7 @@ class StartNode(ControlMessage, frozen=True):
     """(verb, what) of effects before which the node sends ``AboutTo`` and waits for ``Proceed``."""
 
 
-class StartProxy(ControlMessage, frozen=True):
+class StartProxy(ControlMessage, frozen=True, metaclass=WithOldFields):
     """First message to a child that is the fault proxy."""
 
     transport: TransportConfig
