@@ -1,6 +1,7 @@
 """Constructor keywords, methods, options, file names and entry points of release 0.1.0."""
 
 import os
+import socket
 import subprocess
 import sys
 
@@ -92,3 +93,17 @@ def test_a_start_message_takes_its_transport_as_wiring(message):
     others = dict.fromkeys(set(message.__struct_fields__) - {"transport"})
     with pytest.warns(DeprecationWarning, match="wiring"):
         assert message(wiring="config", **others).transport == "config"
+
+
+@pytest.mark.parametrize("pipe", ["0", "lifeline=0"])
+def test_the_fork_server_accepts_the_pipe_of_the_first_release(pipe):
+    ours, theirs = socket.socketpair()
+    ours.close()
+    script = (
+        f"from distlab.live.nursery import serve; serve({os.getpid()}, {theirs.fileno()}, {pipe})"
+    )
+    with theirs:
+        server = subprocess.run(
+            [sys.executable, "-c", script], pass_fds=[theirs.fileno()], check=False
+        )
+    assert server.returncode == 0

@@ -38,6 +38,7 @@ _REAP: Final = 2
 _REQUEST = Layout("<Bi")
 _ANSWER = Layout("<i")
 _MOST_DESCRIPTORS: Final = 8
+_NODE: Final = "distlab.live.process.node"
 
 
 class ForkServer:
@@ -49,7 +50,7 @@ class ForkServer:
 
     def __init__(
         self,
-        program: str = "distlab.live.process.node",
+        program: str = _NODE,
         arguments: Sequence[str] = (),
         environment: Mapping[str, str] | None = None,
     ) -> None:
@@ -142,10 +143,10 @@ def _close_if_ours(server: ForkServer) -> None:
 # -- in the server's process -------------------------------------------------------------------------------------------
 
 
-def serve(
-    parent: int, fileno: int, program: str = "distlab.live.process.node", *arguments: str
-) -> NoReturn:
+def serve(parent: int, fileno: int, program: str | int = _NODE, *arguments: str) -> NoReturn:
     """Serve requests until the client closes its socket."""
+    if isinstance(program, int):  # the first release took a pipe here, and forked only nodes
+        program = _NODE
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     tie_to_parent(parent)
     gc.disable()  # the imported modules are never garbage
