@@ -143,9 +143,14 @@ def _close_if_ours(server: ForkServer) -> None:
 # -- in the server's process -------------------------------------------------------------------------------------------
 
 
-def serve(parent: int, fileno: int, program: str | int = _NODE, *arguments: str) -> NoReturn:
-    """Serve requests until the client closes its socket."""
-    if isinstance(program, int):  # the first release took a pipe here, and forked only nodes
+def serve(
+    parent: int, fileno: int, program: str | int = _NODE, *arguments: str, lifeline: int = -1
+) -> NoReturn:
+    """Serve requests until the client closes its socket.
+
+    The first release took a pipe as its third argument, ``lifeline``. It is accepted and ignored.
+    """
+    if isinstance(program, int):
         program = _NODE
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     tie_to_parent(parent)
