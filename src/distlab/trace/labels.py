@@ -48,37 +48,36 @@ def _readable(value: Any) -> Any:
 
 def plain_state(state: dict[str, Any]) -> dict[str, str]:
     """A node's state for a person: each field as it would be written in Python, but with readable bytes."""
-    return {name: _written(value) for name, value in state.items()}
+    return {name: written(value) for name, value in state.items()}
 
 
 _PLAIN = frozenset((bool, float, int, str, type(None)))
 
 
-def _written(value: Any) -> str:
+def written(value: Any) -> str:
+    """A value as Python would write it, with readable bytes."""
     if type(value) in _PLAIN:  # most are, and a match takes twice as long
         return repr(value)
     match value:
         case bytes() | bytearray() | memoryview():
             return text_of(bytes(value))
         case msgspec.Struct():
-            fields = (
-                f"{name}={_written(getattr(value, name))}" for name in value.__struct_fields__
-            )
+            fields = (f"{name}={written(getattr(value, name))}" for name in value.__struct_fields__)
             return f"{type(value).__name__}({', '.join(fields)})"
         case dict():
-            items = (f"{_written(key)}: {_written(item)}" for key, item in value.items())
+            items = (f"{written(key)}: {written(item)}" for key, item in value.items())
             return f"{{{', '.join(items)}}}"
         case list():
-            return f"[{', '.join(map(_written, value))}]"
+            return f"[{', '.join(map(written, value))}]"
         case tuple() if not hasattr(value, "_fields"):
-            return f"({', '.join(map(_written, value))}{',' * (len(value) == 1)})"
+            return f"({', '.join(map(written, value))}{',' * (len(value) == 1)})"
         case set() | frozenset():
             # Sorted: a set's own order is another one in the next run.
-            return f"{{{', '.join(sorted(map(_written, value)))}}}" if value else "set()"
+            return f"{{{', '.join(sorted(map(written, value)))}}}" if value else "set()"
         case type():
             return value.__name__
     if hasattr(value, "__dataclass_fields__"):
-        fields = (f"{name}={_written(getattr(value, name))}" for name in value.__dataclass_fields__)
+        fields = (f"{name}={written(getattr(value, name))}" for name in value.__dataclass_fields__)
         return f"{type(value).__name__}({', '.join(fields)})"
     return repr(value)
 

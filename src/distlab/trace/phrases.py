@@ -10,15 +10,10 @@ from typing import Any
 from msgspec import Struct
 
 from distlab.trace.event import Event, Kind
-from distlab.trace.labels import lasting, name_of, plain, plain_state
+from distlab.trace.labels import lasting, name_of, plain, written
 
 LONG_FIELD = 48
 """A field whose value is longer than this is summarized. The page of the run shows it in full."""
-
-
-def written(value: Any) -> str:
-    """A value as Python would write it, with readable bytes."""
-    return plain_state({"": value})[""]
 
 
 def summarized(value: Any) -> str:

@@ -14,7 +14,6 @@ import hashlib
 import os
 import platform
 import sys
-import tempfile
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import TypeVar
@@ -23,6 +22,7 @@ import msgspec
 from msgspec import Struct
 
 import distlab
+from distlab.grade.engine.cache_files import snapshot, write_atomically
 from distlab.grade.engine.inputs import MISSING, Inputs, file_digest
 from distlab.grade.engine.request import GradePart
 from distlab.grade.failures import counterexample
@@ -75,7 +75,7 @@ class ResultCache:
         self._is_fresh = is_fresh
         self._course = {Path(distlab.__file__).parent, root() / "grading"}
         self._course.update(map(solutions_folder, lab_names()))
-        self._course_at_start = _snapshot(self._course)
+        self._course_at_start = snapshot(self._course)
         self._environment = _environment(self._course_at_start)
 
     def result(self, lab: Lab, ask: GradePart, grade: Grade) -> PartResult:
@@ -86,7 +86,7 @@ class ResultCache:
             return msgspec.structs.replace(entry.result, reused=True)
         with contextlib.suppress(OSError):
             file.unlink()
-        before = _snapshot([root() / "labs"])
+        before = snapshot([root() / "labs"])
         result, recorded = grade(msgspec.structs.replace(ask, records_inputs=True))
         inputs = tuple(each for each in recorded if each is not None)
         if inputs and len(inputs) == len(recorded) and _is_repeatable(result, inputs):
@@ -94,8 +94,8 @@ class ResultCache:
                 context = self._context(ask, _solution(lab, ask))
                 evidence = _evidence(result)
                 is_unchanged = (
-                    _snapshot([root() / "labs"]) == before
-                    and _snapshot(self._course) == self._course_at_start
+                    snapshot([root() / "labs"]) == before
+                    and snapshot(self._course) == self._course_at_start
                 )
                 if is_unchanged and evidence is not None:
                     write_entry(file, Entry(context, result, inputs, evidence))
@@ -106,7 +106,7 @@ class ResultCache:
     ) -> tuple[str, ...]:
         """Return the lint's warnings, which are stored until any file of the lab changes. ``key`` names the request."""
         file, directory = _file(key, "warnings"), root() / "labs" / lab.name
-        before = _snapshot([directory])
+        before = snapshot([directory])
         context = _hash((key, self._environment, sorted(before.items())))
         stored = None if self._is_fresh else read_entry(file, _Warnings)
         if stored is not None and stored.context == context:
@@ -149,11 +149,7 @@ def read_entry(file: Path, kind: type[_Stored]) -> _Stored | None:
 def write_entry(file: Path, entry: Entry | _Warnings) -> None:
     """Write the file atomically. Raises ``OSError``."""
     body = msgspec.json.encode(entry)
-    file.parent.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=file.parent) as directory:
-        draft = Path(directory, file.name)
-        draft.write_bytes(hashlib.sha256(body).hexdigest().encode() + b"\n" + body)
-        draft.replace(file)
+    write_atomically(file, hashlib.sha256(body).hexdigest().encode() + b"\n" + body)
 
 
 def _solution(lab: Lab, ask: GradePart) -> Solution:
@@ -182,24 +178,6 @@ def _evidence(result: PartResult) -> dict[str, str] | None:
     files += map(counterexample.trace_file, names)
     digests = {file.name: file_digest(file) for file in files}
     return None if MISSING in digests.values() else digests
-
-
-def _snapshot(tops: Iterable[Path]) -> dict[str, tuple[int, ...]]:
-    """The status of every file below these directories. Any write changes it, even one that is undone."""
-    found: dict[str, tuple[int, ...]] = {}
-    visited: set[str] = set()
-    for top in sorted(tops):
-        for directory, children, files in os.walk(top, followlinks=True):
-            if (real := os.path.realpath(directory)) in visited:
-                children.clear()
-                continue
-            visited.add(real)
-            children[:] = sorted(name for name in children if name != "__pycache__")
-            for name in files:
-                with contextlib.suppress(OSError):  # for example, a broken link
-                    status = os.stat(path := f"{directory}/{name}")  # noqa: PTH116 (Path is slower)
-                    found[path] = status.st_size, status.st_mtime_ns, status.st_ctime_ns
-    return found
 
 
 def _environment(course_files: Iterable[str]) -> str:

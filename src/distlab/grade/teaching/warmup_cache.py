@@ -12,13 +12,13 @@ import hashlib
 import os
 import subprocess
 import sys
-import tempfile
 from functools import lru_cache
 from pathlib import Path
 
 import msgspec
 
 from distlab.core.errors import HarnessBug
+from distlab.grade.engine.cache_files import snapshot, write_atomically
 from distlab.grade.solution import solutions_folder
 
 _PACKAGE = Path(__file__).resolve().parents[2]
@@ -45,24 +45,16 @@ def _load_or_record(project: Path, lab_name: str, fingerprint: str) -> Recording
     is_installed = project.is_relative_to(_PACKAGE.parent)  # pip could not uninstall a cache there
     if not is_installed:
         with contextlib.suppress(OSError):
-            _write_atomically(file, msgspec.msgpack.encode((fingerprint, runs)))
+            write_atomically(file, msgspec.msgpack.encode((fingerprint, runs)))
     return runs
 
 
 def _fingerprint(project: Path, lab_name: str) -> str:
     """Return a hash that changes whenever a file that can affect a run is added, removed or written."""
-    lines = [sys.version, msgspec.__version__]
     solutions = solutions_folder(lab_name, project).parent
-    for top in {_PACKAGE, solutions, project / "grading", project / "labs"}:
-        for directory, children, files in os.walk(top, followlinks=True):
-            children[:] = [name for name in children if name != "__pycache__"]
-            for name in files:
-                with contextlib.suppress(OSError):  # for example, an editor's temporary file
-                    status = os.stat(path := f"{directory}/{name}")  # noqa: PTH116 (Path is slower)
-                    lines.append(
-                        f"{path} {status.st_size} {status.st_mtime_ns} {status.st_ctime_ns}"
-                    )
-    return hashlib.sha256(os.fsencode("\n".join(sorted(lines)))).hexdigest()
+    files = snapshot({_PACKAGE, solutions, project / "grading", project / "labs"})
+    inputs = sys.version, msgspec.__version__, sorted(files.items())
+    return hashlib.sha256(ascii(inputs).encode()).hexdigest()
 
 
 def _record_in_child(project: Path, lab_name: str) -> Recordings:
@@ -79,11 +71,3 @@ def _record_in_child(project: Path, lab_name: str) -> Recordings:
         reason = done.stderr.decode(errors="replace").strip()
         raise HarnessBug(f"cannot record the warm-up of {lab_name}: {reason}")
     return msgspec.msgpack.decode(done.stdout, type=Recordings)
-
-
-def _write_atomically(file: Path, content: bytes) -> None:
-    file.parent.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=file.parent) as directory:
-        draft = Path(directory, file.name)
-        draft.write_bytes(content)
-        draft.replace(file)

@@ -1,0 +1,36 @@
+"""File operations that the caches of results and of warm-ups share."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import tempfile
+from collections.abc import Iterable
+from pathlib import Path
+
+
+def snapshot(tops: Iterable[Path]) -> dict[str, tuple[int, ...]]:
+    """The status of every file below these directories. Any write changes it, even one that is undone."""
+    found: dict[str, tuple[int, ...]] = {}
+    visited: set[str] = set()
+    for top in sorted(tops):
+        for directory, children, files in os.walk(top, followlinks=True):
+            if (real := os.path.realpath(directory)) in visited:
+                children.clear()
+                continue
+            visited.add(real)
+            children[:] = sorted(name for name in children if name != "__pycache__")
+            for name in files:
+                with contextlib.suppress(OSError):  # for example, a broken link
+                    status = os.stat(path := f"{directory}/{name}")  # noqa: PTH116 (Path is slower)
+                    found[path] = status.st_size, status.st_mtime_ns, status.st_ctime_ns
+    return found
+
+
+def write_atomically(file: Path, content: bytes) -> None:
+    """Replace the file in one step, creating its directory if necessary. Raises ``OSError``."""
+    file.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=file.parent) as directory:
+        draft = Path(directory, file.name)
+        draft.write_bytes(content)
+        draft.replace(file)
