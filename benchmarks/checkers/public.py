@@ -1,4 +1,4 @@
-"""Our verdicts on the histories that other checkers publish, beside those of their authors.
+"""Compares our verdicts on other checkers' published histories with their authors' verdicts.
 
     python -m benchmarks.checkers.public FOLDER [SET ...]
 

@@ -1,14 +1,14 @@
-"""Lab 2D beside others: a replicated store of three nodes, written to by 1 and by 32 clients, synced before it answers.
+"""Compares lab 2D with other replicated stores: three nodes that sync before they reply, with 1 and with 32 clients.
 
-    python -m benchmarks.quorum                     three rounds of two seconds each, whoever is there
+    python -m benchmarks.quorum                     three rounds of two seconds each, for every installed system
     python -m benchmarks.quorum --seconds 5 --rounds 5
     python -m benchmarks.quorum --peers PYTHON      an interpreter with the peers' client libraries (aetcd, kazoo)
     python -m benchmarks.quorum --etcd FILE --zookeeper FOLDER    etcd's binary, the folder with ZooKeeper's jars
 
 All of it runs on this machine: three servers, each a process with files of its own, and one process of clients, which
 writes values of 100 bytes to a thousand keys, to the leader, over one connection. A client begins a write when its last
-one is acknowledged. Systems take turns, so that what else the machine does strikes all alike. Processor time is given
-beside: it is what a busy machine cannot spoil. Who is missing is left out, with the reason.
+one is acknowledged. The systems take turns, so that other load on the machine affects them equally. CPU time is also
+reported, because such load affects it less. A system that is not installed is skipped, and the output says why.
 """
 
 from __future__ import annotations

@@ -76,19 +76,19 @@ def test_replicas_are_equal_in_time_and_stay_so() -> None:
     assert (
         late.reason
         == "Replicas a and b have diverged. They had to be equal at time 150, because the time "
-        "allowed for converging after the network healed was over."
+        "allowed for converging after the network healed had expired."
     )
     again = converged_by(100, 50, [(0, "a", 1), (0, "b", 1), (160, "b", 2)], BOTH)
     assert (
         again.reason
         == "Replicas a and b have diverged. They had to be equal at time 160, because the time "
-        "allowed for converging after the network healed was over."
+        "allowed for converging after the network healed had expired."
     )
     for_a_while = [(0, "a", 1), (0, "b", 1), (160, "b", 2), (170, "a", 2)]
     assert (
         converged_by(100, 50, for_a_while, BOTH).reason
         == "Replicas a and b have diverged. They had to be equal at time 160, because the time "
-        "allowed for converging after the network healed was over."
+        "allowed for converging after the network healed had expired."
     )
     assert converged_by(100, 50, [(0, "a", 1), (0, "b", 2), (150, "a", 2)], BOTH).is_kept
     assert converged_by(100, 50, [(0, "a", 1), (0, "b", 1), (150, "a", 2)], BOTH).is_broken

@@ -116,7 +116,7 @@ def about(code: str, points: int, *situations: str, unit_tests: int = 0) -> Prom
         return broken("so it is") if f"not {code}" in run else kept()
 
     needs = [Situation(name, lambda run, name=name: name in run) for name in situations]  # type: ignore[misc]
-    unit_test = UnitTest("an exam", lambda solution: kept())
+    unit_test = UnitTest("a unit test", lambda solution: kept())
     return Promise(
         code, code, points, judge=judge, needs=needs, unit_tests=(unit_test,) * unit_tests
     )

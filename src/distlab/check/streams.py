@@ -138,7 +138,7 @@ def _all_equal(names: list[str], state: dict[str, Any], time: int) -> Verdict:
         return verdict
     return broken(
         f"{verdict.reason} They had to be equal at time {time}, because the time allowed for converging "
-        "after the network healed was over.",
+        "after the network healed had expired.",
         expected=verdict.expected,
         got=verdict.got,
     )

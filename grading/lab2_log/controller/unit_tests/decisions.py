@@ -80,7 +80,7 @@ def silent(b: int, life: int = 10) -> Fence:
 
 
 def back(b: int, life: int = 10) -> Register:
-    """In the same life, or as an echo of a former one."""
+    """A repeated registration, from the current incarnation of the broker or delayed from an earlier one."""
     return Register(f"b{b}", life)
 
 
