@@ -22,6 +22,20 @@ class Finding(StrEnum):
     UNKNOWN = "unknown"
 
 
+class Plot(Struct, frozen=True):
+    """Curves over time that show a statistical failure, such as the program's results next to a baseline."""
+
+    title: str
+    """What the values measure, with their unit, such as "Successful requests (%)"."""
+    x_label: str
+    x_step: float
+    """The distance between two values of a curve. The first value is at 0."""
+    curves: dict[str, tuple[float, ...]]
+    """The values of each curve, by name. The program's own curve is first."""
+    goal: float | None = None
+    """The value that the program should reach."""
+
+
 class Verdict(Struct, frozen=True):
     """The result of checking one property on one run.
 
@@ -39,6 +53,8 @@ class Verdict(Struct, frozen=True):
     """Whether the violation is that something did *not* happen, so that no event or line of code caused it."""
     steps: tuple[str, ...] = ()
     """The steps that a unit test took before it failed, oldest first."""
+    plot: Plot | None = None
+    """For a statistical property: the measurements on which the verdict is based."""
 
     def __bool__(self) -> bool:
         return self.is_kept

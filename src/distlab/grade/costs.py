@@ -28,7 +28,8 @@ from distlab.core.errors import headline
 from distlab.core.objects import Objects
 from distlab.core.values import MS
 from distlab.grade.lab import Lab, Stage, UnitTest
-from distlab.grade.limits.meters import Lines, entries
+from distlab.grade.limits.meters import Lines
+from distlab.grade.limits.meters import entries as entries
 from distlab.grade.limits.meters import entries_with_tables as entries_with_tables
 from distlab.grade.runs.perform import set_up
 from distlab.grade.sandbox.errors import IsolationBroken

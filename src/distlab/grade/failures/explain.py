@@ -256,7 +256,7 @@ class Explainer:
 
 def as_break(verdict: Verdict, found: str) -> Break:
     """Convert a failing verdict to a :class:`Break` for the report."""
-    return Break(verdict.reason, found, verdict.expected, verdict.got)
+    return Break(verdict.reason, found, verdict.expected, verdict.got, plot=verdict.plot)
 
 
 def _can_be_smaller(found: Found) -> bool:

@@ -10,6 +10,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
+from distlab.check.verdict import Plot
 from distlab.grade.reports.sources import Source, read_label
 
 FORMAT = 1
@@ -124,6 +125,8 @@ class Break(Struct, frozen=True):
     """The likely cause (:mod:`distlab.grade.failures.cause`). None for a crash, and if it could not be located."""
     steps: tuple[str, ...] = ()
     """For a unit test: its steps before the failure, oldest first. Older results have them in ``reason``."""
+    plot: Plot | None = None
+    """For a statistical promise: the program's curve and the curves that it is compared with."""
 
     @property
     def source(self) -> Source:

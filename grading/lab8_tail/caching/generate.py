@@ -1,0 +1,28 @@
+"""Random scenarios of part 8F: irregular reports, lost messages and crashes of the controller."""
+
+from __future__ import annotations
+
+from random import Random
+
+from distlab.faults import Noise
+from distlab.grade.scenario import Call, Scenario
+from distlab.grade.smaller import Smaller
+from grading.lab8_tail.caching.cluster import ALLOCATIONS
+from grading.lab8_tail.caching.schedules import stats
+from grading.lab8_tail.workload.schedules import Planned, crash, from_steps
+
+SMALLER: Smaller = {"ReportRequests.count": (0, 100, 200), "ReportRequests.used_percent": 0}
+
+
+def generate(random: Random) -> Scenario:
+    backends, steps = list(ALLOCATIONS), list[Call | Planned]()
+    for _ in range(random.randint(2, 8)):
+        used = {random.choice(backends): random.choice([100, 80, 70, 0])}
+        at, count = random.randrange(600), random.choice([0, 40, 200, 300])
+        slowest = random.choice([100, 300, 900])
+        steps.append(
+            stats(at, random.choice(backends), count, slowest_ms=slowest, used_percent=used)
+        )
+    steps += [crash(random.randrange(600), "controller") for _ in range(random.randint(0, 2))]
+    noise = Noise(seed=random.getrandbits(30), loss=random.choice([0.0, 0.2]))
+    return from_steps(*steps, noise=noise, floor=random.choice([0, 197_000]))
