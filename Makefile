@@ -26,7 +26,7 @@ run       = $(DISTLAB) from-make $@ $(shared) $(call assigned,$(typed)) --enviro
 unexport no_variable $(foreach each,$(typed),$(if $(findstring $$,$(value $(each))),$(each)))
 
 .DEFAULT_GOAL := help
-.PHONY: help setup demo course grade watch replay show trace hint warmup own live doctor submit update docs site clean moved
+.PHONY: help setup demo course grade watch replay show trace hint warmup own live plot doctor submit update docs site clean moved
 
 help: ## show this list
 	@echo "make COMMAND [LAB=2] [PART=c] [PROMISE=...] [SEED=...]"
@@ -35,8 +35,11 @@ help: ## show this list
 
 setup: .venv/stamp ## create .venv (the other commands do this automatically)
 
-demo course grade watch replay show trace hint warmup own live doctor submit update: .venv/stamp
+demo course grade watch replay show trace hint warmup own live plot doctor submit update: .venv/stamp
 	@$(run)
+
+# Only these two commands need aiohttp and matplotlib, so the others do not install them.
+plot $(if $(filter 8 lab8 lab8_%,$(value LAB)),live): .venv/stamp-tail
 
 # BEGIN UNRELEASED before lab 2
 demo:   ## catch a bug in Raft, grade the fix, run a live cluster
@@ -51,6 +54,7 @@ hint:   ## show the next hint  [LAB=]
 warmup: ## predict what happens next in recorded runs  [LAB=]
 own:    ## see which known bugs your own test catches  [LAB=]
 live:   ## run a lab as real processes under real faults  [LAB= INPUT= SOLUTION= KEEP=1]
+plot:   ## run a lab's experiments on your code and plot the results  [LAB=8 SOLUTION= OUT= INPUT=]
 doctor: ## check that this machine is ready
 submit: ## create the file to hand in
 update: ## install a new release and keep your work  [INPUT=]
@@ -117,6 +121,9 @@ lock: ## resolve the dependencies and rewrite the lock files
 .venv/stamp-docs: requirements-docs.lock pyproject.toml tools/bootstrap.py
 	@$(PYTHON) tools/bootstrap.py --docs
 
+.venv/stamp-tail: requirements-tail.lock pyproject.toml tools/bootstrap.py
+	@$(PYTHON) tools/bootstrap.py --tail
+
 # BEGIN UNRELEASED
 .venv/stamp-dev: requirements-dev.lock pyproject.toml tools/bootstrap.py
 	@$(PYTHON) tools/bootstrap.py --dev
@@ -125,6 +132,6 @@ lock: ## resolve the dependencies and rewrite the lock files
 
 # If the project was moved or copied, the scripts in .venv contain the old path, so .venv must be recreated.
 ifneq ($(shell sed -n 2p .venv/stamp 2>/dev/null),$(shell pwd -P))
-.venv/stamp .venv/stamp-docs .venv/stamp-dev: moved
+.venv/stamp .venv/stamp-docs .venv/stamp-tail .venv/stamp-dev: moved
 moved:
 endif

@@ -13,9 +13,9 @@ The script tries these methods in order:
 uv ignores pip's configuration, so pip is tried first if only pip has a package source configured.
 
 The lock file and the project are installed separately, because pip rejects `-e .` together with hashes. There are
-three lock files: for students, for the documentation and for development. A stamp file in .venv records that each
-has been installed. `make` calls this script when a lock file is newer than its stamp, and the script reinstalls
-only if the file's hash has changed.
+four lock files: for students, for the documentation, for lab 8's plots and HTTP front, and for development. A stamp
+file in .venv records that each has been installed. `make` calls this script when a lock file is newer than its stamp,
+and the script reinstalls only if the file's hash has changed.
 
 The exit code is 0 on success, and 3 if a prerequisite is missing.
 """
@@ -58,9 +58,10 @@ Way = Literal["uv", "venv", "pip"]
 LOCKS = {
     "stamp": "requirements.lock",
     "stamp-docs": "requirements-docs.lock",
+    "stamp-tail": "requirements-tail.lock",
     "stamp-dev": "requirements-dev.lock",
 }
-"""The lock file for each stamp. Each lock file includes the packages of those listed before it."""
+"""The lock file for each stamp. Each lock file includes the packages of the first, and the last includes all."""
 
 ROOT = Path(__file__).resolve().parent.parent
 VENV = ROOT / ".venv"
@@ -71,7 +72,11 @@ def main() -> None:
     """Install the requested lock file into .venv, unless it is already installed."""
     parser = argparse.ArgumentParser(description="Make .venv from a lock.")
     more = parser.add_mutually_exclusive_group()
-    for kind, text in (("docs", "that build the pages"), ("dev", "for working on distlab")):
+    for kind, text in (
+        ("docs", "that build the pages"),
+        ("tail", "for lab 8's plots and HTTP front"),
+        ("dev", "for working on distlab"),
+    ):
         more.add_argument(
             f"--{kind}", dest="stamp", action="store_const", const=f"stamp-{kind}",
             default="stamp", help=f"with the tools {text}",
@@ -103,10 +108,8 @@ def main() -> None:
         # Many containers disable bytecode caching. Compile once, or every grading process would recompile these
         # files.
         succeeds([str(PYTHON), "-m", "compileall", "-qq", "src", "grading", "solutions"])
-    for held, its_lock in LOCKS.items():
-        (VENV / held).write_text(stamp_text(ROOT / its_lock))
-        if held == name:
-            break
+    for held in LOCKS if name == "stamp-dev" else ("stamp", name):
+        (VENV / held).write_text(stamp_text(ROOT / LOCKS[held]))
 
 
 def stamp_text(lock: Path) -> str:

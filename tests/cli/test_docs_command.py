@@ -58,7 +58,7 @@ def test_an_invalid_port_is_refused(port, capsys):
 
 
 def test_without_mkdocs_one_line_names_the_packages_of_the_extra(monkeypatch, capsys):
-    monkeypatch.setattr(docs, "find_spec", lambda name: name != "material")
+    monkeypatch.setattr("distlab.cli.extras.find_spec", lambda name: name != "material")
     assert run(["docs"]) == SETUP
     (line,) = capsys.readouterr().err.splitlines()
     project = tomllib.loads((PROJECT / "pyproject.toml").read_text())["project"]

@@ -36,7 +36,7 @@ class Student:
         apply(folder, tree, changes(folder, tree, manifest=MANIFEST), manifest=MANIFEST)
         (folder / ".venv").mkdir()
         (folder / ".venv/bin").symlink_to(Path(sys.executable).parent)
-        for name in ("stamp", "stamp-docs"):
+        for name in ("stamp", "stamp-docs", "stamp-tail"):
             (folder / ".venv" / name).write_text(f"as it should be\n{folder.resolve()}\n")
         git = folder.parent / "programs/git"  # mimics Git outside a repository
         git.parent.mkdir()
@@ -120,7 +120,16 @@ def behind(command: str) -> Iterator[str]:
     """Return the ``distlab`` invocations that a command runs."""
     if command.startswith("make "):
         # Everything is up to date, so that nothing is set up; -n runs nothing.
-        words = ["make", "-n", "-o", ".venv/stamp", "-o", ".venv/stamp-docs"]
+        words = [
+            "make",
+            "-n",
+            "-o",
+            ".venv/stamp",
+            "-o",
+            ".venv/stamp-docs",
+            "-o",
+            ".venv/stamp-tail",
+        ]
         done = subprocess.run(
             [*words, *shlex.split(command)[1:]], capture_output=True, text=True, check=False
         )

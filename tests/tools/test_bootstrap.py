@@ -254,7 +254,12 @@ def test_the_student_stamp_does_not_satisfy_the_developer_setup(tree: Path) -> N
 
 @pytest.mark.parametrize(
     ("option", "held"),
-    [([], ["stamp"]), (["--docs"], ["stamp", "stamp-docs"]), (["--dev"], list(bootstrap.LOCKS))],
+    [
+        ([], ["stamp"]),
+        (["--docs"], ["stamp", "stamp-docs"]),
+        (["--tail"], ["stamp", "stamp-tail"]),
+        (["--dev"], list(bootstrap.LOCKS)),
+    ],
 )
 def test_an_environment_satisfies_the_smaller_setups(
     monkeypatch: pytest.MonkeyPatch, tree: Path, option: list[str], held: list[str]
@@ -303,10 +308,11 @@ def pins(lock: str) -> set[tuple[str, str]]:
 
 
 def test_the_locks_agree_on_what_they_share() -> None:
-    students, pages, developers = map(pins, bootstrap.LOCKS.values())
+    students, pages, tail, developers = map(pins, bootstrap.LOCKS.values())
     assert len(students) > 15
     assert students < developers
     assert students <= pages < developers
+    assert students < tail < developers
 
 
 def test_a_failed_install_shows_its_output_and_leaves_no_stamp(tree: Path) -> None:

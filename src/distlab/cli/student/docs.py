@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import errno
 import os
-import shlex
 import socket
 import sys
-from importlib.util import find_spec
 from pathlib import Path
 
 import click
 
+from distlab.cli.extras import require_extra
 from distlab.cli.program import NotReady, usage
 from distlab.cli.state_folder import require_project
 
@@ -39,7 +38,7 @@ def docs(port: str, workbench: bool) -> None:
     project = require_project()
     if not (project / "mkdocs.yml").is_file():
         raise NotReady(f"there is no mkdocs.yml in {project}: `distlab update` restores it")
-    _require_mkdocs()
+    require_extra("serving the handouts", "docs", REQUIREMENTS)
     number = _checked_port(port) if port else _first_free_port()
     if not port and number != DEFAULT_PORT:
         click.echo(f"Port {DEFAULT_PORT} is in use.")
@@ -64,18 +63,6 @@ def _server(project: Path) -> list[str]:
         f"import sys; sys.path.append({str(project)!r}); from tools.build_site import main; main()"
     )
     return ["-c", start, "serve"]
-
-
-def _require_mkdocs() -> None:
-    if all(map(find_spec, REQUIREMENTS)):
-        return
-    installer = (
-        [sys.executable, "-m", "pip", "install"]
-        if find_spec("pip")
-        else ["uv", "pip", "install", "--python", sys.executable]
-    )
-    command = shlex.join([*installer, *REQUIREMENTS.values()])
-    raise NotReady(f"serving the handouts needs the [docs] extra. Run: {command}")
 
 
 def _checked_port(text: str) -> int:

@@ -21,6 +21,7 @@ from rich.live import Live as Alive
 from rich.text import Text
 
 from distlab.check import Verdict
+from distlab.cli.extras import TAIL, require_extra
 from distlab.cli.paths import Typed
 from distlab.cli.program import FAILED, INTERRUPTED, MORE_FILES, PASSED, NotReady, usage
 from distlab.cli.state_folder import own_folder
@@ -85,6 +86,8 @@ def live(lab: str, part: str, source: str, solution: str, keep: bool) -> int:
     if solution not in SOLUTIONS:
         raise NoSuchThing("solution", solution, SOLUTIONS)
     name = find_lab_name(lab)
+    if name == "lab8_tail":
+        require_extra("running lab 8 live", "tail", {"aiohttp": TAIL["aiohttp"]})
     prepare_machine()
     known = load_lab(name)
     module = live_module(known, part)

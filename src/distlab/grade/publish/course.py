@@ -37,6 +37,7 @@ _LEFT_OUT = (
     "Makefile",
     "pyproject.toml",
     "requirements-docs.lock",
+    "requirements-tail.lock",
     "tools/bootstrap.py",
     "tools/build_backend.py",
 )

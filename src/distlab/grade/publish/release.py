@@ -51,6 +51,7 @@ FILES = (
     "pyproject.toml",
     "requirements.lock",
     "requirements-docs.lock",
+    "requirements-tail.lock",
     ".gitattributes",
     ".gitignore",
 )
