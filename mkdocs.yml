@@ -42,6 +42,10 @@ nav:
       - labs/lab7.md
       - labs/lab7-cluster.md
       - labs/lab7-ray.md
+      - labs/lab8.md
+      - labs/lab8-load.md
+      - labs/lab8-experiments.md
+      - labs/lab8-http.md
       - labs/kill-matrix.md
       - Warm-ups:
           - labs/lab0-warmup.md
@@ -52,6 +56,7 @@ nav:
           - labs/lab5-warmup.md
           - labs/lab6-warmup.md
           - labs/lab7-warmup.md
+          - labs/lab8-warmup.md
   - Bug museum:
       - museum/index.md
       - museum/lab0.md
@@ -62,6 +67,7 @@ nav:
       - museum/lab5.md
       - museum/lab6.md
       - museum/lab7.md
+      - museum/lab8.md
   - Concepts:
       - concepts/index.md
       - concepts/consistency.md
@@ -105,6 +111,7 @@ nav:
       - benchmarks/coordination.md
       - benchmarks/tasks.md
       - benchmarks/ray-paper.md
+      - benchmarks/tail.md
       - benchmarks/checkers.md
       - benchmarks/real-systems.md
   - Instructors:
