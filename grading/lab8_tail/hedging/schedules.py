@@ -80,6 +80,11 @@ SCHEDULES = (
         usual(), search(400, "a", primary={"0": 17, "1": 90}, backup={"0": SILENT, "1": 90}),
     ),
     schedule(
+        "a reply arrives just after the hedge",
+        "The hedge must be canceled, or not be sent at all, however recently the root decided to send it.",
+        usual(), search(400, "a", kind="image", primary={"0": 48.5, "1": 70}, backup=SLOW),
+    ),
+    schedule(
         "both attempts reply",
         "The second reply, or a late error, must not count as another shard or start another attempt.",
         usual(), search(400, "a", primary={"0": 60, "1": SILENT}, backup={"0": 1, "1": SILENT}),

@@ -77,7 +77,8 @@ SCHEDULES = (
         "a retry arrives too late to run",
         "The first attempt failed on the database, so the request must not be reported as refused.",
         usual(count=50),
-        *(request(1_100 + 80 * n, f"r{n}", timeout=t, errors=1) for n, t in enumerate((25, 32, 45, 60))),
+        *(request(1_100 + 80 * n, f"r{n}", timeout=t, errors=1) for n, t in enumerate((25, 28, 32, 45))),
+        config={"max_backoff": 4_000},
     ),
     schedule(
         "a deadline passes during the execution",

@@ -79,7 +79,7 @@ SCHEDULES = (
         "a running query is canceled",
         "Its remaining slices must not run, and the device is busy until the current slice ends.",
         query(0, "job", slices=5, batch=True, cancel_after=15), query(18, "a", batch=True),
-        query(100, "b", cancel_after=5), query(107, "c"),
+        query(100, "b", cancel_after=5), query(107, "c"), query(200, "d"),
     ),
     schedule(
         "a query is canceled between its slices",
