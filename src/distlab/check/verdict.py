@@ -35,6 +35,10 @@ class Plot(Struct, frozen=True):
     goal: float | None = None
     """The value that the program should reach."""
 
+    def __hash__(self) -> int:
+        """Keep verdicts and failures hashable, although ``curves`` is a dict."""
+        return hash((self.title, frozenset(self.curves)))
+
 
 class Verdict(Struct, frozen=True):
     """The result of checking one property on one run.

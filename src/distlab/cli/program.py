@@ -48,6 +48,7 @@ COMMANDS = {
     "own": "score your own tests by the known bugs that they catch",
     "explore": "model-check a small configuration exhaustively",
     "live": "run a lab as real processes under real faults",
+    "plot": "run a lab's experiments on your code and plot the results",
     "log": "use lab 2's log while it runs: topics, produce, consume",
     "check": "check a recorded history from any system",
     "record": "record a history of any Kafka-compatible broker",

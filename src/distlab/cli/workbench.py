@@ -231,12 +231,14 @@ def _stories(names: Iterable[str]) -> dict[str, Story]:
 
 
 def _without_runs(part: PartResult) -> PartResult:
-    """Return the result without counterexample IDs, which only the command line uses."""
+    """Return the result without counterexample IDs, which only the command line uses, and without plots, which
+    the explanations already show.
+    """
     replace = msgspec.structs.replace
     return replace(
         part,
         promises=tuple(
-            replace(p, broken=p.broken and replace(p.broken, counterexample=""))
+            replace(p, broken=p.broken and replace(p.broken, counterexample="", plot=None))
             for p in part.promises
         ),
     )

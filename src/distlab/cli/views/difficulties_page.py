@@ -8,6 +8,7 @@ from html import escape
 from distlab.cli.terminal.screen import plural
 from distlab.cli.views.progress_page import STYLE
 from distlab.grade.classroom.difficulties import Difficulty, Spread
+from distlab.grade.reports.charts import chart_as_html
 from distlab.grade.reports.exports import steps_as_html
 
 _STYLE = """
@@ -78,7 +79,7 @@ def _difficulty(one: Difficulty, pictures: Container[str], is_anonymous: bool) -
         if one.untried
         else ""
     )
-    steps = steps_as_html(broken.steps if broken else ())
+    steps = chart_as_html(broken.plot) + steps_as_html(broken.steps) if broken else ""
     who = ""
     if not is_anonymous:
         names = ", ".join(

@@ -13,6 +13,7 @@ from distlab.cli.views.lab_page import unit_tests_passed
 from distlab.cli.views.states import BROKEN, WORDS, with_state
 from distlab.grade.assignments.advice import ADVICE
 from distlab.grade.lints.lint import Finding
+from distlab.grade.reports.charts import chart_as_html
 from distlab.grade.reports.exports import steps_as_html
 from distlab.grade.reports.result import Break, Frame, PartResult, PromiseResult, State
 from distlab.grade.reports.sources import found_by
@@ -96,7 +97,7 @@ def _section(
         f"{as_html(story) if story else ''}"
         f"{heading}{''.join(map(_frame, frames[-3:]))}"
         f"<dl>{''.join(f'<dt>{name}<dd>{escape(text)}' for name, text in facts if text)}</dl>\n"
-        f"{steps_as_html(found.steps)}{told}{_printed(found.printed)}"
+        f"{chart_as_html(found.plot)}{steps_as_html(found.steps)}{told}{_printed(found.printed)}"
         f"{picture}{_folded(hints)}</section>\n"
     )
 

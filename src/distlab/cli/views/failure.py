@@ -18,6 +18,7 @@ from distlab.cli.views.cause import cause_heading
 from distlab.cli.views.lab_page import first_step
 from distlab.cli.views.story import story_lines
 from distlab.grade.commands import adapt_commands
+from distlab.grade.reports.charts import chart_as_text
 from distlab.grade.reports.result import (
     Basis,
     Break,
@@ -101,6 +102,7 @@ class FailureScreen:
         below = [
             *self._code(broken, width),
             *self._expected(broken, width),
+            *_chart(broken, width),
             *_preceding_steps(broken, width),
             *self._story(broken, width),
             *self._found(broken, width),
@@ -393,6 +395,11 @@ def _listed(items: Sequence[str], width: int) -> list[Text]:
         for item in items
     )
     return [styled(line) for item in lines for line in item]
+
+
+def _chart(broken: Break, width: int) -> list[Text]:
+    lines = chart_as_text(broken.plot, width)
+    return [Text(), *(styled(line.replace("#", "█")) for line in lines)] if lines else []
 
 
 def _preceding_steps(broken: Break, width: int) -> list[Text]:

@@ -14,6 +14,7 @@ from distlab.grade.assignments.deadlines import describe_due
 from distlab.grade.assignments.model import Course
 from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.together import failing_together
+from distlab.grade.reports.charts import chart_as_html
 from distlab.grade.reports.result import LabResult, PartResult, PromiseResult, Report, State
 
 STYLE = """
@@ -101,6 +102,7 @@ def _row(promise: PromiseResult, pictures: Container[str]) -> str:
             more += adapt_commands(f" <code>make replay ID={escape(name)}</code>")
             if name in pictures:
                 more += f' <a href="pictures/{escape(name)}.html">picture</a>'
+        more += chart_as_html(promise.broken.plot)
     return (
         f'<tr><td class="{style}">{word}<td>{promise.earned}/{promise.points}<td class="dim">{escape(promise.code)}'
         f'<td>{escape(promise.title)}{more}<td class="dim">{escape(how_looked(promise))}</tr>\n'

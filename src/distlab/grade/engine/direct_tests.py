@@ -67,7 +67,8 @@ def run_unit_tests(promise: Promise, solution: Solution, findings: Findings, exp
                     as_break(verdict, found), printed=printed_in_unit_test(), steps=verdict.steps
                 )
                 shown = _located(shown, promise, unit_test, solution)
-                if explain and not isinstance(unit_test, CostTest):  # its last call is arbitrary
+                # The last call of a cost test or a statistical test is arbitrary.
+                if explain and not isinstance(unit_test, CostTest) and verdict.plot is None:
                     shown = _with_last_call(shown, unit_test, solution)
                 findings.broken[promise.code] = Found(shown, unit_test=(promise, unit_test))
 

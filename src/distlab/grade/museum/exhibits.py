@@ -28,6 +28,7 @@ from distlab.grade.lab import Lab, Mutant, Part, UnitTest
 from distlab.grade.limits.copies import in_copy
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.museum.difference import ADDED, GONE, ORIGINAL, Change, differences
+from distlab.grade.reports.charts import chart_as_html
 from distlab.grade.reports.exports import steps_as_html
 from distlab.grade.reports.sources import found_by
 from distlab.grade.runs.perform import judge
@@ -117,10 +118,10 @@ def page_of(
     part = lab.part(mutant.part)
     witness = load_witness(lab, mutant)
     if witness is None:
-        said, steps = _said_by_a_unit_test(part, mutant, solution)
+        said, details = _said_by_a_unit_test(part, mutant, solution)
         runs: list[Run] = []
     else:
-        runs, steps = list(_runs(lab, part, solution, witness)), ()
+        runs, details = list(_runs(lab, part, solution, witness)), ""
         reason = runs[0].head.about["reason"] if runs else witness.reason
         said = [("The grader reports", reason), ("Found by", found_by(witness.found))]
     classic = classics().get(lab.name, {}).get(mutant.name, {})
@@ -129,7 +130,7 @@ def page_of(
         + f"<h1>{escape(classic.get('title', mutant.name))}</h1>\n"
         + f"<p>{escape(classic.get('story', mutant.story))}</p>\n"
         + _facts(lab, part, mutant, said)
-        + steps_as_html(steps)
+        + details
         + _code(f"{lab.number}{part.code}", changes)
         + ("<h2>The smallest run that shows it</h2>\n" if runs else "")
     )
@@ -225,8 +226,8 @@ def _evidence(part: Part, witness: Counterexample, recording: Recording) -> tupl
 
 def _said_by_a_unit_test(
     part: Part, mutant: Mutant, solution: Solution
-) -> tuple[list[tuple[str, str]], tuple[str, ...]]:
-    """Return the details and the steps of the first unit test that the mutant fails."""
+) -> tuple[list[tuple[str, str]], str]:
+    """Return the facts of the first unit test that the mutant fails, and its plot and steps as HTML."""
     for promise in part.promises:
         for unit_test in promise.unit_tests if promise.code == mutant.breaks else ():
             try:
@@ -236,7 +237,7 @@ def _said_by_a_unit_test(
                 raise
             except (Exception, Stuck) as error:
                 said = ("The grader says", f"{type(error).__name__}: {error}")
-                return [said, _found(unit_test)], ()
+                return [said, _found(unit_test)], ""
             if verdict.is_broken:
                 said = ("The grader says", verdict.reason)
                 return [
@@ -244,8 +245,8 @@ def _said_by_a_unit_test(
                     ("Expected", verdict.expected),
                     ("Got", verdict.got),
                     _found(unit_test),
-                ], verdict.steps
-    return [], ()
+                ], chart_as_html(verdict.plot) + steps_as_html(verdict.steps)
+    return [], ""
 
 
 def _found(unit_test: UnitTest) -> tuple[str, str]:

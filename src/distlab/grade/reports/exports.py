@@ -19,6 +19,7 @@ import msgspec
 
 from distlab.grade.commands import adapt_commands
 from distlab.grade.engine.together import failing_together
+from distlab.grade.reports.charts import chart_as_text
 from distlab.grade.reports.result import (
     LabResult,
     PartResult,
@@ -184,6 +185,7 @@ def in_words(promise: PromiseResult) -> str:
     lines = [f"{promise.state.value}: {broken.reason}"]
     if broken.expected or broken.got:
         lines += [f"expected: {broken.expected}", f"got: {broken.got}"]
+    lines += chart_as_text(broken.plot)
     if broken.steps:
         title, steps = last_steps(broken.steps)
         lines += [f"{title.lower()}:", *(f"  {number}. {step}" for number, step in steps)]
