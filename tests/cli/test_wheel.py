@@ -72,7 +72,7 @@ def distlab(venv):
 @pytest.fixture(scope="module")
 def course(distlab, tmp_path_factory):
     top = tmp_path_factory.mktemp("student")
-    assert "8 labs" in distlab(top, "init 'my course' --bare")
+    assert "9 labs" in distlab(top, "init 'my course' --bare")
     return top / "my course"
 
 

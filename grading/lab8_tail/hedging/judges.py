@@ -170,7 +170,7 @@ def respects_budget(run: Run, root: RootFacts) -> Iterator[Verdict]:
         hedges = found.extras
         reason = (
             f"The root exceeded its budget: it sent {len(hedges)} hedges within "
-            f"{ms(hedges[-1].time - hedges[0].time)}, but only {found.first_attempts} first attempts."
+            f"{ms(hedges[-1].time - hedges[0].time)}, and {found.first_attempts} first attempts in that interval."
         )
         expected = f"at most {found.allowed} ({percent}% of the first attempts, plus {burst})"
         yield broken(reason, *ids(*{hedges[0], *hedges[-3:]}), expected=expected, got=len(hedges))
@@ -205,7 +205,8 @@ def _hedge_timing(
     if least == most == root.config.default_delay:
         expected = f"{ms(least)}, the default delay, because class {kind!r} has few recent samples"
     else:
-        expected = f"{ms(least)} to {ms(most)}, from the recent latencies of class {kind!r}"
+        delays = ms(least) if ms(least) == ms(most) else f"{ms(least)} to {ms(most)}"
+        expected = f"{delays}, from the recent latencies of class {kind!r}"
     if silence_ends is hedge and waited < least * (1 - TOLERANCE) - IMMEDIATELY:
         reason = f"The root hedged {what} too early."
         yield broken(reason, first.id, silence_ends.id, expected=expected, got=ms(waited))

@@ -132,7 +132,7 @@ def retries_within_budget(run: Run, frontend: FrontendFacts) -> Iterator[Verdict
         retries = found.extras
         reason = (
             f"The frontend exceeded its budget: it sent {len(retries)} retries within "
-            f"{ms(retries[-1].time - retries[0].time)}, but only {found.first_attempts} first attempts."
+            f"{ms(retries[-1].time - retries[0].time)}, and {found.first_attempts} first attempts in that interval."
         )
         expected = f"at most {found.allowed} ({budget[0]}% of the first attempts, plus {budget[1]})"
         yield broken(
@@ -226,7 +226,8 @@ def retries_isolated_failures(run: Run, frontend: FrontendFacts) -> Iterator[Ver
         if is_overdue(run, attempt.end, retry, frontend.config.max_backoff):
             reason = (
                 f"The frontend did not retry {request.name} within max_backoff, although it had "
-                "enough time and budget."
+                f"enough time, and had earned budget with {QUIET_ATTEMPTS} or more first attempts since "
+                "the last failure."
             )
             yield never(reason, *ids(attempt.sent, attempt.end, retry or request.response))
 

@@ -21,7 +21,7 @@ PATIENCE = 5
 SHADOW_EVERY = 3
 
 
-def _text(command: Command) -> str:
+def command_text(command: Command) -> str:
     partition = f"{command.partition}, " if isinstance(command, Copy | Drop) else ""
     return f"{type(command).__name__}({partition}{command.server!r})"
 
@@ -32,7 +32,7 @@ def commands_are_safe(run: Run, rounds: list[Round]) -> Iterator[Verdict]:
         state = FleetState(one.report, config_of(run))
         for command in one.commands:
             if (objection := state.apply(command)) is not None:
-                reason = f"In round {one.report.round}, the balancer sent {_text(command)}, but {objection}."
+                reason = f"In round {one.report.round}, the balancer sent {command_text(command)}, but {objection}."
                 yield broken(reason, one.arrival.id, one.response.id)
 
 
@@ -41,7 +41,12 @@ def converges(run: Run) -> Verdict:
     when = f"{MAX_ROUNDS} rounds after the last change"
     moves = [one for one in last if any(isinstance(c, Copy | Drop) for c in one.commands)]
     if moves:
-        sent = [_text(c) for one in moves[-4:] for c in one.commands if isinstance(c, Copy | Drop)]
+        sent = [
+            command_text(c)
+            for one in moves[-4:]
+            for c in one.commands
+            if isinstance(c, Copy | Drop)
+        ]
         reason = f"The balancer was still moving partitions {when}."
         return broken(reason, *ids(*(one.response for one in moves[-4:])), got=", ".join(sent[-4:]))
     if last and (why := FleetState(last[-1].report, config_of(run)).imbalance()) is not None:

@@ -11,6 +11,8 @@ from grading.lab8_tail.workload.fakes import result_of
 from grading.lab8_tail.workload.judges import IMMEDIATELY, for_each, ids, is_overdue, ms
 from labs.lab8_tail.protocol import Cancel
 
+_MUST_FINISH = " A query that has started must finish even if its twin has started too."
+
 
 @for_each(leaves)
 def schedules_fairly(run: Run, leaf: LeafFacts) -> Iterator[Verdict]:
@@ -112,8 +114,7 @@ def finishes_queries(run: Run, leaf: LeafFacts) -> Iterator[Verdict]:
                 else "never started"
             )
             reason = f"{since.node} {state} {query.name}, although no cancellation applied to it."
-            if query.late_notice is not None:
-                reason += " A query that has started must finish even if its twin has started too."
+            reason += _MUST_FINISH * (query.late_notice is not None)
             yield never(
                 reason, *ids(*{query.arrival, *query.starts[-1:], query.late_notice, since})
             )
@@ -131,6 +132,7 @@ def _replies(run: Run, leaf: LeafFacts) -> Iterator[Verdict]:
         reply = next((reply for reply in same if reply.id > end.id), None)
         if query.stop is None and is_overdue(run, end, reply):
             reason = f"{end.node} did not reply immediately when the last slice of {query.name} finished."
+            reason += _MUST_FINISH * (query.late_notice is not None)
             yield never(reason, *ids(query.arrival, query.late_notice, end, reply))
         if reply is not None:
             unmatched.remove(reply)
