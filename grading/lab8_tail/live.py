@@ -1,0 +1,120 @@
+"""Runs lab 8's search service as real processes: the root, and ten leaves with their devices.
+
+Start it with ``make live LAB=8``. One leaf is slow throughout, and another one is killed with SIGKILL. The judges check
+what the nodes send and in which order, but not how soon, because a busy machine can delay any process.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping
+from typing import Any, Final
+
+from msgspec.structs import replace
+
+from distlab.core import MS, SECOND, Address, Ok, Ticket
+from distlab.core.cluster import Cluster, Member
+from distlab.grade.lab import Run
+from distlab.grade.live import Judged, LiveStage, judged_by, killed
+from distlab.grade.solution import Solution
+from distlab.trace import Event, Trace
+from grading.lab8_tail import hedging, queues
+from grading.lab8_tail.hedging.fakes import ROOT, Client, Searches
+from grading.lab8_tail.playground.leaves import ROOT_CONFIG, leaf_members
+from grading.lab8_tail.playground.switches import SHARDS, Switches
+from grading.lab8_tail.workload.fakes import NextRequest, series_of
+from grading.lab8_tail.workload.judges import IMMEDIATELY
+from labs.lab8_tail.protocol import Page, Search
+
+SLOW, KILLED = Switches(slow_leaf=3, slow_ms=150), "leaf7"
+ROUNDS: Final = (
+    Searches("first", count=40, every=30, timeout=1_000),
+    Searches("hurried", count=5, every=30, text="cats", timeout=8),
+    Searches("repeated", count=10, every=50, text="cats", timeout=1_000),
+    Searches("unsafe", count=5, every=30, idempotent=False, timeout=400),
+    Searches("last", count=20, every=30, timeout=1_000),
+)
+"""The deadline of the second series is shorter than any service time, so its pages are tainted."""
+PROMISES: Final = [*hedging.PART.promises, *queues.PART.promises]
+UNTIMED: Final = ("TL-S4", "TL-C2")
+"""The promises that set no time limit."""
+TIMED: Final = ("TL-S2", "TL-S3", "TL-C3", "TL-S5", "TL-L3")
+"""The promises that are checked without their time limits."""
+
+
+def stage(solution: Solution) -> LiveStage:
+    members = {
+        "client": Member(WaitingClient),
+        ROOT: Member(solution.module("root").Root, ROOT_CONFIG, "root"),
+        **leaf_members(solution, SLOW),
+    }
+    members[KILLED] = replace(members[KILLED], process="")
+    return LiveStage(
+        about=[
+            f"{sum(series.count for series in ROUNDS)} searches of {SHARDS} shards, with two replicas each",
+            "the order of the messages is checked, but not their timing",
+        ],
+        dangers=[
+            f"leaf{SLOW.slow_leaf} takes {SLOW.slow_ms} ms instead of {SLOW.service_ms} ms, "
+            f"and {KILLED} will be killed (SIGKILL)"
+        ],
+        cluster=Cluster(members),
+        faults=[killed(KILLED, "send", "RunSlice", 10, SECOND // 2)],
+        rounds=[[("client", series)] for series in ROUNDS],
+        judge=judge,
+        table=table,
+    )
+
+
+def judge(run: Run) -> list[Judged]:
+    timed = judged_by(PROMISES, TIMED)(without_delays(run))
+    return [*timed, *judged_by(PROMISES, UNTIMED)(run)]
+
+
+def without_delays(run: Run) -> Run:
+    """Return the run scaled down to less time than the judges allow for one action, so that no action is late.
+
+    An action that is missing at the end of the run still counts as a violation.
+    """
+
+    def scale(time: int) -> int:
+        return time * (IMMEDIATELY - 1) // run.time
+
+    def scaled(event: Event) -> Event:
+        what = event.what
+        what = replace(what, timeout=scale(what.timeout)) if isinstance(what, Search) else what
+        return event._replace(time=scale(event.time), what=what)
+
+    return replace(run, trace=Trace(map(scaled, run.trace.events)), time=1_000 * MS)
+
+
+def table(probes: Mapping[Address, Any]) -> list[str]:
+    pages = probes.get(Address("client")) or {}
+    return ["pages: " + "  ".join(f"{kind} {count}" for kind, count in sorted(pages.items()))]
+
+
+class WaitingClient(Client):
+    """Finishes a series when every search has its page, however long that takes."""
+
+    unanswered: dict[str, tuple[Ticket, set[str]]]
+    pages: Counter[str]
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.unanswered, self.pages = {}, Counter(complete=0, tainted=0)
+
+    def probe(self) -> dict[str, int]:
+        return dict(self.pages)
+
+    def on_searches(self, searches: Searches, ticket: Ticket) -> None:
+        self.series[ticket] = searches
+        self.unanswered[searches.name] = ticket, set(map(searches.id_of, range(searches.count)))
+        self.on_next_request(NextRequest(ticket, 0))
+
+    def on_page(self, page: Page, sender: Address) -> None:
+        self.pages["tainted" if page.tainted else "complete"] += 1
+        ticket, searches = self.unanswered.get(series_of(page.id)[0], (Ticket(0), set()))
+        if page.id in searches:
+            searches.remove(page.id)
+            if not searches:
+                self.finish(ticket, Ok())

@@ -1,0 +1,164 @@
+"""An aiohttp server on the loopback interface, which limits what a client can send and how long it can take."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+from collections.abc import Awaitable, Callable
+from typing import Final
+
+from aiohttp import hdrs, web
+from aiohttp.http_exceptions import HttpProcessingError, LineTooLong
+
+from distlab.grade.playground import HOST
+
+MAX_URL, MAX_HEADER, MAX_BODY = 4_096, 8_192, 1_024
+"""The limits on a request's parts, in bytes."""
+MAX_HEADERS: Final = 64
+MAX_CONNECTIONS: Final = 1_000
+REQUEST_SECONDS: Final = 3
+"""The time from the first byte of a request to its last."""
+IDLE_SECONDS: Final = 30
+"""The time in which a client must read its response and begin the next request."""
+
+Handler = Callable[[web.BaseRequest, bytes], Awaitable[web.Response]]
+"""A function from a request and its body to the response. It may raise :class:`Refusal`."""
+
+
+class Refusal(Exception):
+    """The request cannot be served. The message is the text of the response."""
+
+    def __init__(self, status: int, message: str, headers: dict[str, str] | None = None) -> None:
+        super().__init__(message)
+        self.status, self.headers = status, headers or {}
+
+    def response(self) -> web.Response:
+        headers = self.headers | {"X-Content-Type-Options": "nosniff"}
+        return web.Response(status=self.status, text=f"{self}\n", headers=headers)
+
+
+class Connection(web.RequestHandler):
+    """A connection with a deadline for its client, which aiohttp lacks."""
+
+    def __init__(self, owner: HttpServer) -> None:
+        super().__init__(
+            owner.server, loop=owner.loop, max_line_size=MAX_URL, max_field_size=MAX_HEADER,
+            max_headers=MAX_HEADERS, auto_decompress=False, lingering_time=REQUEST_SECONDS,
+        )  # fmt: skip
+        self.owner = owner
+        self.is_receiving = False
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        super().connection_made(transport)
+        assert isinstance(transport, asyncio.Transport)
+        self.stream = transport  # aiohttp clears its own reference before the buffer is flushed
+        self.owner.admit(self)
+
+    def connection_lost(self, exc: BaseException | None) -> None:
+        self.owner.forget(self)
+        super().connection_lost(exc)
+
+    def data_received(self, data: bytes) -> None:
+        if data and not self.is_receiving and self in self.owner.deadlines:
+            self.is_receiving = True
+            self.owner.wait_for(self, REQUEST_SECONDS)
+        super().data_received(data)
+
+    def handle_error(
+        self,
+        request: web.BaseRequest,
+        status: int = 500,
+        exc: BaseException | None = None,
+        message: str | None = None,
+    ) -> web.StreamResponse:
+        if not isinstance(exc, HttpProcessingError | web.RequestPayloadError | ConnectionError):
+            return super().handle_error(request, status, exc, message)
+        if isinstance(exc, LineTooLong) and str(exc.args[1]) == str(MAX_URL):
+            refusal = Refusal(414, f"A URL may have at most {MAX_URL} bytes.")
+        elif isinstance(exc, LineTooLong) or "Too many headers" in (message or ""):
+            refusal = Refusal(431, f"Send at most {MAX_HEADERS} headers of {MAX_HEADER} bytes.")
+        else:
+            refusal = Refusal(400, "The request is not valid HTTP/1.1.")
+        response = refusal.response()
+        response.force_close()
+        return response
+
+    def drop(self, status: str = "") -> None:
+        """Close the connection immediately, after a response with this status if one is given."""
+        if status:
+            head = f"HTTP/1.1 {status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+            self.stream.write(head.encode())
+        self.stream.abort()
+        self.owner.forget(self)
+
+
+class HttpServer:
+    """The host must call :meth:`drop_slow_clients` periodically."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, port: int, handler: Handler) -> None:
+        self.loop, self._handler = loop, handler
+        self.server = web.Server(self._serve, loop=loop)
+        self.connections: set[Connection] = set()
+        self.deadlines: dict[Connection, float] = {}
+        """The connections that wait for their client, with the longest wait first."""
+        self._hosts = {f"{name}:{port}" for name in (HOST, "localhost")}
+        listener = socket.create_server((HOST, port), backlog=MAX_CONNECTIONS)
+        self._listening = loop.create_task(
+            loop.create_server(lambda: Connection(self), sock=listener, backlog=MAX_CONNECTIONS)
+        )
+
+    def admit(self, connection: Connection) -> None:
+        """Add a connection. Over the limit, drop the one that has waited longest, which may be the new one."""
+        self.connections.add(connection)
+        self.wait_for(connection, IDLE_SECONDS)
+        if len(self.connections) > MAX_CONNECTIONS:
+            next(iter(self.deadlines)).drop("503 Service Unavailable")
+
+    def forget(self, connection: Connection) -> None:
+        self.connections.discard(connection)
+        self.deadlines.pop(connection, None)
+
+    def wait_for(self, connection: Connection, seconds: float) -> None:
+        self.deadlines.pop(connection, None)
+        if connection in self.connections:
+            self.deadlines[connection] = self.loop.time() + seconds
+
+    def drop_slow_clients(self) -> None:
+        now = self.loop.time()
+        for connection in [one for one, deadline in self.deadlines.items() if deadline < now]:
+            connection.drop("408 Request Timeout" if connection.is_receiving else "")
+
+    async def _serve(self, request: web.BaseRequest) -> web.Response:
+        connection = request.protocol
+        assert isinstance(connection, Connection)
+        try:
+            self._check_origin(request)
+            body = await self._read_body(request) if request.body_exists else b""
+            self.deadlines.pop(connection, None)
+            return await self._handler(request, body)
+        except Refusal as refusal:
+            response = refusal.response()
+            if not request.content.is_eof():
+                response.force_close()
+            return response
+        finally:
+            connection.is_receiving = False
+            self.wait_for(connection, IDLE_SECONDS)
+
+    def _check_origin(self, request: web.BaseRequest) -> None:
+        """Refuse requests that a browser sends for another site, including one whose name resolves to loopback."""
+        headers = request.headers
+        host = headers.get(hdrs.HOST, "").lower()
+        if host not in self._hosts:
+            raise Refusal(403, f"The Host header must be {' or '.join(sorted(self._hosts))}.")
+        is_same_origin = headers.get(hdrs.ORIGIN) in (None, f"http://{host}")
+        if not is_same_origin or headers.get("Sec-Fetch-Site") in ("cross-site", "same-site"):
+            raise Refusal(403, "Requests from other sites are not allowed.")
+
+    async def _read_body(self, request: web.BaseRequest) -> bytes:
+        body = b""
+        while max(request.content_length or 0, len(body)) <= MAX_BODY:
+            if not (part := await request.content.read(MAX_BODY)):
+                return body
+            body += part
+        raise Refusal(413, f"A body may have at most {MAX_BODY} bytes.")
