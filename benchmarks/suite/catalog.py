@@ -36,6 +36,7 @@ BENCHMARKS = {
     "quorum": Benchmark("benchmarks.suite.labs:quorum", 200, lab=2),
     "tasks": Benchmark("benchmarks.suite.tasks:tasks", 90, lab=7),
     "ray-paper": Benchmark("benchmarks.suite.ray_paper:experiments", 200, lab=7),
+    "tail": Benchmark("benchmarks.suite.tail:tail", 180, lab=8),
 }
 """The benchmarks in the order in which they run."""
 

@@ -33,6 +33,8 @@ SUMMARY = (
     ("Lab 5, streaming", "streaming", "rate"),
     ("Lab 6, writes", "coordination", "writes"),
     ("Lab 7, tasks", "tasks", "rate"),
+    ("Lab 8, pages", "tail", "rate"),
+    ("Lab 8, 99th percentile", "tail", "p99"),
     ("Linearizability", "porcupine", "elapsed"),
     ("Simulator", "simulator", "messages"),
 )

@@ -1,0 +1,1 @@
+"""The peer of lab 8's benchmark."""
