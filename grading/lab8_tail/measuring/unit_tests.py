@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
 import math
 from collections.abc import Sequence
 from random import Random
@@ -12,6 +11,7 @@ from distlab.core import MS, SECOND
 from distlab.grade.costs import entries
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import require
+from labs.lab8_tail.examined import fill
 
 PERCENTS = (0, 1, 25, 50, 75, 90, 95, 99, 99.9, 100)
 WINDOW = 1 * SECOND
@@ -149,20 +149,18 @@ def _check_snapshot(
     snapshot.record(1)  # a snapshot is a new histogram, so this must not affect later snapshots
 
 
-def memory_after(samples: int, windows: int) -> int:
+def _memory_after(solution: Solution, samples: int, windows: int) -> int:
     """Return the entries that a histogram keeps. With ``windows``, a sliding one is filled for that many windows."""
-    module, random = importlib.import_module("labs.lab8_tail.histogram"), Random(5)
+    module = solution.module("histogram")
     histogram = module.SlidingHistogram(WINDOW) if windows else module.Histogram()
-    for number in range(samples):
-        now = [number * windows * WINDOW // samples] if windows else []
-        histogram.record(*now, random.randrange(1 * SECOND, 2 * SECOND))
-    return entries(histogram)
+    solution.beside(fill)(histogram, samples, windows * WINDOW or None)
+    return int(solution.beside(entries)(histogram))
 
 
 def _compare_memory(
     solution: Solution, small: tuple[int, int], large: tuple[int, int], reason: str
 ) -> None:
-    before, after = solution.beside(memory_after)(*small), solution.beside(memory_after)(*large)
+    before, after = _memory_after(solution, *small), _memory_after(solution, *large)
     require(
         after <= 2 * before + 50, reason, f"at most twice {before:,} entries", f"{after:,} entries"
     )

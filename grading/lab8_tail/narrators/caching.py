@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Any, ClassVar
+from typing import Any
 
 from distlab.grade.narrator import counted, labeled
 from distlab.trace import Event, Kind
@@ -17,8 +17,6 @@ def _sizes(sizes: Mapping[str, int]) -> str:
 
 
 class Caching(TailNarrator):
-    suspects: ClassVar = {"RH-S4": ("on_stats", "run_round")}
-
     def operation(self, operation: Any) -> str:
         return ""
 
@@ -51,3 +49,6 @@ class Caching(TailNarrator):
     def waiting(self) -> Iterable[str]:
         resizes = self.find(Kind.SEND, Resize)
         yield f"The controller sent {counted(len(resizes), 'Resize message')} in the whole run."
+
+    def suspected_methods(self) -> Iterable[str]:
+        return ("on_stats", "run_round")

@@ -1,10 +1,13 @@
-"""What the narrators of all parts share. They read only the trace, so they work for any program."""
+"""What the narrators of all parts share."""
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Mapping
-from typing import Any, ClassVar
+from collections.abc import Hashable, Iterable
+from inspect import isfunction
+from types import CodeType
+from typing import Any
 
+from distlab.core import Address
 from distlab.core.handlers import snake
 from distlab.grade.narrator import ProtocolNarrator, counted
 from distlab.trace import Event, Kind
@@ -31,10 +34,12 @@ def cell(items: Iterable[object]) -> str:
     return ", ".join(names[:MOST_SHOWN] + more) or "none"
 
 
-class TailNarrator(ProtocolNarrator):
-    suspects: ClassVar[Mapping[str, tuple[str, ...]]] = {}
-    """For each promise, the methods that may be at fault although they do not handle any event of the evidence."""
+def _uses(code: CodeType, names: tuple[str, ...]) -> bool:
+    nested = (constant for constant in code.co_consts if isinstance(constant, CodeType))
+    return any(name in code.co_names for name in names) or any(_uses(one, names) for one in nested)
 
+
+class TailNarrator(ProtocolNarrator):
     def subject(self, message: Any) -> Hashable:
         """Return the identity of the request that a message is about, or None."""
         return None
@@ -66,7 +71,21 @@ class TailNarrator(ProtocolNarrator):
         related = [e for e in events if subject is not None and self.subject(e.what) == subject]
         return [*related[-MOST_SHOWN:], last]
 
+    def handlers_of(self, events: Iterable[Event]) -> list[str]:
+        """Return the names of the student's methods that received or sent these events."""
+        handled = (self.events.get(e.cause, e) if e.kind == Kind.SEND else e for e in events)
+        handlers = [f"on_{snake(type(event.what).__name__)}" for event in handled]
+        return [_CALLBACKS.get(handler, handler) for handler in handlers]
+
+    def methods_using(self, *names: str) -> list[str]:
+        """Return the accused node's methods that use one of these attributes, such as a field of its configuration.
+
+        This finds the helper that implements a rule, whatever the student has called it.
+        """
+        program = self.run.cluster.members[Address(self.evidence[-1].node)].program
+        owned = (cls for cls in program.__mro__ if cls.__module__.startswith("labs."))
+        methods = (item for cls in owned for item in vars(cls).items() if isfunction(item[1]))
+        return [name for name, method in methods if _uses(method.__code__, names)]
+
     def suspected_methods(self) -> Iterable[str]:
-        handled = (self.events.get(e.cause, e) if e.kind == Kind.SEND else e for e in self.evidence)
-        handlers = [f"on_{snake(type(event.what).__name__)}" for event in handled][-2:]
-        return [*(_CALLBACKS.get(h, h) for h in handlers), *self.suspects.get(self.promise, ())]
+        return self.handlers_of(self.evidence[-2:])

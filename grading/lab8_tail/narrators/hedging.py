@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
-from typing import Any, ClassVar
+from typing import Any
 
 from distlab.grade.narrator import counted, labeled, listed
 from distlab.trace import Event
@@ -17,8 +17,6 @@ _NOUNS = {Query: "a query", Reply: "the result", QueryFailed: "an error", Cancel
 
 
 class Hedging(TailNarrator):
-    suspects: ClassVar = {"TL-C2": ("on_search",), "TL-L1": ("on_search", "on_reply")}
-
     def subject(self, message: Any) -> Hashable:
         return (message.search, message.shard) if type(message) in _NOUNS else None
 
@@ -104,3 +102,17 @@ class Hedging(TailNarrator):
             yield f"The client is waiting for the page of {name!r}, and the root {state}."
         else:
             yield f"The root answered search {name!r} after {ms(page.time - search.arrival.time)}."
+
+    def suspected_methods(self) -> Iterable[str]:
+        match self.promise:
+            case "TL-S3" if self.verdict.expected or self.verdict.is_absence:
+                return self.methods_using("put")
+            case "TL-S4" if "like the first attempt" in self.verdict.reason:
+                return [
+                    name for name in self.methods_using("domain", "leaf") if name != "on_search"
+                ]
+            case "TL-C2" if self.verdict.expected:
+                return self.methods_using("hedge_percent")
+            case "TL-L1" if self.verdict.expected:
+                return self.methods_using("percentile", "record", "hedge_percent")
+        return super().suspected_methods()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
-from typing import Any, ClassVar
+from typing import Any
 
 from distlab.grade.narrator import labeled
 from distlab.trace import Event, Kind
@@ -19,8 +19,6 @@ def _label(message: rpc.Attempt | rpc.AttemptReply | rpc.AttemptTimeout) -> str:
 
 
 class Overload(TailNarrator):
-    suspects: ClassVar = {"TL-C4": ("on_request", "attempt_ended"), "TL-L4": ("on_request",)}
-
     def subject(self, message: Any) -> Hashable:
         return getattr(getattr(message, "attempt", message), "id", None)
 
@@ -92,5 +90,9 @@ class Overload(TailNarrator):
             yield f"The outcomes of the attempts for {request.name} are: {outcomes}. Its response is {response}."
 
     def suspected_methods(self) -> Iterable[str]:
-        is_refused = self.promise == "TL-L4" and self.verdict.got == rpc.Status.REFUSED.name
-        return ("on_attempt",) if is_refused else super().suspected_methods()
+        if self.promise == "TL-L4" and self.verdict.got == rpc.Status.REFUSED.name:
+            return ("on_attempt",)
+        is_about_budget = "budget" in self.verdict.reason
+        return (
+            self.methods_using("retry_percent") if is_about_budget else super().suspected_methods()
+        )

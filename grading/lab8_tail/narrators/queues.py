@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
-from typing import Any, ClassVar
+from typing import Any
 
 from distlab.grade.narrator import labeled, listed
 from distlab.trace import Event, Kind
@@ -20,8 +20,6 @@ def _label(message: Query | Cancel | TwinStarted | Reply) -> str:
 
 
 class Queues(TailNarrator):
-    suspects: ClassVar = {"TL-L2": ("slice_finished",), "TL-L3": ("on_twin_started", "on_cancel")}
-
     def subject(self, message: Any) -> Hashable:
         """Return the search, so that a proof also shows the cancellations of its other shards and retries."""
         return getattr(getattr(message, "query", message), "search", None)
@@ -86,3 +84,9 @@ class Queues(TailNarrator):
             running, waiting = self._unfinished(node, self.until)
             if waiting and not running:
                 yield f"The device of {node} is idle, but {listed([one.name for one in waiting[:3]])} must still run."
+
+    def suspected_methods(self) -> Iterable[str]:
+        if self.promise == "TL-L2" and not self.verdict.is_absence:
+            return self.methods_using("batch_every")
+        cancellations = [e for e in self.proof() if isinstance(e.what, Cancel | TwinStarted)]
+        return [*self.handlers_of(cancellations), *super().suspected_methods()]
