@@ -24,7 +24,7 @@ def make(tmp_path):
     fake.parent.mkdir(parents=True)
     fake.write_text("#!/bin/sh\nprintf '%s\\0' \"$@\"\n")
     fake.chmod(0o755)
-    current = [f"--old-file=.venv/stamp{kind}" for kind in ("", "-docs", "-dev")]
+    current = [f"--old-file=.venv/stamp{kind}" for kind in ("", "-docs", "-tail", "-dev")]
 
     def words(*typed, **environment):
         return subprocess.check_output(

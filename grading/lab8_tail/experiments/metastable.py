@@ -46,17 +46,18 @@ def _success_curve(frontend: type[Node], server: type[Node], seconds: int) -> li
     """Return the percentage of the requests in each ``STEP`` that succeed by their deadline."""
     cluster = cluster_of(frontend, server, scenario()).cluster
     simulation = Simulation(cluster, record=RECORD_MESSAGES, event_limit=sys.maxsize)
-    simulation.call(0, "users", Requests("request", int(1000 * seconds / EVERY), EVERY))
+    # The load continues for another second, because the last requests would otherwise find the queue draining.
+    simulation.call(0, "users", Requests("request", int(1000 * (seconds + 1) / EVERY), EVERY))
     simulation.call(STALL_AT * MS, "db1", Stall(STALL_END - STALL_AT))
     simulation.run((seconds + 1) * SECOND)
     answered = {
         e.what.id: e.time for e in simulation.trace.sent(Response) if e.what.status == Status.OK
     }
-    steps: list[list[int]] = [[] for _ in range(1000 * seconds // STEP)]
+    steps: list[list[int]] = [[] for _ in range(1000 * (seconds + 1) // STEP)]
     for event in simulation.trace.delivered(Request):
         latency = answered.get(event.what.id, sys.maxsize) - event.time
         steps[event.time // (STEP * MS)].append(100 * (latency <= event.what.timeout))
-    return [mean(step) for step in steps]
+    return [mean(step) for step in steps[: 1000 * seconds // STEP]]
 
 
 def recovery(solution: Solution, seconds: int = 20) -> Measured:
