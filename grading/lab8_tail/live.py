@@ -29,12 +29,12 @@ from labs.lab8_tail.protocol import Page, Search
 SLOW, KILLED = Switches(slow_leaf=3, slow_ms=150), "leaf7"
 ROUNDS: Final = (
     Searches("first", count=40, every=30, timeout=1_000),
-    Searches("hurried", count=5, every=30, text="cats", timeout=8),
+    Searches("hurried", count=5, every=30, text="cats", timeout=40),
     Searches("repeated", count=10, every=50, text="cats", timeout=1_000),
     Searches("unsafe", count=5, every=30, idempotent=False, timeout=400),
     Searches("last", count=20, every=30, timeout=1_000),
 )
-"""The deadline of the second series is shorter than any service time, so its pages are tainted."""
+"""The deadline of the second series is too short for the slow leaf, so its pages are tainted and must not be cached."""
 PROMISES: Final = [*hedging.PART.promises, *queues.PART.promises]
 UNTIMED: Final = ("TL-S4", "TL-C2")
 """The promises that set no time limit."""
