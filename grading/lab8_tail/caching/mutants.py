@@ -118,7 +118,7 @@ class TrustsOwnAllocations(Controller):
 
     def run_round(self):
         counts, self.observations = blocking_counts(self.observations), []
-        if counts:
+        if counts and self.latest is not None:
             sizes = self.sizes or self.latest.allocations
             self.sizes = reallocate(sizes, self.latest.used, counts, self.config.floor)
             self.send(self.config.cache, Resize(self.sizes))

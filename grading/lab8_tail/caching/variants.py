@@ -72,7 +72,7 @@ class SkipsUnchangedResize(Controller):
     """Sends no Resize if the round changes no allocation."""
 
     def send(self, to, message):
-        if message.allocations != self.latest.allocations:
+        if self.latest is None or message.allocations != self.latest.allocations:
             super().send(to, message)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from distlab.core import MS, Timer
+from distlab.core import MS, Address, Timer
 from distlab.grade.mutants import Mutants
 from labs.lab8_tail.protocol import Cancel, Page, QueryFailed, Reply, Search
 from labs.lab8_tail.root import HEDGE_COST, DeadlineTimer, HedgeTimer, Root
@@ -15,7 +15,11 @@ mutant = Mutants("B")
 class FlushHedge(Timer, frozen=True):
     search: str
     shard: int
-    leaf: str
+    leaf: Address
+
+
+def _delay_at(root, kind, percent):
+    return int(root.latencies[kind].snapshot(root.monotonic()).percentile(percent) * 1.02) + 1
 
 
 @mutant("TL-S2", source="Fess #3440")
@@ -203,7 +207,7 @@ class HedgesAtMedian(Root):
     def _compute_delay(self, kind):
         if (delay := super()._compute_delay(kind)) == self.config.default_delay:
             return delay
-        return int(self.latencies[kind].snapshot(self.monotonic()).percentile(50) * 1.02)
+        return _delay_at(self, kind, 50)
 
 
 @mutant("TL-L1")
@@ -213,7 +217,7 @@ class HedgesAtMaximum(Root):
     def _compute_delay(self, kind):
         if (delay := super()._compute_delay(kind)) == self.config.default_delay:
             return delay
-        return int(self.latencies[kind].snapshot(self.monotonic()).percentile(100) * 1.02)
+        return _delay_at(self, kind, 100)
 
 
 @mutant("TL-L1")
@@ -244,7 +248,7 @@ class IgnoresMinSamples(Root):
         recent = self.latencies[kind].snapshot(self.monotonic()) if kind in self.latencies else None
         if recent is None or not recent.count():
             return self.config.default_delay
-        return int(recent.percentile(95) * 1.02) + 1
+        return _delay_at(self, kind, 95)
 
 
 @mutant("TL-L1")

@@ -66,7 +66,7 @@ class FloatHedgeTokens(Root):
         tokens = self.budget / HEDGE_COST
         for _ in range(first_attempts):
             tokens = min(tokens + self.config.hedge_percent / 100, self.config.hedge_burst)
-        self.budget = tokens * HEDGE_COST
+        self.budget = tokens * HEDGE_COST  # type: ignore[assignment]
 
 
 @variant()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass, field
+from typing import Any
 
 from distlab.grade.mutants import Mutants
 from labs.lab8_tail.histogram import GROWTH, ZERO, Histogram, SlidingHistogram
@@ -81,7 +82,7 @@ class OneBucketPerValue(Histogram):
     """Every distinct value gets its own bucket, so the percentiles are exact but the memory grows."""
 
     def record(self, value):
-        bucket = math.log(value, GROWTH) - 0.5 if value else ZERO
+        bucket: Any = math.log(value, GROWTH) - 0.5 if value else ZERO
         self.buckets[bucket] = self.buckets.get(bucket, 0) + 1
 
 

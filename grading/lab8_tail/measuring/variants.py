@@ -108,18 +108,21 @@ class ClampsToExtremes(Histogram):
 
 
 @variant()
+@dataclass
 class RingOfFourSlices(SlidingHistogram):
     """Keeps the current quarter of the window and the three previous ones, and reuses their slots."""
 
+    ring: dict[int, tuple[int, Histogram]] = field(default_factory=dict)
+
     def record(self, now, value):
         number = now // (self.window // 4)
-        if self.slices.get(number % 4, (None,))[0] != number:
-            self.slices[number % 4] = number, Histogram()
-        self.slices[number % 4][1].record(value)
+        if self.ring.get(number % 4, (None,))[0] != number:
+            self.ring[number % 4] = number, Histogram()
+        self.ring[number % 4][1].record(value)
 
     def snapshot(self, now):
         recent = Histogram()
-        for number, histogram in self.slices.values():
+        for number, histogram in self.ring.values():
             if now // (self.window // 4) - number < 4:
                 recent.merge(histogram)
         return recent

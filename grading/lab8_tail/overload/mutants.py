@@ -56,7 +56,8 @@ class ServerRetriesToo(Server):
     repeated: Attempt | None = None
 
     def execution_finished(self, attempt, succeeded):
-        if not succeeded and attempt != self.repeated and self._can_finish(self.executing):
+        has_time = self.executing is not None and self._can_finish(self.executing)
+        if not succeeded and attempt != self.repeated and has_time:
             self.repeated = attempt
             self.execute(attempt)
         else:

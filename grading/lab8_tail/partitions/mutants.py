@@ -77,7 +77,7 @@ class ChasesPerfectBalance(Balancer):
 
     def _start_move(self, report, serving):
         loads = {name: self._load(report, server) for name, server in serving.items()}
-        busiest, idlest = max(loads, key=loads.get), min(loads, key=loads.get)
+        busiest, idlest = max(loads, key=loads.__getitem__), min(loads, key=loads.__getitem__)
         is_even = loads[busiest] <= 1.1 * sum(loads.values()) / len(loads)
         if is_even or any(server.incoming for server in report.servers):
             return []

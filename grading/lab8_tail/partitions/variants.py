@@ -20,7 +20,7 @@ class SeveralMovesAtOnce(Balancer):
     """Plans up to ``max_copies`` moves of different partitions, each against the state after the previous ones."""
 
     def _start_move(self, report, serving):
-        copies, planned = [], dict(serving)
+        copies, planned = list[Copy](), dict(serving)
         while len(copies) < self.config.max_copies and (
             move := super()._start_move(report, planned)
         ):
@@ -56,7 +56,7 @@ class MovesSmallestPartition(Balancer):
 
     def _start_move(self, report, serving):
         loads = {name: self._load(report, server) for name, server in serving.items()}
-        busiest, idlest = max(loads, key=loads.get), min(loads, key=loads.get)
+        busiest, idlest = max(loads, key=loads.__getitem__), min(loads, key=loads.__getitem__)
         limit = 1.1 * sum(loads.values()) / len(loads) + max(report.loads)
         if _is_moving(report) or loads[busiest] <= limit:
             return []

@@ -37,7 +37,7 @@ class SavesUpBatchShare(Leaf):
     def _run_next_slice(self):
         before, was_idle = self.since_batch, self.device_is_idle
         super()._run_next_slice()
-        if was_idle and not self.device_is_idle and self.running_slice.query.batch:
+        if was_idle and self.running_slice and self.running_slice.query.batch:
             self.since_batch = max(0, before - self.config.batch_every + 1)
 
 
@@ -85,7 +85,7 @@ class CancelSkipsRunningQuery(Leaf):
     """A cancellation only removes a query from the queue, so a running query continues with its next slice."""
 
     def on_cancel(self, cancel: Cancel, sender):
-        if self.device_is_idle or key_of(self.running_slice.query) != key_of(cancel):
+        if self.running_slice is None or key_of(self.running_slice.query) != key_of(cancel):
             super().on_cancel(cancel, sender)
 
 
@@ -138,5 +138,5 @@ class QueuedMeansNotStarted(Leaf):
     """TwinStarted drops any query that is in the queue, even if it is waiting between two of its slices."""
 
     def on_twin_started(self, notice: TwinStarted, sender):
-        if self.device_is_idle or key_of(self.running_slice.query) != key_of(notice):
+        if self.running_slice is None or key_of(self.running_slice.query) != key_of(notice):
             self._drop(key_of(notice))

@@ -137,7 +137,7 @@ SCHEDULES = (
         "a cancellation of the first try arrives late",
         "It must not cancel the retry.",
         query(0, "busy", leaves=["leaf2"], ms=100), tied(5, "a", ms=30, retry_after=40), crash(10, "leaf1", 200),
-        clog(0, "leaf1", "leaf2", 8), query(300, "b", ms=60), query(305, "c", retry_after=10, cancel_after=15),
+        clog(0, "leaf1", "leaf2", 55), query(300, "b", ms=60), query(305, "c", retry_after=10, cancel_after=15),
     ),
     schedule(
         "a retry is tied too",

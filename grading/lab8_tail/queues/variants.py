@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import Timer
+from distlab.core import Address, Timer
 from distlab.grade.mutants import Variants
 from labs.lab8_tail.leaf import Leaf, key_of
 from labs.lab8_tail.protocol import Reply, TwinStarted
@@ -90,7 +90,7 @@ class RepliesDespiteCancellation(Leaf):
 
     def slice_finished(self, query, index, result):
         if key_of(query) not in self.work and index + 1 == query.slices:
-            self.send("root", Reply(query.search, query.shard, result))
+            self.send(Address("root"), Reply(query.search, query.shard, result))
         super().slice_finished(query, index, result)
 
 

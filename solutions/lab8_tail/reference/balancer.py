@@ -88,9 +88,9 @@ class Balancer(BalancerBase):
         available = {partition for other in others for partition in other.partitions}
         return len(report.servers) - len(others) <= limit and set(server.partitions) <= available
 
-    def _finish_moves(self, report: Report, serving: dict[str, ServerReport]) -> list[Command]:
+    def _finish_moves(self, report: Report, serving: dict[str, ServerReport]) -> list[Drop]:
         """Drop one replica of each partition that has too many, preferably from its busiest serving server."""
-        drops: list[Command] = []
+        drops: list[Drop] = []
         copies = Counter(partition for server in report.servers for partition in server.partitions)
         for partition in [p for p, count in copies.items() if count > self.config.replicas]:
             holders = [server for server in report.servers if partition in server.partitions]
@@ -100,7 +100,7 @@ class Balancer(BalancerBase):
             drops.append(Drop(partition, source.name))
         return drops
 
-    def _start_move(self, report: Report, serving: dict[str, ServerReport]) -> list[Command]:
+    def _start_move(self, report: Report, serving: dict[str, ServerReport]) -> list[Copy]:
         """Copy a partition from the busiest server to the idlest one. One move at a time cannot overshoot."""
         if any(server.incoming for server in report.servers):
             return []
