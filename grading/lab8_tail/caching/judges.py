@@ -23,13 +23,20 @@ class Inputs(NamedTuple):
     floor: int
 
 
-def invalid_sizes(before: Mapping[str, int], after: Any, floor: int) -> str | None:
-    """Return why ``after`` is not a valid division of the same cache, or None if it is."""
+def _malformed(before: Mapping[str, int], after: Any) -> str | None:
     if not isinstance(after, dict) or set(after) != set(before):
         return "the result does not have exactly one allocation for each backend"
     for backend, size in after.items():
         if not isinstance(size, int):
             return f"the allocation of {backend!r} is {size!r}, which is not an int"
+    return None
+
+
+def invalid_sizes(before: Mapping[str, int], after: Any, floor: int) -> str | None:
+    """Return why ``after`` is not a valid division of the same cache, or None if it is."""
+    if (why := _malformed(before, after)) is not None:
+        return why
+    for backend, size in after.items():
         if size < floor:
             return (
                 f"the allocation of {backend!r} is {size:,}, which is below the floor of {floor:,}"
@@ -40,9 +47,12 @@ def invalid_sizes(before: Mapping[str, int], after: Any, floor: int) -> str | No
 
 
 def wrong_round(inputs: Inputs, after: Any) -> str | None:
-    """Return why ``after`` is not the result of one round, or None if it is, up to rounding."""
+    """Return why ``after`` is not the result of one round, or None if it is, up to rounding.
+
+    The sum may be off by a rounding error, so that such an error costs only the promise that requires an exact sum.
+    """
     before, used, counts, floor = inputs
-    if (why := invalid_sizes(before, after, floor)) is not None:
+    if (why := _malformed(before, after)) is not None:
         return why
     underused = [backend for backend, size in before.items() if size > 1.3 * used[backend]]
     total = sum(counts.get(backend, 0) for backend in before if backend not in underused)

@@ -68,16 +68,19 @@ def tied_latencies(solution: Solution) -> None:
     require(is_right, reason, "counts for 'ads' or 'prices' that sum to 4", got)
 
 
-def _check_round(solution: Solution, inputs: Inputs) -> None:
+def _check_round(solution: Solution, inputs: Inputs, *, checks_sum: bool = True) -> None:
     arguments = deepcopy(inputs)
     result = solution.module("robinhood").reallocate(*arguments)
     call = ", ".join(f"{name}={value}" for name, value in inputs._asdict().items())
     require(arguments == inputs, "reallocate() modified one of its arguments.")
-    why = wrong_round(inputs, result)
+    why = invalid_sizes(inputs.allocations, result, inputs.floor) if checks_sum else None
+    why = why or wrong_round(inputs, result)
     require(why is None, f"After one round, {why}.", got=result, steps=[f"reallocate({call})"])
 
 
-def _check_rounds(solution: Solution, used_percents: Sequence[int], seed: int) -> None:
+def _check_rounds(
+    solution: Solution, used_percents: Sequence[int], seed: int, *, checks_sum: bool = True
+) -> None:
     random = Random(seed)
     for _ in range(60):
         backends, floor = BACKENDS[: random.randint(1, 4)], random.choice([0, 50_000])
@@ -85,7 +88,7 @@ def _check_rounds(solution: Solution, used_percents: Sequence[int], seed: int) -
         used = {b: size * random.choice(used_percents) // 100 for b, size in sizes.items()}
         counts = {b: random.choice([0, 1, 2, 7]) for b in backends if random.random() < 0.8}
         if all(size > 1_000 or size == used[b] for b, size in sizes.items()):
-            _check_round(solution, Inputs(sizes, used, counts, floor))
+            _check_round(solution, Inputs(sizes, used, counts, floor), checks_sum=checks_sum)
 
 
 def proportional_rounds(solution: Solution) -> None:
@@ -101,8 +104,10 @@ def underused_backends(solution: Solution) -> None:
     sizes = {"ads": 100_000, "prices": 200_000, "users": 700_000}
     for used in (50_000, 0, 74_000, 78_000, 130_000, 150_000):
         for counts in ({"ads": 3, "prices": 1}, {"ads": 3}):
-            _check_round(solution, Inputs(sizes, sizes | {"ads": used}, counts, 0))
-    _check_rounds(solution, [100, 90, 78, 74, 50, 0], 3)
+            _check_round(
+                solution, Inputs(sizes, sizes | {"ads": used}, counts, 0), checks_sum=False
+            )
+    _check_rounds(solution, [100, 90, 78, 74, 50, 0], 3, checks_sum=False)
 
 
 def policy_of(robinhood: Any) -> model.Policy:

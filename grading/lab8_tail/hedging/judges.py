@@ -207,14 +207,16 @@ def _hedge_timing(
     else:
         delays = ms(least) if ms(least) == ms(most) else f"{ms(least)} to {ms(most)}"
         expected = f"{delays}, from the recent latencies of class {kind!r}"
+    got = ms(waited) if silence_ends is hedge else f"no hedge within {ms(waited)}"
+    if silence_ends is hedge and waited == root.config.default_delay:
+        got += ", which is the default delay, so latency samples may be missing"
     if silence_ends is hedge and waited < least * (1 - TOLERANCE) - IMMEDIATELY:
         reason = f"The root hedged {what} too early."
-        yield broken(reason, first.id, silence_ends.id, expected=expected, got=ms(waited))
+        yield broken(reason, first.id, silence_ends.id, expected=expected, got=got)
     due = most * (1 + TOLERANCE) + IMMEDIATELY
     can_hedge = len({replica.domain for replica in root.config.shards[number]}) > 1
     if waited > due and can_hedge and root.has_spare_budget(first.time, first.time + due):
         reason = f"The root did not hedge {what} in time, although it had budget left."
-        got = ms(waited) if silence_ends is hedge else f"no hedge within {ms(waited)}"
         yield never(reason, first.id, silence_ends.id, expected=expected, got=got)
 
 
