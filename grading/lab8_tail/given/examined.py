@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from random import Random
 from typing import Any
 
 from distlab.core import SECOND
 
 
 def fill(histogram: Any, samples: int, duration: int | None) -> None:
-    """Record random samples. For a ``SlidingHistogram``, they are spread evenly over ``duration``."""
-    random = Random(5)
+    """Record scattered samples from 1 s to 2 s. For a ``SlidingHistogram``, they are spread evenly over ``duration``."""
     for number in range(samples):
         now = [] if duration is None else [number * duration // samples]
-        histogram.record(*now, random.randrange(1 * SECOND, 2 * SECOND))
+        histogram.record(*now, SECOND + number * 618_033 % SECOND)
