@@ -8,7 +8,6 @@ from types import CodeType
 from typing import Any
 
 from distlab.core import Address
-from distlab.core.handlers import snake
 from distlab.grade.narrator import ProtocolNarrator, counted
 from distlab.trace import Event, Kind
 from grading.lab8_tail.workload.fakes import Series
@@ -74,8 +73,9 @@ class TailNarrator(ProtocolNarrator):
     def handlers_of(self, events: Iterable[Event]) -> list[str]:
         """Return the names of the student's methods that received or sent these events."""
         handled = (self.events.get(e.cause, e) if e.kind == Kind.SEND else e for e in events)
-        handlers = [f"on_{snake(type(event.what).__name__)}" for event in handled]
-        return [_CALLBACKS.get(handler, handler) for handler in handlers]
+        members = self.run.cluster.members
+        found = (members[Address(e.node)].program.handlers.get(type(e.what)) for e in handled)
+        return [_CALLBACKS.get(entry[0], entry[0]) for entry in found if entry is not None]
 
     def methods_using(self, *names: str) -> list[str]:
         """Return the accused node's methods that use one of these attributes, such as a field of its configuration.

@@ -10,7 +10,7 @@ import selectors
 from collections.abc import Callable
 from typing import Final
 
-from distlab.live.process.mailbox import Mailbox
+from distlab.live import Mailbox
 
 MAX_ITERATIONS: Final = 16
 """The iterations of the loop in one step. The limit keeps a client that pipelines requests from starving the node."""

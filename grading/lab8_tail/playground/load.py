@@ -16,7 +16,7 @@ import click
 from yarl import URL
 
 from distlab.grade.playground import HOST
-from distlab.live.system.rlimits import allow_many_files
+from distlab.live import allow_many_files
 from grading.lab8_tail.playground.state_view import percentile
 
 TIMEOUT: Final = 15

@@ -18,7 +18,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from distlab.live.process.mailbox import mailbox_of
+    from distlab.live.process.mailbox import Mailbox, mailbox_of
     from distlab.live.records.follow import as_event
     from distlab.live.records.portable import from_plain
     from distlab.live.records.recorder import Line
@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from distlab.live.supervision.support import unsupported
     from distlab.live.system.file_locks import lockable_folder
     from distlab.live.system.parent_death import tie_to_parent
+    from distlab.live.system.rlimits import allow_many_files
 
 __all__ = [
     "Call",
@@ -37,8 +38,10 @@ __all__ = [
     "FolderStore",
     "Line",
     "Live",
+    "Mailbox",
     "NotRunning",
     "ProgramError",
+    "allow_many_files",
     "as_event",
     "from_plain",
     "lockable_folder",
@@ -54,6 +57,8 @@ _HOMES = {
     "FolderStore": "storage.store",
     "ControlClient": "supervision.control_socket",
     "NotRunning": "supervision.control_socket",
+    "Mailbox": "process.mailbox",
+    "allow_many_files": "system.rlimits",
     "mailbox_of": "process.mailbox",
     "lockable_folder": "system.file_locks",
     "tie_to_parent": "system.parent_death",
