@@ -23,8 +23,8 @@ from labs.lab8_tail.rpc import Request, Response, Status
 
 STALL_AT, STALL, MEASURED_FROM, END, STEP = 400, 1_000, 2_400, 4_000, 200
 """The times of the scenario, and the width of one value of a curve, in milliseconds."""
-EVERY = 10.8
-"""Each of the two servers is offered one request in this many milliseconds, which is 93% of its capacity."""
+EVERY = 10.4
+"""Each of the two servers is offered one request in this many milliseconds, which is 96% of its capacity."""
 GOAL = 80
 """The percentage of the requests from ``MEASURED_FROM`` on that must succeed."""
 
