@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable
-from typing import Final
+from typing import Any, Final
 
 from grading.lab6_coordination.playground import acl, watch_table
 from grading.lab6_coordination.playground import extended as x
@@ -40,6 +40,14 @@ class Extensions:
         self._notified: set[p.Event] | None = None
         """The events that the current write has caused so far, or None if they need not be recorded."""
         self._empty_containers: dict[str, int] = {}
+
+    def replicated_state(self) -> Any:
+        """Return the state that depends only on the log."""
+        return self.znodes.replicated_state(), self._logins
+
+    def restore(self, state: Any) -> None:
+        znodes, self._logins = state
+        self.znodes.restore(znodes)
 
     def read(self, session: int, operation: p.ReadOperation) -> p.Result:
         if isinstance(operation, p.SetWatches):

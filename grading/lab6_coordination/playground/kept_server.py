@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
+import pickle
 from typing import Final
 
 from distlab.core import SECOND, Address, Message, Timer
 from grading.lab6_coordination.playground import extended as x
+from grading.lab6_coordination.playground.archive import (
+    Archive,
+    ArchiveChunk,
+    FetchArchive,
+    Released,
+)
 from grading.lab6_coordination.playground.backlog import Backlogged
 from grading.lab6_coordination.playground.extensions import Extensions
 from grading.lab6_coordination.playground.sizes import count_until_full
@@ -18,6 +25,7 @@ from labs.lab6_coordination.replica import (
     Expire,
     Fetch,
     Propose,
+    Replica,
     Write,
 )
 from labs.lab6_coordination.server import Server
@@ -33,11 +41,17 @@ class ContainerCheck(Timer, frozen=True):
 
 
 class KeptServer(Backlogged, Server):
+    ARCHIVE_INTERVAL = 256 << 10
+    """The bytes of changes after which the server writes to its archive."""
+
     zookeeper_extensions: Extensions
+    state_archive: Archive
 
     def on_start(self) -> None:
         self.zookeeper_extensions = Extensions(self, super().read, super().write)
+        self.state_archive = Archive(self, lambda: _capture(self), self.ARCHIVE_INTERVAL)
         super().on_start()
+        self.state_archive.load(lambda state: _restore(self, state))
         self.set_timer(ContainerCheck(), CONTAINER_CHECK_INTERVAL)
 
     def probe(self) -> Status:
@@ -56,6 +70,7 @@ class KeptServer(Backlogged, Server):
 
     def apply(self, change: Change, is_mine: bool) -> None:
         extensions = self.zookeeper_extensions
+        self.state_archive.note(change)
         match change:
             case Write(session, _, _, p.SetData() as wrapped) if session == _NO_SESSION:
                 if isinstance(operation := x.unwrap(wrapped), x.DeleteContainers):
@@ -89,6 +104,23 @@ class KeptServer(Backlogged, Server):
         super().on_committed(message, sender)
         if self.zxid > before and count_until_full(entry.change for entry in message.entries):
             self.send(sender, Fetch(self.zxid))  # The log may have more entries that did not fit.
+        self.state_archive.write_if_due()
+
+    def on_released(self, released: Released, sender: Address) -> None:
+        self.state_archive.catch_up(released)
+
+    def on_fetch_archive(self, fetch: FetchArchive, peer: Address) -> None:
+        self.state_archive.serve(fetch, peer)
+
+    def on_archive_chunk(self, chunk: ArchiveChunk, peer: Address) -> None:
+        if self.state_archive.receive(chunk, peer):
+            # Start again from the copy. The clients would miss watch events, so they must reconnect.
+            for client in sorted(self.clients):
+                self.disconnect(client)
+                self.on_disconnect(client)
+            self.leader = peer  # The student's code now cancels the timers of a leader.
+            self.begin_epoch()
+            self.on_start()
 
     def on_container_check(self) -> None:
         is_leader = self.leader == self.address and self.has_quorum()
@@ -99,3 +131,30 @@ class KeptServer(Backlogged, Server):
     def on_survey(self, survey: x.Survey, gateway: Address) -> None:
         is_leader, znodes = self.leader == self.address, len(self.zookeeper_extensions.znodes)
         self.send(gateway, x.Figures(self.has_quorum(), is_leader, self.zxid, znodes))
+
+
+_UNSAVED: Final = {*Replica.state_fields, *Backlogged.state_fields, *KeptServer.__annotations__}
+
+
+def _capture(server: KeptServer) -> bytes | None:
+    """Return the server's state, or None if one of its values cannot be pickled, such as a lambda."""
+    fields = {name: value for name, value in server.state().items() if name not in _UNSAVED}
+    try:
+        return pickle.dumps((fields, server.zookeeper_extensions.replicated_state()))
+    except (pickle.PicklingError, AttributeError, TypeError, RecursionError):
+        return None
+
+
+def _restore(server: KeptServer, state: bytes) -> None:
+    """Adopt a state that any server has captured.
+
+    Only the student's code knows which of its fields depend on the log alone. It discards the others when it sees all
+    clients disconnect and an epoch begin.
+    """
+    fields, extensions = pickle.loads(state)
+    for name, value in fields.items():
+        setattr(server, name, value)
+    server.zookeeper_extensions.restore(extensions)
+    for client in sorted(server.clients):
+        server.on_disconnect(client)
+    server.begin_epoch()

@@ -14,6 +14,8 @@ from distlab.grade.solution import load_lab, load_whole
 
 QUORUM: Final = (Address("q1"), Address("q2"), Address("q3"))
 """The addresses of the log's nodes, as listed in ``ServerConfig.log``."""
+SNAPSHOT_AFTER: Final = 256
+"""The number of batches after which Raft takes a snapshot."""
 
 
 class Quorum(NamedTuple):
@@ -40,6 +42,7 @@ def quorum(
         heartbeat=30 * MS * pace,
         election=(120 * MS * pace, 240 * MS * pace),
         batch=raft_log.BATCHES_IN_A_MESSAGE,
+        snapshot_after=SNAPSHOT_AFTER,
         servers=tuple(map(Address, servers)),
         patience=250 * MS * pace,
     )

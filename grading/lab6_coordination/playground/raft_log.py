@@ -1,57 +1,41 @@
-"""The log of ``service/fakes/log.py``, replicated with lab 2D's Raft through its public interface only.
+"""The log of ``service/fakes/log.py``, replicated with lab 2D's Raft (``lab2_log/playground/record_log.py``).
 
 Import this module after lab 2 is loaded, as ``quorum.py`` does.
 
-Raft's key-value store holds *batches* of proposals under the keys "0", "1", "2" and so on. Every node passes the
-applied batches in that order to ``Log.append``, which drops duplicates, so all nodes have the same entries. Only
-the Raft leader replies to servers. It writes one batch at a time. Proposals that arrive in the meantime form the
-next batch, and so share one sync and one round trip.
-
-A batch is written with a compare-and-set on an empty key. If a previous leader has already filled that key, the
-write has no effect, and the new leader tries the next key. A leader that steps down drops its waiting proposals,
-and the servers resend them.
+Each record is a proposal. Every node passes the applied records to ``Log.append``, which drops duplicates, so all nodes
+have the same entries. Only the Raft leader replies to servers. If it steps down, the servers resend their proposals.
 
 Each Raft leader starts by appending a ``Lead`` entry, just as each ZooKeeper leader starts a new epoch. Servers
 could not answer pings while Raft had no leader. The new epoch therefore invalidates the ``Expire`` proposals from
 that time, and restarts the timeout of every session.
+
+The leader releases old entries once a majority of the servers have them in their archives (``archive.py``).
 """
 
 from __future__ import annotations
 
-import base64
 from collections import deque
 from collections.abc import Iterator
-from typing import Final
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec import Struct
 
 from distlab.core import MS, Address, Node, StudentError, Timer
+from grading.lab2_log.playground.record_log import BATCH_BYTES, RecordLog
+from grading.lab6_coordination.playground.archive import Archived, Released
 from grading.lab6_coordination.playground.sizes import count_until_full
 from grading.lab6_coordination.service.fakes.log import Log
-from labs.lab2_log.quorum import (
-    AppendEntries,
-    AppendReply,
-    Cas,
-    Command,
-    InstallSnapshot,
-    NotLeader,
-    Reply,
-    Request,
-    ServerConfig,
-    State,
-)
+from labs.lab2_log.quorum import ServerConfig
 from labs.lab2_log.raft import Raft
-from labs.lab6_coordination.replica import Committed, Fetch, Lead, Propose
+from labs.lab6_coordination.replica import BATCH, Committed, Fetch, Lead, Propose
 
-BATCH_BYTES: Final = 256 << 10
-"""The size in bytes at which a batch stops accepting further proposals."""
 BATCHES_IN_A_MESSAGE: Final = 4
 """The value of Raft's ``config.batch``. A batch that ends with a 1 MB write has up to 3.2 MB, and four fit in one
 message.
 """
 
-_decode = msgspec.msgpack.Decoder(list[tuple[Address, Propose]]).decode
+_decode = msgspec.msgpack.Decoder(tuple[Address, Propose]).decode
 
 
 class RaftLogConfig(ServerConfig, frozen=True):
@@ -62,6 +46,8 @@ class RaftLogConfig(ServerConfig, frozen=True):
     """The server in this node's process. A new Raft leader appoints it, so that its writes need no extra hop."""
     publish_interval: int = 0
     """The minimum time between two ``Committed`` messages to a remote server that has no change of its own in them."""
+    retained: int = 2 << 20
+    """The bytes of archived entries that the log keeps, so that a server that was briefly down can fetch them."""
 
 
 class LogStatus(Struct, frozen=True):
@@ -76,8 +62,21 @@ class LogStatus(Struct, frozen=True):
     """The server that the last committed ``Lead`` entry appointed."""
 
 
-class OfficeCheck(Timer, frozen=True):
-    """A timer for checking Raft's role, which can change without any message that this class handles."""
+class Summary(Struct, frozen=True):
+    """What the log needs to know about the entries that it has released."""
+
+    zxid: int = 0
+    counts: dict[tuple[Address, int], int] = {}
+    leader: Address | None = None
+
+
+class BatchEnd(NamedTuple):
+    """The position after a batch."""
+
+    next_batch: int
+    zxid: int
+    offset: int
+    """The total size of the batches up to here, counted from an arbitrary one."""
 
 
 class PublishDue(Timer, frozen=True):
@@ -86,24 +85,21 @@ class PublishDue(Timer, frozen=True):
     server: Address
 
 
-class RaftLog(Log, Raft):
-    """A node of the replicated log."""
+class RaftLog(Log, RecordLog):
+    """A node of the replicated log. Its ``entries`` follow zxid ``released_summary.zxid``."""
 
     config: RaftLogConfig  # type: ignore[assignment]  # it has the fields of both configs
 
-    office_term: int | None
-    """The term in which this node is the Raft leader, or None if it is not the leader."""
-    batches_read: int
+    released_summary: Summary
+    batch_ends: deque[BatchEnd]
+    """The end of each batch that has not been released."""
+    archived_zxids: dict[Address, int]
+    """The last entry in each server's archive."""
     named_server: Address | None
     """The server in the last committed ``Lead``. In contrast, ``appointed`` is this node's choice in this term."""
     taken: dict[tuple[Address, int], int]
     """For each (server, incarnation), the number of its changes that are committed or were queued in this term."""
-    unwritten: deque[bytes]
-    """The encoded proposals that are not in an applied batch yet, oldest first."""
-    open_batch: tuple[str, str, int] | None
-    """The key, the text and the number of proposals of the batch that Raft has not applied yet."""
-    batches_written: int
-    """The number of commands that this node has submitted to Raft in its current term as leader."""
+    published_zxid: int
     published_at: dict[Address, int]
     """The time at which this node last published entries to each server."""
     unpublished_after: dict[Address, int]
@@ -111,20 +107,27 @@ class RaftLog(Log, Raft):
 
     def on_start(self) -> None:
         Log.on_start(self)
-        self.batches_read, self.named_server = 0, None
-        self._change_office(None)
-        Raft.on_start(self)
-        self.on_office_check()
+        self.released_summary, self.batch_ends, self.archived_zxids = Summary(), deque(), {}
+        self.named_server, self.published_zxid = None, 0
+        RecordLog.on_start(self)
+
+    @property
+    def last_zxid(self) -> int:
+        return self.released_summary.zxid + len(self.entries)
 
     def probe(self) -> LogStatus:  # type: ignore[override]  # Raft's has the whole log in it
         status = Raft.probe(self)
-        return LogStatus(status.role, status.term, len(self.entries), self.named_server)
+        return LogStatus(status.role, status.term, self.last_zxid, self.named_server)
 
     # -- servers ----------------------------------------------------------------------------------------
 
     def on_fetch(self, fetch: Fetch, server: Address) -> None:
-        self._follow_raft()
-        if self.office_term is not None:
+        self.follow_raft()
+        if self.office_term is None:
+            return
+        if fetch.after < self.released_summary.zxid:
+            self.send(server, Released(self.released_summary.zxid, self.config.servers))
+        else:
             super().on_fetch(fetch, server)
 
     def submit(self, server: Address, propose: Propose) -> None:
@@ -137,15 +140,14 @@ class RaftLog(Log, Raft):
         if propose.life:
             self.taken[life] = end
         new = Propose(propose.life, known, propose.changes[known - propose.first :])
-        self.unwritten += _encoded(server, new)
-        if self.open_batch is None:
-            self._follow_raft()
+        self.queue_records(*_encoded(server, new))
 
     def publish(self, after: int) -> None:
         """Send the entries after zxid ``after``. Under load, a server that is not waiting for them gets them later."""
-        if after == len(self.entries):
+        new = self.entries[max(0, after - self.released_summary.zxid) :]
+        if not new:
             return
-        now, waiting = self.monotonic(), {entry.server for entry in self.entries[after:]}
+        now, waiting = self.monotonic(), {entry.server for entry in new}
         for server in self.config.servers:
             delay = self.published_at.get(server, 0) + self.config.publish_interval - now
             if delay <= 0 or server in waiting or server == self.config.local_server:
@@ -160,98 +162,79 @@ class RaftLog(Log, Raft):
 
     def _publish_to(self, server: Address, after: int) -> None:
         self.published_at[server] = self.monotonic()
-        while after < len(self.entries):
+        after = max(after, self.released_summary.zxid)
+        while after < self.last_zxid:
             batch = self.batch_after(after)
             after += len(batch.entries)
             self.send(server, batch)
 
     def batch_after(self, zxid: int) -> Committed:
-        entries = super().batch_after(zxid).entries
+        first = zxid - self.released_summary.zxid
+        entries = tuple(self.entries[first : first + BATCH])
         return Committed(zxid, entries[: count_until_full(entry.change for entry in entries)])
 
-    # -- Raft's state -----------------------------------------------------------------------------------
+    # -- the records ------------------------------------------------------------------------------------
 
-    def _follow_raft(self) -> None:
-        """Read Raft's role and its newly applied batches. A leader also publishes them and writes the next batch."""
-        status, before = Raft.probe(self), len(self.entries)
-        while (text := status.state.items.get(str(self.batches_read))) is not None:
-            self.batches_read += 1
-            self._read_batch(text)
-        term = status.term if status.role == "leader" else None
-        if term != self.office_term:
-            self._change_office(term)
-        if term is not None:
-            self.publish(before)
-            self._close_batch(status.state)
-            if self.open_batch is None and self.unwritten:
-                self._write_batch()
-
-    def _read_batch(self, text: str) -> None:
-        for server, propose in _decode(base64.b64decode(text)):
+    def apply_records(self, records: list[bytes], size: int) -> None:
+        for server, propose in map(_decode, records):
             self.append(server, propose)
             if isinstance(change := propose.changes[0], Lead):
                 self.named_server = change.leader
+        offset = self.batch_ends[-1].offset if self.batch_ends else 0
+        self.batch_ends.append(BatchEnd(self.batches_read + 1, self.last_zxid, offset + size))
 
-    def _change_office(self, term: int | None) -> None:
+    def after_batches(self) -> None:
+        before, self.published_zxid = self.published_zxid, self.last_zxid
+        if self.office_term is not None:
+            self.publish(before)
+
+    def after_office_change(self) -> None:
         """Reset the leader state. A new leader announces itself to the servers, and appoints one of them."""
-        self.office_term, self.batches_written = term, 0
-        self.unwritten, self.open_batch = deque(), None
         self.appointed, self.taken = None, {}
         self.published_at, self.unpublished_after = {}, {}
-        if term is not None:
+        if self.office_term is not None:
             for server in self.config.servers:
-                self.send(server, self.batch_after(len(self.entries)))
+                self.send(server, self.batch_after(self.last_zxid))
             if self.config.local_server is not None:
                 self.name_leader(self.config.local_server)
 
-    def _raft_session(self) -> str:
-        return f"{self.address}/{self.office_term}"
+    # -- releasing old entries --------------------------------------------------------------------------
 
-    def _write_batch(self) -> None:
-        proposals, size = [], 0
-        for proposal in self.unwritten:
-            proposals.append(proposal)
-            if (size := size + len(proposal)) >= BATCH_BYTES:
+    def on_archived(self, archived: Archived, server: Address) -> None:
+        known = self.archived_zxids
+        known[server] = max(known.get(server, 0), archived.zxid)
+        if self.office_term is not None and (end := self._releasable()) is not None:
+            self.release_batches(end.next_batch, msgspec.msgpack.encode(self._summary_at(end.zxid)))
+
+    def _releasable(self) -> BatchEnd | None:
+        """Return the end of the last batch that a majority has archived and that the log need not retain."""
+        zxids = sorted(self.archived_zxids.get(server, 0) for server in self.config.servers)
+        majority, last = zxids[(len(zxids) - 1) // 2], None
+        for end in self.batch_ends:
+            is_retained = self.batch_ends[-1].offset - end.offset < self.config.retained
+            if end.zxid > majority or (is_retained and end.zxid > zxids[0]):
                 break
-        encoded = msgspec.msgpack.encode([*map(msgspec.Raw, proposals)])
-        # Raft's values are text. JSON would need six characters for each zero byte of a znode's data.
-        key, text = str(self.batches_read), base64.b64encode(encoded).decode()
-        self.open_batch = key, text, len(proposals)
-        self.batches_written += 1
-        command = Command(self._raft_session(), self.batches_written, Cas(key, None, text))
-        self.on_request(Request(command), self.address)
+            last = end
+        return last
 
-    def _close_batch(self, state: State) -> None:
-        """Close the open batch if Raft has applied it. Its proposals stay queued if an earlier leader took the key."""
-        answered = state.sessions.get(self._raft_session())
-        if self.open_batch and answered and answered.seq == self.batches_written:
-            (key, text, count), self.open_batch = self.open_batch, None
-            for _ in range(count if state.items[key] == text else 0):
-                self.unwritten.popleft()
+    def _summary_at(self, zxid: int) -> Summary:
+        before = self.released_summary
+        counts, leader = dict(before.counts), before.leader
+        for entry in self.entries[: zxid - before.zxid]:
+            if isinstance(entry.change, Lead):
+                leader = entry.change.leader
+            else:
+                counts[entry.server, entry.life] = counts.get((entry.server, entry.life), 0) + 1
+        return Summary(zxid, counts, leader)
 
-    # -- Raft's handlers, each of which may change its state ---------------------------------------------
-
-    def on_append_entries(self, request: AppendEntries, sender: Address) -> None:
-        super().on_append_entries(request, sender)
-        self._follow_raft()
-
-    def on_append_reply(self, reply: AppendReply, sender: Address) -> None:
-        super().on_append_reply(reply, sender)
-        self._follow_raft()
-
-    def on_install_snapshot(self, request: InstallSnapshot, sender: Address) -> None:
-        super().on_install_snapshot(request, sender)
-        self._follow_raft()
-
-    def on_reply(self, reply: Reply) -> None:
-        """Ignore Raft's reply. It may be lost, so this node reads the result from Raft's state instead."""
-
-    def on_not_leader(self, answer: NotLeader) -> None:
-        """Ignore the message, because this node reads Raft's role directly."""
-
-    def on_office_check(self) -> None:
-        self._follow_raft()
-        self.set_timer(OfficeCheck(), self.config.heartbeat)
+    def after_release(self, summary: bytes, has_missed_batches: bool) -> None:
+        released = msgspec.msgpack.decode(summary, type=Summary)
+        if has_missed_batches:
+            self.counts, self.named_server = dict(released.counts), released.leader
+        del self.entries[: released.zxid - self.released_summary.zxid]
+        self.released_summary = released
+        while self.batch_ends and self.batch_ends[0].next_batch <= self.batches_released:
+            self.batch_ends.popleft()
 
 
 def _encoded(server: Address, propose: Propose) -> Iterator[bytes]:
@@ -266,7 +249,10 @@ def _encoded(server: Address, propose: Propose) -> Iterator[bytes]:
 
 def _check_names() -> None:
     """Raise ``StudentError`` if the student's Raft has a method or field whose name this module also uses."""
-    ours = {*vars(Log), *Log.state_fields, *RaftLog.__annotations__} - {*dir(Node), "config"}
+    ours = {*vars(Log), *Log.state_fields, *RaftLog.__annotations__, *RecordLog.__annotations__} - {
+        *dir(Node),
+        "config",
+    }
     if shared := sorted(ours & {*dir(Raft), *Raft.state_fields}):
         raise StudentError(
             f"lab 6's log extends your Raft, and needs the name {', '.join(shared)}: rename yours"

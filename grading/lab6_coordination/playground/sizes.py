@@ -11,6 +11,15 @@ FULL: Final = 1 << 20
 """The number of characters of data at which a message accepts no further changes."""
 
 
+def size_of(change: Change) -> int:
+    """Return roughly how many bytes a change takes when it is encoded."""
+    if not isinstance(change, Write):
+        return 64
+    return (
+        64 + len(getattr(change.operation, "path", "")) + len(getattr(change.operation, "data", ""))
+    )
+
+
 def count_until_full(changes: Iterable[Change]) -> int | None:
     """Return how many of the first changes fill a message, or None if all of them together do not fill one."""
     size = 0

@@ -44,6 +44,12 @@ class Znodes:
     def __len__(self) -> int:
         return len(self._attributes)
 
+    def replicated_state(self) -> tuple[dict[str, _Attributes], set[str]]:
+        return self._attributes, self._containers
+
+    def restore(self, state: tuple[dict[str, _Attributes], set[str]]) -> None:
+        self._attributes, self._containers = state
+
     def permits(self, path: str, identities: Sequence[str], wanted: int) -> bool:
         """Return whether the znode's ACL grants one of the permissions. A missing znode has no restrictions."""
         entries = self._acl_of(path)
