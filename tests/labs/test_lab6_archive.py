@@ -150,6 +150,17 @@ def test_a_state_that_cannot_be_pickled_is_archived_as_changes(members):
     assert {event.what.checkpoint for event in copies(simulation)} == {0}
 
 
+def test_writes_wait_while_no_majority_can_archive_them(members):
+    for name in QUORUM:
+        config = structs.replace(members[name].config, capacity=5_000)
+        members[name] = structs.replace(members[name], config=config)
+    down = [(At(SECOND), Crash(name, 2 * SECOND)) for name in ("s2", "s3")]
+    simulation = simulate(members, Plan.of(*down))
+    assert len(common_tree(simulation)) == WRITES + 4
+    returns = [event.time for event in simulation.trace.of(Kind.RETURN)]
+    assert not [time for time in returns if 1_500 * MS < time < 3 * SECOND]
+
+
 @pytest.mark.parametrize("seed", range(3))
 def test_acknowledged_writes_survive_random_faults(members, seed):
     nodes, random = (*QUORUM, *SERVERS), Random(seed)

@@ -105,6 +105,10 @@ class RecordLog(Raft):
     def apply_records(self, records: list[bytes], size: int) -> None:
         """Apply batch number ``batches_read``, of ``size`` bytes. After a restart, batches are applied again."""
 
+    def is_log_full(self) -> bool:
+        """Return whether queued records must wait for a release."""
+        return False
+
     def after_batches(self) -> None:
         """Handle the end of a series of batches, which may be empty."""
 
@@ -149,7 +153,7 @@ class RecordLog(Raft):
         self.open_batch, release, self.wanted_release = None, self.wanted_release, None
         if release is not None and release[0] > self.batches_released:
             self._submit_to_raft(Put(RELEASED, f"{release[0]} {_as_text(release[1])}"))
-        elif self.unwritten:
+        elif self.unwritten and not self.is_log_full():
             records, size = [], 0
             for record in self.unwritten:
                 records.append(record)

@@ -16,7 +16,7 @@ from typing import Final
 from msgspec import Struct
 
 from distlab.core import Address, Message
-from grading.lab6_coordination.playground.sizes import FULL, size_of
+from grading.lab6_coordination.playground.sizes import size_of
 from labs.lab6_coordination.replica import Change, Replica
 
 FILE: Final = "archive"
@@ -55,10 +55,14 @@ class ArchiveChunk(Message, frozen=True):
 
 
 class Checkpoint(Struct, frozen=True, tag=True):
-    """A record of the server's state after entry ``zxid``. It can only be the first record in the file."""
+    """A part of the server's state after entry ``zxid``, split because a record's size is limited.
+
+    These records can only be at the start of the file.
+    """
 
     zxid: int
-    state: bytes
+    part: bytes
+    is_last: bool
 
 
 class Changes(Struct, frozen=True, tag=True):
@@ -85,25 +89,26 @@ class Archive:
 
     def __init__(self, server: Replica, capture: Callable[[], bytes | None], interval: int) -> None:
         self._server, self._disk, self._capture = server, server.disk, capture
-        self._interval = interval
+        self._interval, self._chunk_size = interval, 4 * interval
         self._unwritten, self._unwritten_size = list[Change](), 0
         self._zxid = self._checkpoint = self._checkpoint_size = 0
         self._download: Download | None = None
 
     def load(self, restore: Callable[[bytes], None]) -> None:
         """Bring a server that has just started to the state in its archive."""
-        server = self._server
+        server, state = self._server, bytearray()
         for record in self._disk.recover(FILE, Checkpoint | Changes):
             if isinstance(record, Checkpoint):
-                server.zxid = self._checkpoint = record.zxid
-                self._checkpoint_size = len(record.state)
-                restore(record.state)
+                state += record.part
+                if record.is_last:
+                    server.zxid = self._checkpoint = record.zxid
+                    self._checkpoint_size = len(state)
+                    restore(bytes(state))
             else:
                 for change in record.changes:
                     server.zxid += 1
                     server.apply(change, False)
-        self._unwritten, self._unwritten_size = [], 0
-        self._report()
+        self._finish_write()
 
     # -- writing ----------------------------------------------------------------------------------------
 
@@ -121,22 +126,27 @@ class Archive:
         if is_outgrown and (state := self._capture()) is not None:
             self._checkpoint, self._checkpoint_size = self._server.zxid, len(state)
             self._disk.delete(NEW_FILE)
-            self._disk.append(NEW_FILE, Checkpoint(self._checkpoint, state))
+            for start in range(0, len(state), self._chunk_size):
+                end = start + self._chunk_size
+                part = Checkpoint(self._checkpoint, state[start:end], end >= len(state))
+                self._disk.append(NEW_FILE, part)
             self._replace_file()
         else:
             self._disk.append(FILE, Changes(tuple(self._unwritten)))
             self._disk.sync(FILE, *([] if size else ["/"]))
-        self._unwritten, self._unwritten_size = [], 0
-        self._report()
+        self._finish_write()
 
     def _replace_file(self) -> None:
         self._disk.sync(NEW_FILE)
         self._disk.replace(NEW_FILE, FILE)
         self._disk.sync("/")
 
-    def _report(self) -> None:
-        # The runtime holds these messages until the preceding sync has completed.
-        self._zxid = self._server.zxid
+    def _finish_write(self) -> None:
+        self._unwritten, self._unwritten_size, self._zxid = [], 0, self._server.zxid
+        self.report()
+
+    def report(self) -> None:
+        """Send the archive's last zxid to the log. The runtime holds the messages until the last sync completes."""
         for node in self._server.config.log:
             self._server.send(node, Archived(self._zxid))
 
@@ -157,7 +167,7 @@ class Archive:
     def serve(self, fetch: FetchArchive, peer: Address) -> None:
         if self._zxid >= fetch.zxid:
             offset = fetch.offset if fetch.checkpoint == self._checkpoint else 0
-            data = self._disk.read(FILE, offset, min(FULL, 4 * self._interval))
+            data = self._disk.read(FILE, offset, self._chunk_size)
             is_last = offset + len(data) == self._disk.size(FILE)
             self._server.send(peer, ArchiveChunk(self._checkpoint, offset, data, is_last))
 

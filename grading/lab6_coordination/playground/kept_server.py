@@ -123,6 +123,7 @@ class KeptServer(Backlogged, Server):
             self.on_start()
 
     def on_container_check(self) -> None:
+        self.state_archive.report()  # The log may be full, and an earlier report may have been lost.
         is_leader = self.leader == self.address and self.has_quorum()
         if is_leader and (unused := self.zookeeper_extensions.check_containers()):
             self.propose(Write(_NO_SESSION, 0, 0, x.wrap(x.DeleteContainers(unused))))

@@ -14,7 +14,7 @@ from distlab.grade.solution import load_lab, load_whole
 
 QUORUM: Final = (Address("q1"), Address("q2"), Address("q3"))
 """The addresses of the log's nodes, as listed in ``ServerConfig.log``."""
-SNAPSHOT_AFTER: Final = 256
+SNAPSHOT_AFTER: Final = 64
 """The number of batches after which Raft takes a snapshot."""
 
 

@@ -48,6 +48,8 @@ class RaftLogConfig(ServerConfig, frozen=True):
     """The minimum time between two ``Committed`` messages to a remote server that has no change of its own in them."""
     retained: int = 2 << 20
     """The bytes of archived entries that the log keeps, so that a server that was briefly down can fetch them."""
+    capacity: int = 8 << 20
+    """The bytes of unreleased entries at which writes wait, so that Raft's snapshot always fits in one message."""
 
 
 class LogStatus(Struct, frozen=True):
@@ -75,6 +77,7 @@ class BatchEnd(NamedTuple):
 
     next_batch: int
     zxid: int
+    size: int
     offset: int
     """The total size of the batches up to here, counted from an arbitrary one."""
 
@@ -181,7 +184,13 @@ class RaftLog(Log, RecordLog):
             if isinstance(change := propose.changes[0], Lead):
                 self.named_server = change.leader
         offset = self.batch_ends[-1].offset if self.batch_ends else 0
-        self.batch_ends.append(BatchEnd(self.batches_read + 1, self.last_zxid, offset + size))
+        self.batch_ends.append(BatchEnd(self.batches_read + 1, self.last_zxid, size, offset + size))
+
+    def is_log_full(self) -> bool:
+        ends = self.batch_ends
+        return (
+            bool(ends) and ends[-1].offset - ends[0].offset + ends[0].size >= self.config.capacity
+        )
 
     def after_batches(self) -> None:
         before, self.published_zxid = self.published_zxid, self.last_zxid
