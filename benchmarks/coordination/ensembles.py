@@ -16,6 +16,8 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from benchmarks.common.servers import Server, zookeeper_mode, zookeeper_servers
 from distlab.core import SECOND, Ok
 from distlab.core.cluster import Cluster, Member
@@ -72,7 +74,13 @@ def distlab(
 
     os.environ["DISTLAB_ZOOKEEPER_PORT"] = "0"
     nodes = playground(loaded).live_cluster.members
-    members = {**nodes, "scribe": Member(Scribe)} if has_scribe else nodes
+    members = dict(nodes)
+    if has_scribe:
+        members["scribe"] = Member(Scribe)
+        for node in QUORUM:
+            members[node] = replace(
+                nodes[node], config=replace(nodes[node].config, releases_entries=False)
+            )
 
     def is_whole() -> bool:
         probes = live.probes()

@@ -50,6 +50,8 @@ class RaftLogConfig(ServerConfig, frozen=True):
     """The bytes of archived entries that the log keeps, so that a server that was briefly down can fetch them."""
     capacity: int = 8 << 20
     """The bytes of unreleased entries at which writes wait, so that Raft's snapshot always fits in one message."""
+    releases_entries: bool = True
+    """False keeps the whole log, for a checker that reads it after a short run."""
 
 
 class LogStatus(Struct, frozen=True):
@@ -210,6 +212,8 @@ class RaftLog(Log, RecordLog):
     # -- releasing old entries --------------------------------------------------------------------------
 
     def on_archived(self, archived: Archived, server: Address) -> None:
+        if not self.config.releases_entries:
+            return
         known = self.archived_zxids
         known[server] = max(known.get(server, 0), archived.zxid)
         if self.office_term is not None and (end := self._releasable()) is not None:
