@@ -89,7 +89,7 @@ def test_the_points_for_the_workbench_need_no_other_lab(page, tmp_path: Path) ->
 
 def test_a_release_that_lacks_labs_keeps_the_points_of_its_pages(page) -> None:
     text = page("labs/assignments.md")
-    partial = parse_course(COURSE.replace('"6"', '"8"'), is_release=True)
+    partial = parse_course(COURSE.replace('"6"', '"98"'), is_release=True)
     assert "| 9999 |" in with_course(text, "labs/assignments.md", partial)
 
 

@@ -94,7 +94,7 @@ def test_a_promise_of_several_parts_is_named_with_its_part(key: str) -> None:
         ('"hw2"', '"../hw2"', 16, "file names"),
         ('"hw2"', '"nul"', 16, "reserved"),
         ('"1A",', '"1Z",', 19, "1A, 1B"),
-        ('"1A",', '"8A",', 19, "number of a lab"),
+        ('"1A",', '"98A",', 19, "number of a lab"),
         ('"1A",', '"0",', 19, "0A is already in assignment hw1"),
         ('["0A", "0b"]', '"0A"', 11, "must be a list"),
         ("RPC-S3", "RCP-S3", 13, "Did you mean RPC-S3?"),
@@ -200,10 +200,10 @@ def test_the_workbench_loads_without_the_modules_that_browsers_lack() -> None:
 
 
 def test_a_release_keeps_the_assignments_of_labs_that_it_lacks() -> None:
-    text = COURSE.replace('"1A",', '"8B",')
+    text = COURSE.replace('"1A",', '"98B",')
     course = parse_course(text, is_release=True)
     assert [each.total for each in course.assignments] == [50, None]
-    assert course.assignment_of("8B2") is course.assignments[1]
+    assert course.assignment_of("98B2") is course.assignments[1]
 
 
 def test_spread_points_add_up_and_leave_no_promise_empty() -> None:
