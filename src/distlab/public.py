@@ -42,7 +42,7 @@ FOR_LAB_AUTHORS = (
     "distlab.core.errors",
     "distlab.grade.costs",
     "distlab.grade.draw",
-    "distlab.grade.experiments",
+    "distlab.grade.teaching.experiments",
     "distlab.grade.facts",
     "distlab.grade.fault_kinds",
     "distlab.grade.lab",

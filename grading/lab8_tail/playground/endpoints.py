@@ -3,22 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Any, Final, Protocol
 from urllib.parse import parse_qsl
 
 import msgspec
 from aiohttp import web
 
-from distlab.core import MS
+from distlab.core import MS, Address, Message
 from grading.lab8_tail.hedging.fakes import ROOT
 from grading.lab8_tail.playground.cache_server import CACHES, KEYS, Found, Lookup
 from grading.lab8_tail.playground.database import CONTROLLED, DATABASE, NAIVE, StartStall
 from grading.lab8_tail.playground.http_server import Refusal
+from grading.lab8_tail.playground.switches import Switches
 from labs.lab8_tail.protocol import Page, Search
 from labs.lab8_tail.rpc import Request, Response, Status
-
-if TYPE_CHECKING:
-    from grading.lab8_tail.playground.gateway import Gateway
 
 MAX_TEXT: Final = 256
 SEARCH_TIMEOUT_MS, DATABASE_TIMEOUT_MS = 1_000, 600
@@ -29,6 +27,18 @@ HTTP_STATUS: Final = {
     Status.TIMED_OUT: 504,
 }
 Form = Mapping[str, str]
+
+
+class Gateway(Protocol):
+    """What the endpoints need from the node in ``gateway.py``."""
+
+    switches: Switches
+
+    def new_id(self, kind: str) -> str: ...
+    def send(self, to: Address, message: Message) -> None: ...
+    def probe(self) -> Any: ...
+    async def ask(self, node: Address, request: Search | Request | Lookup, timeout: int) -> Any: ...
+    async def spread_switches(self) -> None: ...
 
 
 async def search(gateway: Gateway, form: Form) -> web.Response:

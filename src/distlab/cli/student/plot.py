@@ -1,4 +1,4 @@
-"""``distlab plot``: runs a lab's experiments (:mod:`distlab.grade.experiments`), and prints and draws the results."""
+"""``distlab plot``: runs a lab's experiments (:mod:`distlab.grade.teaching.experiments`), and prints and draws the results."""
 
 from __future__ import annotations
 
@@ -17,7 +17,6 @@ from distlab.cli.targets import single_option
 from distlab.cli.terminal.screen import Screen, styled, wrapped
 from distlab.cli.views.failure import quoted
 from distlab.grade.commands import adapt_commands
-from distlab.grade.experiments import Experiment, Measured, Panel
 from distlab.grade.lab import Lab
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.live import BadInput
@@ -31,6 +30,7 @@ from distlab.grade.solution import (
     load_solution,
     unwritten,
 )
+from distlab.grade.teaching.experiments import Experiment, Measured, Panel
 from distlab.grade.unit_tests import Wrong
 
 TIME_LIMIT = 40.0

@@ -11,7 +11,7 @@ from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 from matplotlib.ticker import NullLocator, StrMethodFormatter
 
-from distlab.grade.experiments import Panel
+from distlab.grade.teaching.experiments import Panel
 
 CREATOR = "distlab plot"
 """Written into every image, so that a later run recognizes the files that it may replace."""
