@@ -1,4 +1,4 @@
-"""``distlab plot``: runs a lab's experiments (:mod:`distlab.grade.teaching.experiments`), and prints and draws the results."""
+"""``distlab plot``: runs a lab's experiments, and prints and draws the results."""
 
 from __future__ import annotations
 
