@@ -2,7 +2,8 @@
 
 from distlab.check.basic import bounded_liveness, each_effect_once, equal_outputs, is_prefix
 from distlab.check.history import Entry, History
-from distlab.check.verdict import Finding, Plot, Verdict, broken, kept, never, unknown
+from distlab.check.verdict import Finding, Verdict, broken, kept, never, unknown
+from distlab.core.plot import Plot
 
 __all__ = [
     "Entry",

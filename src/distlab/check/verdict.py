@@ -12,6 +12,7 @@ from typing import Any
 from msgspec import Struct, structs
 
 from distlab.core.errors import plain
+from distlab.core.plot import Plot
 
 
 class Finding(StrEnum):
@@ -20,24 +21,6 @@ class Finding(StrEnum):
     KEPT = "kept"
     BROKEN = "broken"
     UNKNOWN = "unknown"
-
-
-class Plot(Struct, frozen=True):
-    """Curves over time that show a statistical failure, such as the program's results next to a baseline."""
-
-    title: str
-    """What the values measure, with their unit, such as "Successful requests (%)"."""
-    x_label: str
-    x_step: float
-    """The distance between two values of a curve. The first value is at 0."""
-    curves: dict[str, tuple[float, ...]]
-    """The values of each curve, by name. The program's own curve is first."""
-    goal: float | None = None
-    """The value that the program should reach."""
-
-    def __hash__(self) -> int:
-        """Keep verdicts and failures hashable, although ``curves`` is a dict."""
-        return hash((self.title, frozenset(self.curves)))
 
 
 class Verdict(Struct, frozen=True):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from html import escape
 
-from distlab.check import Plot
+from distlab.core.plot import Plot
 
 ROWS = 5
 """The height of one curve's text chart, in lines."""

@@ -10,7 +10,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from distlab.check.verdict import Plot
+from distlab.core.plot import Plot
 from distlab.grade.reports.sources import Source, read_label
 
 FORMAT = 1
