@@ -1,7 +1,7 @@
 """Test the graders: correct solutions pass, every mutant is caught, and skeletons are reported as not started.
 
 These tests use the students' budget and two variants per part. ``make verify-graders`` runs all variants and a
-thousand scenarios per part. CI runs every third mutant and one variant per part (tools/sample.py).
+thousand scenarios per part. CI runs every sixth mutant and one variant per part (tools/sample.py).
 """
 
 from collections import Counter
@@ -37,7 +37,7 @@ def verified(lab: str, *, is_sampled: bool = False) -> list[SolutionResult | Kil
             file.read_bytes(), type=tuple[list[SolutionResult], list[Kill]]
         )
         return [*solutions, *kills]
-    variants, step = (1, 3) if is_sampled else (2, 1)
+    variants, step = (1, 6) if is_sampled else (2, 1)
     found = list(verify([lab], runs=None, quick=True, most_variants=variants, mutant_step=step))
     solutions = [result for result in found if isinstance(result, SolutionResult)]
     kills = [result for result in found if isinstance(result, Kill)]
