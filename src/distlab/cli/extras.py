@@ -9,7 +9,7 @@ from importlib.util import find_spec
 
 from distlab.cli.program import NotReady
 
-TAIL = {"aiohttp": "aiohttp>=3.10", "matplotlib": "matplotlib>=3.9"}
+TAIL = {"aiohttp": "aiohttp>=3.14", "matplotlib": "matplotlib>=3.9"}
 """For each module, the requirement in the ``tail`` extra that provides it."""
 
 
