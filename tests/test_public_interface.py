@@ -1,5 +1,6 @@
-"""Every public name, call, command and make target of release 0.2.0 (commit 64a83ddd) is still valid."""
+"""Every public name, call, command and make target of the releases is still valid."""
 
+import gzip
 import inspect
 import pkgutil
 from inspect import Parameter
@@ -19,6 +20,17 @@ COMMANDS = {
     for line in LINES
     if line.startswith("$ ")
 }
+
+ADAPTED = """
+cli.class_grades.write_calculation cli.class_import.ClassList.write_grades cli.class_import.write_feedback
+cli.update.deliver cli.views.explained.explained cli.views.timeline.Timeline.render cli.watch.last_of cli.watch.stamp
+cli.watching.last_of cli.watching.stamp grade.lab.Part grade.lab.Promise grade.live.LiveReport grade.live.LiveStage
+grade.perform.Performance grade.sealed.outside.Outside.line live.control.BeNode live.control.BeProxy
+live.injector.Injector live.node.main live.nursery.serve sim.jobs.Running sim.network.Network sim.sessions.Sessions
+"""
+"""Calls of 0.1.0 that work although today's signature does not show it. Before you add one, test the old call."""
+BETWEEN_PROCESSES = "grade.sealed.frames.Handle grade.sealed.frames.Start live.nursery.Nursery.bear"
+"""Changed protocols between distlab's own processes, which are not an interface."""
 
 
 def broken_call(stored, function):
@@ -47,9 +59,10 @@ def broken_call(stored, function):
     return ""
 
 
-def test_every_name_exists_and_every_call_binds():
-    problems, owner = [], ""
-    for line in (line for line in LINES if not line.startswith("$ ")):
+def broken_names(lines):
+    """Return the reason for each stored name that is gone, or whose calls no longer bind."""
+    problems, owner = {}, ""
+    for line in lines:
         name, is_callable, stored = line.partition("(")
         if is_member := name.startswith(" ."):
             name = owner + name[1:]
@@ -60,11 +73,28 @@ def test_every_name_exists_and_every_call_binds():
         except (ImportError, AttributeError):
             is_annotated = is_member and line[2:] in members(pkgutil.resolve_name(owner))
             if not is_annotated:
-                problems.append(f"{name} is gone")
+                problems[name] = "it is gone"
             continue
+        if isinstance(value, property) and is_callable:
+            value = value.fget(pkgutil.resolve_name(owner))  # an old name of a method
         if is_callable and (why := broken_call(stored[:-1], value)):
-            problems.append(f"{name}: {why}")
-    assert not problems
+            problems[name] = why
+    return problems
+
+
+def test_every_name_exists_and_every_call_binds():
+    assert broken_names(line for line in LINES if not line.startswith("$ ")) == {}
+
+
+def test_the_first_release_keeps_the_names_and_calls_of_all_its_modules():
+    problems = {}
+    for commit in ("0ed4a92", "c111e9d9"):
+        with gzip.open(HERE / f"stored/interface-{commit}.txt.gz", "rt") as file:
+            problems |= broken_names(file.read().splitlines())
+    known = {f"distlab.{name}" for name in (ADAPTED + BETWEEN_PROCESSES).split()}
+    assert {name: why for name, why in problems.items() if name not in known} == {}
+    assert known <= problems.keys()
+    assert [name for name in known if problems[name] == "it is gone"] == []
 
 
 @pytest.mark.parametrize(

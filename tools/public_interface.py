@@ -3,6 +3,8 @@
 ``tests/test_public_interface.py`` compares the project with the stored output. In the release's directory, run:
 
     PYTHONPATH=src python PATH/TO/tools/public_interface.py > PATH/TO/tests/stored/interface-VERSION.txt
+
+Release 0.1.0 had no private modules. With ``--all``, the output is the names of every module.
 """
 
 from __future__ import annotations
@@ -12,7 +14,8 @@ import enum
 import inspect
 import pkgutil
 import re
-from collections.abc import Iterator
+import sys
+from collections.abc import Iterable, Iterator, Sequence
 from importlib import import_module
 from inspect import Parameter, Signature
 from pathlib import Path
@@ -21,9 +24,6 @@ from typing import Any
 
 import click
 from msgspec import NODEFAULT, StructMeta
-
-from distlab.cli import program
-from distlab.public import FOR_LAB_AUTHORS, FOR_USERS
 
 
 def public_names(module: ModuleType) -> list[str]:
@@ -92,12 +92,17 @@ def members(cls: type) -> set[str]:
     return {name for name in names if not name.startswith("_")}
 
 
-def python_lines(docs: Path) -> Iterator[str]:
+def all_modules(source: Path) -> list[str]:
+    files = (file for file in source.rglob("*.py") if file.stem != "__main__")
+    paths = (file.relative_to(source).with_suffix("") for file in files)
+    return [".".join(path.parts).removesuffix(".__init__") for path in paths]
+
+
+def python_lines(modules: Sequence[str], documented: Iterable[str] = ()) -> Iterator[str]:
     """Yield a line for each name. The members of a class follow its first name, indented."""
-    modules = FOR_USERS + FOR_LAB_AUTHORS
     names = {f"{module}.{n}" for module in modules for n in public_names(import_module(module))}
     listed = set()
-    for name in sorted({*modules, *names, *documented_names(docs)}):
+    for name in sorted({*modules, *names, *documented}):
         value = pkgutil.resolve_name(name)
         yield f"{name}{parameters(value) or ''}"
         if inspect.isclass(value) and value not in listed:
@@ -117,6 +122,7 @@ def commands() -> dict[str, click.Command]:
                 if subcommand := command.get_command(context, name):
                     yield from walk(f"{words} {name}", subcommand)
 
+    program = import_module("distlab.cli.program")
     (group,) = (value for value in vars(program).values() if isinstance(value, click.Group))
     return dict(walk("distlab", group))
 
@@ -145,7 +151,12 @@ def make_targets(makefile: Path) -> set[str]:
 
 
 def main() -> None:
-    print(*python_lines(Path("docs")), sep="\n")
+    if "--all" in sys.argv:
+        print(*python_lines(all_modules(Path("src"))), sep="\n")
+        return
+    public = import_module("distlab.public")  # release 0.1.0 does not have it
+    modules = public.FOR_USERS + public.FOR_LAB_AUTHORS
+    print(*python_lines(modules, documented_names(Path("docs"))), sep="\n")
     for words, command in commands().items():
         print(f"$ {words}:", *sorted(options(command)))
     print("$ make:", *sorted(make_targets(Path("Makefile"))))

@@ -22,6 +22,7 @@ from distlab.course.classroom.work import Task, Work, skeletons
 from distlab.course.museum import exhibits
 from distlab.course.museum.difference import differences
 from distlab.grade.lab import Lab, Mutant, Part
+from distlab.grade.project.commands import install_command
 from distlab.grade.project.layout import root
 from distlab.grade.runs.perform import Performance
 from distlab.grade.solution import Solution, load_solution
@@ -94,6 +95,11 @@ def printed(part: Part, solution: Solution, promise: PromiseResult) -> list[str]
     return list(promise.broken.printed) if promise.broken else []
 
 
+def how_to_install(package: str) -> str:
+    """Return the command that installs a package into this environment."""
+    return install_command(package)
+
+
 def has_alternative(lab: Lab) -> bool:
     return "alternative" in correct_solutions(lab)
 
@@ -154,3 +160,4 @@ def _innermost(calls: Any) -> Any:
 
 
 lines = property(_lines)
+draws = property(lambda injector: injector._sim.draws)

@@ -7,6 +7,7 @@ import os
 import select
 from collections.abc import Callable
 from importlib import import_module
+from operator import attrgetter
 from queue import SimpleQueue
 from threading import Thread
 from typing import Any
@@ -122,5 +123,70 @@ def without_parent_pipe(main: Function) -> Function:
             deprecated("main() without parent_pipe", "main(parent_pipe=)")
             parent_pipe = os.pipe()[0]
         return main(fileno, parent_pipe, *more_filenos)
+
+    return call
+
+
+def without_probes(initialize: Function) -> Function:
+    return _deriving(initialize, probes="probes")
+
+
+def job_of_process(initialize: Function) -> Function:
+    return _deriving(initialize, jobs="jobs", objects="sim.objects")
+
+
+def network_of_simulation(initialize: Function) -> Function:
+    return _deriving(initialize, up="up", deliver="deliver")
+
+
+def sessions_of_simulation(initialize: Function) -> Function:
+    return _deriving(initialize, up="up", network="network")
+
+
+def _deriving(initialize: Function, **attributes: str) -> Function:
+    """Make a constructor's last parameters optional. They default to these attributes of its first argument."""
+    _, *names = inspect.signature(initialize).parameters
+
+    def call(self: Any, *arguments: Any, **by_name: Any) -> None:
+        if len(arguments) + len(by_name) == len(names) - len(attributes):
+            called = type(self).__name__
+            deprecated(
+                f"{called}() without {' and '.join(attributes)}", f"{called}({', '.join(names)})"
+            )
+            first = arguments[0] if arguments else by_name[names[0]]
+            by_name |= {name: attrgetter(path)(first) for name, path in attributes.items()}
+        initialize(self, *arguments, **by_name)
+
+    return call
+
+
+def printing_messages(write: Function) -> Function:
+    """Accept a screen after ``out``, and print the messages that ``write`` returns."""
+    position = list(inspect.signature(write).parameters).index("out") + 1
+
+    def call(*arguments: Any, screen: Any = None, **by_name: Any) -> Any:
+        if arguments[position:] and hasattr(arguments[position], "say"):
+            screen = arguments[position]
+            arguments = arguments[:position] + arguments[position + 1 :]
+        if screen is None:
+            return write(*arguments, **by_name)
+        deprecated(f"{write.__name__}(screen=)", "the returned messages")
+        for message in write(*arguments, **by_name):
+            screen.say(*message)
+        return None
+
+    return call
+
+
+def printing_delivery(deliver: Function) -> Function:
+    """Accept a screen. With one, print the outcome and return the numbers of updated and kept files."""
+
+    def call(tree: Any, folder: Any, screen: Any = None) -> Any:
+        if screen is None:
+            return deliver(tree, folder)
+        deprecated("deliver(screen=)", "the returned Delivery")
+        done = deliver(tree, folder)
+        import_module("distlab.cli.views.delivery").say_delivery(screen, done)
+        return done.updated, done.kept
 
     return call
