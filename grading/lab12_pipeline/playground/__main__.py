@@ -55,7 +55,7 @@ def audit(wait: int) -> None:
 def crash(nodes: tuple[str, ...], seconds: int) -> None:
     """Kill these nodes with SIGKILL, and restart them later."""
     with _connected() as control:
-        crash_nodes(control, nodes, seconds, "there is no node {node!r}. Use: {known}")
+        crash_nodes(control, nodes, seconds)
 
 
 if __name__ == "__main__":

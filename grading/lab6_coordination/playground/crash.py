@@ -28,7 +28,7 @@ def crash(nodes: tuple[str, ...], seconds: int) -> None:
     """
     nodes = tuple(one for node in nodes for one in (_GATEWAYS if node == "gateway" else [node]))
     with connected("lab6_coordination", "no ensemble is running here. Start one") as control:
-        crash_nodes(control, nodes, seconds, "there is no {node!r}; there are {known}")
+        crash_nodes(control, nodes, seconds)
 
 
 if __name__ == "__main__":

@@ -43,14 +43,12 @@ from distlab.faults import (
     SlowNode,
     Twin,
 )
+from distlab.faults.names import NODE_FIELDS, check_member, check_names
 from distlab.sim.disk import Device
 from distlab.sim.network import Link
 from distlab.sim.nodes import Nodes
 from distlab.sim.process import Process
 from distlab.trace import Kind
-
-_NAMES = ("node", "source", "to")
-"""The fields of a trigger or action that name nodes."""
 
 
 class Injector:
@@ -78,7 +76,7 @@ class Injector:
         ]
         self.over_at = max([self.over_at, plan.heal_at or 0, *steps])
         for fault in plan.faults:
-            self._check_names(fault)
+            check_names(fault, sim.cluster)
             match fault.when:
                 case At(0) if isinstance(fault.do, (Hold, Draw)):
                     self._step(fault, fault.do)  # must apply before any node starts
@@ -92,7 +90,6 @@ class Injector:
                         raise ScenarioError(f"{fault}: no node has that name or role")
                     sim.network.plan(msgspec.structs.replace(nth, source=there, to=back), fault.do)
                 case Doing() as doing:
-                    self._check_subject(doing)
                     self._waiting.append((doing, fault.do, [0]))
         self._set_watch()
         if plan.heal_at is not None:
@@ -102,15 +99,6 @@ class Injector:
     def _set_watch(self) -> None:
         """Enable :meth:`_watch` only while a fault is waiting for an effect, because watching is slow."""
         self._sim.watch = self._watch if self._waiting else None
-
-    def _check_subject(self, doing: Doing) -> None:
-        """Raise ``ScenarioError`` if no node handles the trigger's message or job, whose name may be misspelled."""
-        programs = [member.program for member in self._sim.cluster.members.values()]
-        known = sorted({cls.__name__ for program in programs for cls in program.handlers})
-        if doing.verb in ("send", "job") and not any(n.startswith(doing.what) for n in known):
-            raise ScenarioError(
-                f"{doing}: no node handles {doing.what!r}; the handled classes are {', '.join(known)}"
-            )
 
     def _watch(self, process: Process, verb: str, what: str) -> None:
         """Trigger the faults planned for just before this effect. Raise ``Halt`` if one of them ends ``process``."""
@@ -133,15 +121,6 @@ class Injector:
 
     # -- names ----------------------------------------------------------------------------------------------------
 
-    def _check_names(self, fault: Fault) -> None:
-        """Raise ``ScenarioError`` if the fault names a node that is not in the cluster."""
-        names = [getattr(part, key, "@") for part in (fault.when, fault.do) for key in _NAMES]
-        if isinstance(fault.do, Partition):
-            names += [name for group in fault.do.groups for name in group]
-        for name in names:
-            if name[:1] not in ("@", "*"):
-                self._resolve(name)
-
     def _is(self, name: str, process: Process) -> bool:
         return name == process.address or (
             name[0] == "@" and self._resolve(name) == process.address
@@ -150,10 +129,7 @@ class Injector:
     def _resolve(self, name: str) -> Address | None:
         """Resolve an address or an ``@role`` to an address. Return None if no node currently has the role."""
         if not name.startswith("@"):
-            if name not in self._sim.cluster.members:
-                raise ScenarioError(
-                    f"the plan names {name!r}, which is not a member of the cluster"
-                )
+            check_member(name, self._sim.cluster)
             return Address(name)
         role, _, index = name[1:].partition(":")
         holders = self._sim.holders(role)
@@ -169,7 +145,7 @@ class Injector:
             )
             return msgspec.structs.replace(action, groups=groups)
         found: dict[str, str] = {}
-        for key in _NAMES:
+        for key in NODE_FIELDS:
             name = getattr(action, key, None)
             if name is not None and name != "*":
                 address = self._resolve(name)

@@ -26,14 +26,11 @@ def connected(lab_name: str, advice: str) -> Iterator[ControlClient]:
         raise click.ClickException(adapt_commands(advice)) from None
 
 
-def crash_nodes(control: ControlClient, nodes: Sequence[str], seconds: int, refusal: str) -> None:
-    """Kill the nodes for this long, and print a confirmation.
-
-    If a node is unknown, kill none, and fail with ``refusal``, a template with the fields ``node`` and ``known``.
-    """
+def crash_nodes(control: ControlClient, nodes: Sequence[str], seconds: int) -> None:
+    """Kill the nodes for this long, and print a confirmation. If a node is unknown, kill none."""
     known = [node.name for node in control.probe().nodes]
     if unknown := [node for node in nodes if node not in known]:
-        raise click.UsageError(refusal.format(node=unknown[0], known=", ".join(known)))
+        raise click.UsageError(f"there is no node {unknown[0]!r}; there are {', '.join(known)}")
     for node in nodes:
         control.crash(node, seconds * SECOND)
     click.echo(f"killed {', '.join(nodes)}; back in {seconds} s")

@@ -23,7 +23,6 @@ from distlab.faults import (
     Crash,
     Cut,
     Doing,
-    Fault,
     FillDisk,
     JumpClock,
     Nth,
@@ -35,6 +34,7 @@ from distlab.faults import (
     SlowNode,
     Twin,
 )
+from distlab.faults.names import NODE_FIELDS, check_names, names_in
 from distlab.live.supervision.children import Child
 from distlab.live.supervision.controls import Controls
 from distlab.live.supervision.probes import Probes
@@ -46,9 +46,6 @@ Entry = tuple[Doing, AnyAction, list[int]]
 
 Found = dict[str, Address | None]
 """The address for each name in a plan, or None for a role that no node currently has."""
-
-_NAMES = ("node", "source", "to")
-"""Fields of triggers and actions that name nodes."""
 
 
 class Injector:
@@ -62,7 +59,7 @@ class Injector:
             (fault.when, fault.do, [0]) for fault in plan.faults if isinstance(fault.when, Doing)
         ]
         for fault in plan.faults:
-            self._check(fault)
+            check_names(fault, supervisor.cluster)
 
     def begin(self) -> None:
         """Set a timer for each ``At`` trigger, and one for the time at which the plan heals all faults."""
@@ -118,23 +115,6 @@ class Injector:
 
     # -- names ----------------------------------------------------------------------------------------------------
 
-    def _check(self, fault: Fault) -> None:
-        """Raise ``ScenarioError`` if a fault names an unknown node, or a message that no node handles."""
-        members = self._supervisor.cluster.members
-        for name in (*_names_in(fault.when), *_names_in(fault.do)):
-            if name[:1] not in ("@", "*") and name not in members:
-                raise ScenarioError(
-                    f"the plan names {name!r}, which is not a member of the cluster"
-                )
-        doing = fault.when
-        if isinstance(doing, Doing) and doing.verb in ("send", "job"):
-            programs = [member.program for member in members.values()]
-            known = sorted({cls.__name__ for program in programs for cls in program.handlers})
-            if not any(name.startswith(doing.what) for name in known):
-                raise ScenarioError(
-                    f"{doing}: no node handles {doing.what!r}; the known classes are {', '.join(known)}"
-                )
-
     def _static(self, name: str) -> Address | None:
         """Resolve a name to an address using the cluster's configured roles, regardless of the nodes' current roles."""
         if not name.startswith("@"):
@@ -167,7 +147,7 @@ class Injector:
             self._strike_those(action, found)
             then()
 
-        self._resolve(_names_in(action), resolved)
+        self._resolve(names_in(action), resolved)
 
     def _strike_those(self, action: Any, found: Found) -> None:
         supervisor = self._supervisor
@@ -180,7 +160,7 @@ class Injector:
         elif None in found.values():  # no node has the role
             return
         else:
-            named = {key: getattr(action, key) for key in _NAMES if hasattr(action, key)}
+            named = {key: getattr(action, key) for key in NODE_FIELDS if hasattr(action, key)}
             resolved = {key: found.get(name, name) for key, name in named.items()}
             action = msgspec.structs.replace(action, **resolved)
         supervisor.note_fault(action, getattr(action, "node", ""))
@@ -226,14 +206,6 @@ class Injector:
             if slot.child is not None and slot.child.is_paused:
                 slot.child.resume()
             supervisor.start(slot)
-
-
-def _names_in(part: Any) -> list[str]:
-    """Return the nodes that a trigger or an action names, without ``*``."""
-    names = [getattr(part, key) for key in _NAMES if hasattr(part, key)]
-    if isinstance(part, Partition):
-        names += [name for group in part.groups for name in group]
-    return [name for name in names if name != "*"]
 
 
 def _nth(holders: list[Address], index: str) -> Address | None:

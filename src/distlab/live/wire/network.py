@@ -16,11 +16,11 @@ from collections import Counter, deque
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from heapq import heappop, heappush
 from random import Random
-from typing import Any, Final, NamedTuple
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from distlab.core.values import MS, SECOND
+from distlab.core.values import MS
 from distlab.faults import (
     Action,
     Clog,
@@ -33,13 +33,9 @@ from distlab.faults import (
     Nth,
     Partition,
 )
+from distlab.faults.timeouts import RETRANSMIT, SILENCE
 from distlab.live.records.run_folder import stream
 from distlab.live.wire.envelope import CLOSE, CONNECT, DATAGRAM, FLIPPED, STREAM, Envelope
-
-SILENCE: Final = 10 * SECOND
-"""Microseconds without contact after which a session is closed."""
-
-_RETRANSMIT: Final = 50 * MS
 
 
 class Parcel(NamedTuple):
@@ -135,9 +131,9 @@ class Network:
                 if isinstance(fault, Delay):
                     ready += fault.by
                 elif not isinstance(fault, Duplicate):
-                    ready += _RETRANSMIT
+                    ready += RETRANSMIT
         if self._lost and link.random.random() < self._lost:
-            ready += _RETRANSMIT
+            ready += RETRANSMIT
         if link.stream:
             ready = max(ready, link.stream[-1][0])
         link.stream.append((ready, parcel))
@@ -238,7 +234,7 @@ class Network:
         if link.shut_since is None:
             link.shut_since = now
         if now - link.shut_since < SILENCE:
-            link.stream[0] = (now + _RETRANSMIT, parcel)
+            link.stream[0] = (now + RETRANSMIT, parcel)
             return
         link.shut_since = None
         if parcel.envelope.kind == CLOSE:  # the receiver would have timed out the session by now
