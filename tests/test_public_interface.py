@@ -14,12 +14,7 @@ from tools.public_interface import commands, make_targets, members, options, par
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated")
 
 HERE = Path(__file__).parent
-LINES = (HERE / "stored/interface-0.2.0.txt").read_text().splitlines()
-COMMANDS = {
-    line[2:].partition(":")[0]: set(line.partition(":")[2].split())
-    for line in LINES
-    if line.startswith("$ ")
-}
+every_interface = pytest.mark.parametrize("version", ["0.2.0", "abee0590"])
 
 ADAPTED = """
 cli.class_grades.write_calculation cli.class_import.ClassList.write_grades cli.class_import.write_feedback
@@ -31,6 +26,17 @@ live.injector.Injector live.node.main live.nursery.serve sim.jobs.Running sim.ne
 """Calls of 0.1.0 that work although today's signature does not show it. Before you add one, test the old call."""
 BETWEEN_PROCESSES = "grade.sealed.frames.Handle grade.sealed.frames.Start live.nursery.Nursery.bear"
 """Changed protocols between distlab's own processes, which are not an interface."""
+
+
+def stored_lines(version):
+    (file,) = HERE.glob(f"stored/interface-{version}.txt*")
+    with (gzip.open if file.suffix == ".gz" else open)(file, "rt") as lines:
+        return lines.read().splitlines()
+
+
+def stored_commands(version):
+    lines = (line[2:].partition(":") for line in stored_lines(version) if line.startswith("$ "))
+    return {words: set(rest.split()) for words, _, rest in lines}
 
 
 def broken_call(stored, function):
@@ -82,15 +88,15 @@ def broken_names(lines):
     return problems
 
 
-def test_every_name_exists_and_every_call_binds():
-    assert broken_names(line for line in LINES if not line.startswith("$ ")) == {}
+@every_interface
+def test_every_name_exists_and_every_call_binds(version):
+    assert broken_names(line for line in stored_lines(version) if not line.startswith("$ ")) == {}
 
 
 def test_the_first_release_keeps_the_names_and_calls_of_all_its_modules():
     problems = {}
     for commit in ("0ed4a92", "c111e9d9"):
-        with gzip.open(HERE / f"stored/interface-{commit}.txt.gz", "rt") as file:
-            problems |= broken_names(file.read().splitlines())
+        problems |= broken_names(stored_lines(commit))
     known = {f"distlab.{name}" for name in (ADAPTED + BETWEEN_PROCESSES).split()}
     assert {name: why for name, why in problems.items() if name not in known} == {}
     assert known <= problems.keys()
@@ -114,13 +120,15 @@ def test_the_comparison_finds_incompatible_parameters(function, is_compatible):
     assert (broken_call("a, b=0, *, c=0", function) == "") == is_compatible
 
 
-def test_every_command_keeps_its_options_and_requires_no_more():
-    today = commands()
-    for words in COMMANDS.keys() - {"make"}:
-        old, new = COMMANDS[words], options(today[words])
+@every_interface
+def test_every_command_keeps_its_options_and_requires_no_more(version):
+    stored, today = stored_commands(version), commands()
+    for words in stored.keys() - {"make"}:
+        old, new = stored[words], options(today[words])
         assert {word for word in old - new if not word.startswith("!")} == set(), words
         assert {word for word in new - old if word.startswith("!")} == set(), words
 
 
-def test_every_make_target_exists():
-    assert COMMANDS["make"] <= make_targets(HERE.parent / "Makefile")
+@every_interface
+def test_every_make_target_exists(version):
+    assert stored_commands(version)["make"] <= make_targets(HERE.parent / "Makefile")

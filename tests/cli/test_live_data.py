@@ -16,6 +16,7 @@ from distlab.cli.student.data_directory import locked_data
 from tests.cli.kept_log import PATIENCE, Project, until
 from tests.cli.redis_store import MACHINES, Store
 from tests.cli.zookeeper import Ensemble
+from tests.stored import unpack
 
 pytestmark = pytest.mark.timeout(3 * PATIENCE)
 
@@ -99,6 +100,28 @@ def test_lab_2_keeps_its_records_and_committed_offsets(tmp_path):
             options = "--from-beginning", "--group", "audit", "--max-messages", "50"
             seen = log.log("consume", "orders", *options).splitlines()
             assert [line for line in seen if line.startswith(("killed", "stopped"))] == lines
+
+
+def with_stored_data(kind, folder):
+    """Start a cluster on the directory that commit abee0590 wrote."""
+    unpack("abee0590", f"data/{kind.lab}/", folder / "my data")
+    return with_data(kind, folder)
+
+
+def test_lab_9_opens_stored_baselines_and_later_writes(tmp_path):
+    with with_stored_data(Store, tmp_path) as store, store.gateway() as client:
+        assert client.mget("order-1", "order-2", "order-3") == ["old", "new", None]
+
+
+def test_lab_6_opens_stored_znodes(tmp_path):
+    with with_stored_data(Ensemble, tmp_path) as ensemble, kazoo(ensemble) as client:
+        assert [client.get(path)[0] for path in ("/team", "/team/n-0000000000")] == [b"ada", b"bob"]
+
+
+def test_lab_2_opens_stored_records_and_committed_offsets(tmp_path):
+    with with_stored_data(Project, tmp_path) as log:
+        options = "--from-beginning", "--group", "audit", "--max-messages", "1"
+        assert "order-3" in log.log("consume", "orders", *options).splitlines()
 
 
 @pytest.fixture

@@ -5,6 +5,7 @@ import json
 import shutil
 from pathlib import Path
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
@@ -15,6 +16,7 @@ from distlab.course.assignments.loading import parse_course
 from distlab.course.classroom import submissions
 from distlab.course.publish.install import changes
 from distlab.course.publish.release import MANIFEST
+from distlab.course.quiz.sheets import Quiz
 from distlab.grader.engine.replay import Outcome, Replayed
 from distlab.grader.failures.counterexample import load
 from distlab.grader.reports.result import Break
@@ -23,6 +25,8 @@ from tests.stored import COMMITS, files_of, unpack
 
 ROOT = Path(__file__).resolve().parents[2]
 every_commit = pytest.mark.parametrize("commit", COMMITS)
+since_course_files = pytest.mark.parametrize("commit", COMMITS[2:])
+needs_sandbox = pytest.mark.skipif(bool(hindrance()), reason="this machine has no sandbox")
 
 
 @pytest.fixture
@@ -82,22 +86,68 @@ def test_a_releases_manifest_tells_edited_files_from_unedited_ones(tmp_path, com
     ]
 
 
-def test_a_course_file_opens():
-    course = parse_course(files_of("64a83ddd")["course.toml"].decode())
+@since_course_files
+def test_a_course_file_opens(commit):
+    course = parse_course(files_of(commit)["course.toml"].decode())
     assert [(one.id, one.due.isoformat()) for one in course.assignments] == [
         ("hw1", "2027-02-05T23:59:00-06:00"),
         ("hw2", "2027-03-05T17:00:00-06:00"),
     ]
 
 
-@pytest.mark.skipif(bool(hindrance()), reason="this machine has no sandbox")
-def test_class_results_open_and_get_another_student(project):
-    students = unpack("64a83ddd", "class/", project / "out") / "students"
+@needs_sandbox
+@pytest.mark.parametrize(("commit", "points"), [("64a83ddd", "12"), ("abee0590", "15")])
+def test_class_results_open_and_get_another_student(project, commit, points):
+    students = unpack(commit, "class/", project / "out") / "students"
     before = json.loads((students / "ada/report.json").read_text())
     (project / "in/eve").mkdir(parents=True)
     shutil.copy(ROOT / "labs/lab0_rpc/framing.py", project / "in/eve")
     assert run(["class", "in", "--out", "out", "--runs", "1", "--part", "0a"]) == PASSED
     rows = csv.DictReader((project / "out/class.csv").read_text().splitlines())
-    assert {row["student"]: row["points"] for row in rows} == {"ada": "12", "bob": "0", "eve": "0"}
+    assert {row["student"]: row["points"] for row in rows} == {
+        "ada": points,
+        "bob": "0",
+        "eve": "0",
+    }
     after = json.loads((students / "ada/report.json").read_text())
     assert after["labs"][0]["parts"][0]["promises"] == before["labs"][0]["parts"][0]["promises"]
+
+
+@needs_sandbox
+def test_a_class_keeps_its_stored_seed_and_penalty(project):
+    out = unpack("abee0590", "class/", project / "out")
+    calculation = out / "grades/calculation-lab0_rpc-a.csv"
+
+    def grade_of_ada():
+        rows = csv.DictReader(calculation.read_text("utf-8-sig").splitlines())
+        return next(row["grade"] for row in rows if row["student"] == "ada")
+
+    before = grade_of_ada()
+    calculation.unlink()
+    (project / "in/eve").mkdir(parents=True)
+    shutil.copy(ROOT / "labs/lab0_rpc/framing.py", project / "in/eve")
+    assert run(["class", "in", "--out", "out", "--part", "0a"]) == PASSED
+    assert grade_of_ada() == before == "11.25"
+    rows = csv.DictReader((out / "class.csv").read_text().splitlines())
+    assert [row["seed"] for row in rows] == ["7"] * 3
+
+
+@pytest.mark.parametrize(("name", "promise"), [("513a6a", "DP-S1"), ("d53edf", "RF-S4")])
+def test_a_counterexample_of_a_consensus_protocol_still_fails(project, name, promise, capsys):
+    unpack("abee0590", "search/", project)
+    assert run(["replay", "--id", name]) == FAILED
+    assert f"still broken: {name} breaks {promise}" in capsys.readouterr().out
+
+
+def test_a_quiz_keeps_its_questions_when_a_sheet_is_added(project):
+    file = unpack("abee0590", "quiz/", project / "quiz") / "quiz.json"
+    (before,) = msgspec.json.decode(file.read_bytes(), type=Quiz).sheets
+    run(["quiz", "--lab", "0", "--part", "a", "--out", "quiz", "--jobs", "1"])
+    added, kept = msgspec.json.decode(file.read_bytes(), type=Quiz).sheets
+    assert (added.part, kept) == ("0A", before)
+    assert kept.questions.steps[0].exhibit.handler == "Server.on_call"
+
+
+def test_a_history_of_maelstrom_can_be_checked_again(project):
+    history = unpack("abee0590", "maelstrom/", project / "store") / "history.jsonl"
+    assert run(["check", str(history), "--model", "cas"]) == PASSED
