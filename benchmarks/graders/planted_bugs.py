@@ -172,7 +172,7 @@ class FirstFailure(Grading):
         return None if first is None or first.shown.problem else first
 
     def _report_lost(self) -> None:
-        if self._findings.broken or self._crashes.bad or self.events.total() > EVENTS:
+        if self._findings.broken or self._crashes.crashed or self.events.total() > EVENTS:
             raise InterruptedError
 
 

@@ -166,7 +166,7 @@ class _Hasty(Grading):
     """Stops at the first broken promise or crash."""
 
     def _is_open(self) -> bool:
-        return not self._findings.broken and not self._crashes.bad and super()._is_open()
+        return not self._findings.broken and not self._crashes.crashed and super()._is_open()
 
 
 def _told(lab: Lab, part: Part, slip: Slip | Omission, runs: int | None) -> SlipResult:

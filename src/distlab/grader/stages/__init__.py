@@ -1,1 +1,1 @@
-"""The stages that look for failures beyond a part's schedules: extra faults, searches and the adversary."""
+"""The stages of a grading, which look for failures. :mod:`.stage` defines their interface."""

@@ -67,8 +67,8 @@ class CrashedRuns:
         """The codes of the promises that each schedule tests, by the schedule's label."""
         self._by_place: dict[Place, list[CrashedRun]] = {}
         self._stuck = 0
-        self.bad = 0
-        self.well = 0
+        self.crashed = 0
+        self.completed = 0
 
     def copy(self) -> CrashedRuns:
         """Return an independent copy."""
@@ -84,20 +84,20 @@ class CrashedRuns:
         crash = CrashedRun(problem, found, scenario, frozenset(lost), frozenset(at_stake))
         self._by_place.setdefault(_place(problem), []).append(crash)
         self._stuck += problem.state is State.STUCK
-        self.bad += 1
+        self.crashed += 1
 
     @property
     def are_hopeless(self) -> bool:
         """Return whether grading should stop, because further runs cannot earn points or would take too long."""
-        if self.bad and not self.well:
+        if self.crashed and not self.completed:
             only_crashes = all(one.problem.state is State.CRASHED for one in self._all())
-            return not only_crashes or self.bad >= FIRST
-        return self._stuck >= MOST_STUCK or 2 * self.bad > self._planned
+            return not only_crashes or self.crashed >= FIRST
+        return self._stuck >= MOST_STUCK or 2 * self.crashed > self._planned
 
     @property
     def are_most(self) -> bool:
         """Return whether more runs crashed than completed, or too many runs hung."""
-        return self._stuck >= MOST_STUCK or self.bad > self.well
+        return self._stuck >= MOST_STUCK or self.crashed > self.completed
 
     def costs(self) -> list[tuple[CrashedRun, list[str]]]:
         """Return the codes of the failed promises, grouped by the crashed run that is reported for them."""
@@ -122,13 +122,13 @@ class CrashedRuns:
     def first(self) -> CrashedRun | None:
         return next(self._all(), None)
 
-    def told(self) -> dict[str, tuple[str, ...]]:
+    def labels_by_crash(self) -> dict[str, tuple[str, ...]]:
         """Return a mapping from a short description of each crash to the names of the runs that ended with it."""
-        told: dict[str, tuple[str, ...]] = {}
+        labels: dict[str, tuple[str, ...]] = {}
         for crashes in self._by_place.values():
             words = _words(crashes[0].problem)
-            told[words] = (*told.get(words, ()), *(crash.found for crash in crashes))
-        return told
+            labels[words] = (*labels.get(words, ()), *(crash.found for crash in crashes))
+        return labels
 
     def _all(self) -> Iterator[CrashedRun]:
         for crashes in self._by_place.values():

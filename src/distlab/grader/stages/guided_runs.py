@@ -15,7 +15,10 @@ import math
 from collections.abc import Callable, Mapping
 
 from distlab.grade.lab import Lab, Part, Run
+from distlab.grade.runs.perform import Performance
 from distlab.grade.scenario import Scenario
+from distlab.grader.reports.sources import Source, label
+from distlab.grader.stages.stage import SearchStage, Subject, Test, Trial
 from distlab.sim import stream
 
 EXAMPLES = 16
@@ -31,6 +34,29 @@ FAULT_EFFECT_SCORE = 1_000
 
 class _Stop(BaseException):
     """Ends the stage. Hypothesis would treat an ``Exception`` as a failing example, and run it again."""
+
+
+class GuidedRuns(SearchStage):
+    """Lets Hypothesis draw :func:`budget` scenarios."""
+
+    def __init__(self, subject: Subject) -> None:
+        self._subject = subject
+
+    def run_seeded(self, test: Test, seed: int, effects: Mapping[str, int]) -> None:
+        lab, part = self._subject.lab, self._subject.part
+        scores: list[int] = []
+
+        def observe(performance: Performance) -> None:
+            assert performance.run is not None
+            scores[-1] = rarity(part, performance.run, effects)
+
+        def scored(scenario: Scenario) -> int:
+            scores.append(0)
+            name = label(Source.HYPOTHESIS, len(scores))
+            test(Trial(Source.HYPOTHESIS, name, scenario, observe=observe))
+            return scores[-1]
+
+        explore(lab, part, seed, budget(part, self._subject.runs), scored)
 
 
 def budget(part: Part, runs: int) -> int:
