@@ -99,8 +99,9 @@ class LeasedSite(FixedSite):
         self.set_timer(timer, self.config.heartbeat)
 
     def on_node_registered(self, reply: rm.NodeRegistered) -> None:
-        if reply.life == self.life and reply.epoch >= self.epoch:
-            self.is_registered, self.epoch = True, reply.epoch
+        if reply.life != self.life or reply.epoch < self.epoch:
+            return
+        self.is_registered, self.epoch = True, reply.epoch
 
     def on_resync(self, reply: rm.Resync) -> None:
         if (reply.life, reply.heard) != (self.life, self.epoch):

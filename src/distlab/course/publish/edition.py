@@ -10,8 +10,9 @@ from __future__ import annotations
 import ast
 import math
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 from datetime import UTC, datetime, timedelta
+from functools import cache
 from pathlib import Path
 
 import msgspec
@@ -188,7 +189,7 @@ class Edition:
         held = self._of(lab)
         texts = {file: file.read_text() for file in files}
         parts = {file: set(_PART_OF_BUG.findall(text)) for file, text in texts.items()}
-        imports = {file: set(_imported_names(text)) for file, text in texts.items()}
+        imports = {file: _imported_names(text) for file, text in texts.items()}
         cut = {
             f"{lab.package}.{file.stem}": latest(
                 held.withheld.get(block.part) for block in blocks(file.read_text())
@@ -236,11 +237,14 @@ class Edition:
         )
 
 
-def _imported_names(source: str) -> Iterator[str]:
-    """Yield the full name of everything that a module imports, and of the modules from which it imports."""
+@cache
+def _imported_names(source: str) -> frozenset[str]:
+    """Return the full name of everything that a module imports, and of the modules from which it imports."""
+    names = []
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.Import):
-            yield from (alias.name for alias in node.names)
+            names += [alias.name for alias in node.names]
         elif isinstance(node, ast.ImportFrom):
-            yield node.module or ""
-            yield from (f"{node.module}.{alias.name}" for alias in node.names)
+            names.append(node.module or "")
+            names += [f"{node.module}.{alias.name}" for alias in node.names]
+    return frozenset(names)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Collection, Mapping
 from functools import cache
@@ -10,13 +11,21 @@ from pathlib import Path
 from msgspec import Struct
 
 from distlab.course.publish.fingerprints import fingerprints, unpacked
-from distlab.course.publish.shapes import Shape, are_similar, shapes
+from distlab.course.publish.shapes import Shape, ShapeIndex, are_similar, shapes
 from distlab.course.publish.skeleton import derive
 from distlab.grade.project.layout import lab_names, lab_number, solutions_folder
 from distlab.grade.project.markers import blocks
 
 LONG_LINE = 41
-"""The length from which a single line counts as solution code in a grader of the same lab."""
+"""The length from which a line is searched for in the graders of its lab."""
+
+_NO_STATEMENT = ("#", '"', "def ", "async def ", "class ", "import ", "from ", "@")
+"""The beginnings of comments and declarations. The framework dictates a handler's signature, so it reveals nothing."""
+
+_LOGIC = re.compile(
+    r" (?:[<>=!]=|(?:[-+*/%&|^<>]|//|<<|>>|\*\*)=?|and|or|in|is) |\b(?:not |(?:min|max|sum|sorted|any|all)\()"
+)
+"""Matches a comparison, an arithmetic or logical operator, or an aggregate."""
 
 _IN_FRAMEWORK = {"4A": "src/distlab/core/disk.py"}
 """The framework's disk must read checksummed records, as the write-ahead log does, so that function is not secret."""
@@ -25,7 +34,7 @@ _IN_FRAMEWORK = {"4A": "src/distlab/core/disk.py"}
 class _Code(Struct):
     fingerprints: set[int] = set()
     lines: set[str] = set()
-    """The stripped lines of at least :data:`LONG_LINE` characters."""
+    """The stripped statements of at least :data:`LONG_LINE` characters."""
     shapes: set[Shape] = set()
     second: set[Shape] = set()
     """The shapes of the second solution's functions."""
@@ -53,56 +62,91 @@ class Secrets:
     def __init__(
         self, project: Path, withheld: Collection[str], published: Collection[str]
     ) -> None:
-        self._code = _code_by_part(project)
+        self._index = _index_of(project)
         public = _Code()
         for name in published:
-            public.add(self._code[name])
-        self._runs: dict[int, set[str]] = defaultdict(set)
-        self._lines: dict[tuple[int, str], set[str]] = defaultdict(set)
-        self._shapes: dict[Shape, set[str]] = defaultdict(set)
-        self._owners: dict[Shape, set[str]] = {}
-        for name in withheld:
-            code = self._code[name]
-            for run in code.fingerprints - public.fingerprints:
-                self._runs[run].add(name)
-            for line in code.lines - public.lines:
-                self._lines[lab_number(f"lab{name}"), line].add(name)
-            for shape in _unlike(code.shapes | code.second, public.shapes):
-                self._shapes[shape].add(name)
+            public.add(self._index.parts[name])
+        self._secret = {
+            name: _Code(
+                code.fingerprints - public.fingerprints,
+                code.lines - public.lines,
+                _unlike(code.shapes | code.second, public.shapes),
+            )
+            for name in withheld
+            for code in [self._index.parts[name]]
+        }
 
     def revealed_by(self, part: str) -> set[str]:
         """Return the other withheld parts with which the solution of ``part`` has code in common."""
-        return self._in_code(self._code[part].fingerprints, self._code[part].shapes) - {part}
+        code = self._index.parts[part]
+        return self._owners(self._index.matches(code.fingerprints, set(), code.shapes)) - {part}
 
     def in_text(self, text: str, lab: str = "") -> set[str]:
-        """Return the withheld parts whose code is in ``text``. In a grader of ``lab``, single long lines count too."""
-        found = self._in_code(fingerprints(text), shapes(text))
-        if lab:
-            lines = {(lab_number(lab), line.strip()) for line in text.splitlines()}
-            found.update(*(self._lines[line] for line in lines & self._lines.keys()))
-        return found
-
-    def _in_code(self, runs: set[int], functions: set[Shape]) -> set[str]:
-        for shape in functions - self._owners.keys():
-            similar = (names for one, names in self._shapes.items() if are_similar(shape, one))
-            self._owners[shape] = set().union(*similar)
-        return set().union(
-            *(self._runs[run] for run in runs if run in self._runs),
-            *(self._owners[shape] for shape in functions),
-        )
+        """Return the withheld parts whose code is in ``text``. In a grader of ``lab``, long lines count too."""
+        return self._owners(self._index.in_text(text), lab)
 
     def in_files(self, files: Mapping[str, bytes]) -> list[Exposure]:
         """Unpack these files, and return those that contain code of a withheld part."""
-        if not (self._runs or self._lines or self._shapes):
+        if not self._secret:
             return []
         return sorted(
             {
                 Exposure(name, part)
                 for path, content in files.items()
-                for name, text in unpacked(path, content)
-                for part in self.in_text(text, _lab_of_grader(name))
+                for name, found in self._index.in_file(path, content)
+                for part in self._owners(found, _lab_of_grader(name))
             }
         )
+
+    def _owners(self, found: _Code, lab: str = "") -> set[str]:
+        return {
+            name
+            for name, secret in self._secret.items()
+            if not found.fingerprints.isdisjoint(secret.fingerprints)
+            or not found.shapes.isdisjoint(secret.shapes)
+            or (
+                lab
+                and lab_number(lab) == lab_number(f"lab{name}")
+                and _are_copied(found.lines & secret.lines)
+            )
+        }
+
+
+def _are_copied(lines: Collection[str]) -> bool:
+    """Return whether these lines, which a file shares with one part, are more than a coincidence.
+
+    One line is enough if it decides or computes something. A lone call or assignment is an idiom.
+    """
+    return len(lines) > 1 or any(map(_LOGIC.search, lines))
+
+
+class _Index:
+    """Finds the code of all parts in texts, and searches each text only once, whichever parts are withheld."""
+
+    def __init__(self, project: Path) -> None:
+        self.parts = _code_by_part(project)
+        self._all = _Code()
+        for code in self.parts.values():
+            self._all.add(code)
+        self._similar_to = cache(ShapeIndex(self._all.shapes | self._all.second).similar_to)
+        self.in_text = cache(self._in_text)
+        self.in_file = cache(self._in_file)
+
+    def matches(self, runs: set[int], lines: set[str], functions: set[Shape]) -> _Code:
+        """Return the solutions' runs and lines that are among these, and their functions that resemble these."""
+        similar = {one for shape in functions for one in self._similar_to(shape)}
+        return _Code(runs & self._all.fingerprints, lines & self._all.lines, similar)
+
+    def _in_text(self, text: str) -> _Code:
+        return self.matches(fingerprints(text), _long_lines(text), shapes(text))
+
+    def _in_file(self, path: str, content: bytes) -> list[tuple[str, _Code]]:
+        found = ((name, self.in_text(text)) for name, text in unpacked(path, content))
+        return [(name, code) for name, code in found if code != _Code()]
+
+
+_index_of = cache(_Index)
+"""A process reads a project's solutions only once."""
 
 
 def _lab_of_grader(path: str) -> str:
@@ -164,6 +208,9 @@ def _unlike(functions: set[Shape], known: set[Shape]) -> set[Shape]:
 
 @cache
 def _analyzed(text: str) -> _Code:
+    return _Code(fingerprints(text), _long_lines(text), shapes(text))
+
+
+def _long_lines(text: str) -> set[str]:
     lines = (line.strip() for line in text.splitlines())
-    long = {line for line in lines if len(line) >= LONG_LINE and not line.startswith(("#", '"'))}
-    return _Code(fingerprints(text), long, shapes(text))
+    return {line for line in lines if len(line) >= LONG_LINE and not line.startswith(_NO_STATEMENT)}

@@ -11,7 +11,7 @@ import re
 import textwrap
 import warnings
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from functools import cache
 
 Shape = frozenset[tuple[str, int]]
@@ -33,6 +33,22 @@ def are_similar(one: Shape, other: Shape) -> bool:
         return False
     common = len(one & other)
     return common >= SIMILAR * (len(one) + len(other) - common)
+
+
+class ShapeIndex:
+    """Finds the known shapes that are similar to a given one, without comparing it with all of them."""
+
+    def __init__(self, known: Collection[Shape]) -> None:
+        self._with_feature: dict[tuple[str, int], list[Shape]] = {}
+        for shape in known:
+            for feature in shape:
+                self._with_feature.setdefault(feature, []).append(shape)
+
+    def similar_to(self, shape: Shape) -> set[Shape]:
+        """A similar shape lacks only a small share of the features, so it has at least one of the rarest."""
+        holders = sorted((self._with_feature.get(feature, []) for feature in shape), key=len)
+        rarest = holders[: len(shape) - int(SIMILAR * len(shape)) + 1]
+        return {one for one in set().union(*rarest) if are_similar(shape, one)}
 
 
 def shapes(text: str) -> set[Shape]:

@@ -23,6 +23,7 @@ import io
 import re
 from collections.abc import Collection, Iterator
 from enum import StrEnum
+from functools import cache
 from pathlib import Path
 
 import msgspec
@@ -153,7 +154,10 @@ def skeleton_of(file: Path, style: Style = Style.GUIDED) -> str:
     """
     if is_there(packed := file.with_suffix(f".{style}")):
         return text_of(packed)
-    return derive(text_of(file), "/".join(file.parts[-3:]), style)
+    return _derived(text_of(file), "/".join(file.parts[-3:]), style)
+
+
+_derived = cache(derive)
 
 
 def derived_tree(

@@ -1,0 +1,51 @@
+"""Warns about solutions in a release that students can adapt to a withheld part (:attr:`.Part.adaptable_from`).
+
+The leak check cannot find these, because they solve the same problem with other code.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from distlab.course.assignments.model import Course
+from distlab.grade.project.layout import lab_names, lab_number
+from distlab.grade.solution import load_definition
+
+
+def warnings_for_release(course: Course, withheld: Collection[str], through: int) -> Iterator[str]:
+    """Yield the warnings for a release of the labs up to number ``through``."""
+    for name, owner, sources in _assigned(course):
+        present = [one for one in sources if one not in withheld and _lab_of(one) <= through]
+        if name in withheld and present:
+            yield _warning("This release contains", present, name, owner)
+
+
+def warnings_for_course(course: Course) -> Iterator[str]:
+    """Yield the warnings for all releases of a course that publishes each solution after its deadline."""
+    ids = [each.id for each in course.assignments]
+    for name, owner, sources in _assigned(course):
+        position = ids.index(owner)
+        withheld = {part for each in course.assignments[position:] for part in each.parts}
+        released = (part for each in course.assignments[: position + 1] for part in each.parts)
+        through = max(map(_lab_of, released))
+        if present := [one for one in sources if one not in withheld and _lab_of(one) <= through]:
+            yield _warning(f"The release of {owner} can contain", present, name, owner)
+
+
+def _assigned(course: Course) -> Iterator[tuple[str, str, Collection[str]]]:
+    """Yield each assigned part, its assignment's ID, and the parts from which it can be adapted."""
+    for lab in map(load_definition, lab_names()):
+        for part in lab.parts:
+            if owner := course.assignment_of(name := lab.name_of(part)):
+                yield name, owner.id, part.adaptable_from
+
+
+def _lab_of(part: str) -> int:
+    return lab_number(f"lab{part}")
+
+
+def _warning(subject: str, sources: Collection[str], name: str, owner: str) -> str:
+    return (
+        f"{subject} our solutions of {', '.join(sources)}, which students can adapt to solve {name} of {owner}. "
+        f"Only an assigned part is withheld, until you publish its solution. `make class` flags close copies."
+    )
