@@ -126,9 +126,9 @@ def judge(run: Run, orders: int) -> list[Judged]:
     errors = list(results.errors)
     if report.orders != orders:
         errors.append(f"the log has {report.orders:,} orders instead of {orders:,}")
-    is_audit_right = all(one.findings == one.problems for one in report.outputs.values())
+    is_audit_right = all(one.agrees for one in report.outputs.values())
     verdicts = {
-        "EO-S1": _without(report, "wrong", "unexpected"),
+        "EO-S1": _without(report, "wrong"),
         "EO-S3": _without(report, "repeated"),
         "EO-L1": broken(f"The run failed: {errors[0]}.") if errors else _without(report, "missing"),
         "EO-L2": _require(not report.prepared, f"{report.prepared} transactions are prepared."),

@@ -9,6 +9,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
+from distlab.cli.program import PASSED, run
 from distlab.core.overlay import packed_texts
 from distlab.course.assignments.loading import parse_course
 from distlab.course.assignments.plan import PLANS, plan_text
@@ -91,6 +92,40 @@ def test_publishing_code_of_a_withheld_part_is_a_warning(tmp_path, monkeypatch, 
     monkeypatch.setattr("distlab.course.publish.edition_choice.root", lambda: tmp_path)
     chosen_edition(parse_course(text), "hw2", "hw1", True, tmp_path / "out", print)
     assert "0A has code that also solves some of 2A" in " ".join(capsys.readouterr().out.split())
+
+
+@pytest.mark.parametrize(
+    ("assignments", "in_course", "in_first_release"),
+    [
+        (["13A"], "2D1, 2D2, 2D3, 2D4, 10F", "2D1, 2D2, 2D3, 2D4, 10F"),
+        (["2A", "13A"], "2D1, 2D2, 2D3, 2D4, 10F", "2D1, 2D2, 2D3, 2D4"),
+        (["2D", "13A 10F"], "2D1, 2D2, 2D3, 2D4", None),
+        (["13A 2D 10F"], None, None),
+        (["10F"], None, None),
+        (["10F 13B"], "13A", "13A"),
+    ],
+)
+def test_a_solution_that_can_be_adapted_to_an_open_part_is_a_warning(
+    tmp_path, monkeypatch, capsys, assignments, in_course, in_first_release
+):
+    def named():
+        found = re.search("solutions of (.*?), which", " ".join(capsys.readouterr().out.split()))
+        return found and found[1]
+
+    for name in ("grading", "solutions"):
+        (tmp_path / name).symlink_to(PROJECT / name)
+    (tmp_path / "course.toml").write_text(text := course_text(*assignments))
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+    assert (run(["course"]), named()) == (PASSED, in_course)
+    chosen_edition(parse_course(text), "hw1", "", False, tmp_path / "out", print)
+    assert named() == in_first_release
+
+
+def test_parts_are_adaptable_only_from_parts_that_exist():
+    parts = {
+        lab.name_of(one): one for lab in map(load_definition, lab_names()) for one in lab.parts
+    }
+    assert {name for one in parts.values() for name in one.adaptable_from} <= parts.keys()
 
 
 @pytest.mark.parametrize("name", PLANS)

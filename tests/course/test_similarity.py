@@ -9,7 +9,7 @@ from distlab.course.classroom.similarity import with_copies_named
 from distlab.course.classroom.submissions import Submission
 from distlab.course.publish.obscure import obscured
 from distlab.course.publish.skeleton import derive
-from distlab.grade.solution import root
+from distlab.grade.solution import lab_names, root
 
 PATH = "lab0_rpc/client.py"
 OURS = (root() / "solutions/lab0_rpc/reference/client.py").read_text()
@@ -51,3 +51,41 @@ def test_two_students_with_one_program_are_named_unless_they_are_a_group():
 )
 def test_skeletons_and_unparsable_files_are_not_flagged(text):
     assert not remarks(ada=text, bob=text)
+
+
+def solution_of(lab, layer="reference"):
+    return {file.name: file.read_text() for file in root().glob(f"solutions/{lab}/{layer}/*.py")}
+
+
+def copied_modules(lab, sources):
+    """Return our modules that the notes on a submission for ``lab`` name."""
+    files = {f"{lab}/{name}": text.encode() for name, text in sources.items()}
+    module = min(solution_of(lab))
+    (one,) = with_copies_named([Submission("ada", files)], {"part": {f"{lab}/{module}"}})
+    return set(re.findall(r"(\S+\.py) \d+%", " ".join(one.remarks)))
+
+
+@pytest.mark.parametrize(
+    ("source", "name"),
+    [
+        ("lab2_log/replication.py", "helper.py"),
+        ("lab2_log/election.py", "kv.py"),
+        ("lab10_leaderless/paxos.py", "kv.py"),
+        ("lab13_design/kv.py", "helper.py"),
+    ],
+)
+def test_a_copy_from_another_lab_or_in_another_file_is_flagged(source, name):
+    lab, module = source.split("/")
+    assert copied_modules("lab13_design", {name: disguised(solution_of(lab)[module])}) == {source}
+
+
+@pytest.mark.parametrize("layer", ["reference", "alternative"])
+def test_no_solution_counts_as_a_copy_from_another_lab(layer):
+    for lab in lab_names():
+        found = copied_modules(lab, solution_of(lab, layer))
+        assert [module for module in found if not module.startswith(lab)] == [], lab
+
+
+def test_the_skeletons_and_provided_files_of_another_lab_are_not_a_copy():
+    sources = {file.name: file.read_text() for file in root().glob("labs/lab2_log/*.py")}
+    assert copied_modules("lab13_design", sources) == set()

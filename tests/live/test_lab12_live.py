@@ -109,3 +109,22 @@ def test_the_playground_turns_lines_from_kcat_into_totals(tmp_path):
         shown = pipeline.stop()
     assert "Traceback" not in shown
     assert "stopped: every process has ended" in shown
+
+
+def test_the_direct_comparison_names_the_audits_windows_but_cannot_replace_it():
+    script = """
+from distlab.grade.solution import load_lab, load_whole
+load_whole(load_lab("12"), "reference")
+from grading.lab12_pipeline.playground.comparison import Expected
+from labs.lab12_pipeline.events import Total
+
+users = ["right", "missing", "twice", "mixed", "wrong"]
+lines = ["price 0 tea 3", *(f"order 10 {user} tea 1" for user in users), "tick 9000"]
+amounts = {"right": [3], "twice": [3, 3], "mixed": [3, 4], "wrong": [4], "invented": [3]}
+rows = [Total(user, 0, amount) for user in amounts for amount in amounts[user]]
+found = Expected({"orders": lines}).report({"table": rows}, 0).outputs["table"]
+assert found.problems["wrong"] == ["invented 0", "mixed 0", "wrong 0"], found
+assert found.problems["repeated"] == ["twice 0"] and found.problems["missing"] == ["missing 0"]
+assert found.findings["wrong"] == ["wrong 0"] and found.agrees
+"""
+    subprocess.run([sys.executable, "-c", script], check=True)

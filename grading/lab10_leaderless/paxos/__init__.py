@@ -16,6 +16,7 @@ PART = Part(
     title="Paxos",
     page="labs/lab10-paxos.md",
     modules=("paxos",),
+    adaptable_from=("13A",),
     cluster=cluster,
     generate=generate,
     schedules=SCHEDULES,

@@ -43,20 +43,23 @@ class Expected:
         return Report(self.orders, len(self.closed), Counter(batch) == right, prepared, compared)
 
     def _compare(self, batch: list[Total], rows: list[Total]) -> Comparison:
-        counts = Counter((row.user, row.start) for row in rows)
-        repeated = {key for key in self.closed if counts[key] > 1}
-        differing = {(x.user, x.start) for x in rows if x.amount != self.totals[x.user, x.start]}
+        """Compare whole rows. Students can read this file, so it must not classify the windows as the audit does."""
+        right = Counter(Total(*key, self.totals[key]) for key in self.closed)
+        surplus = Counter(rows) - right
         problems = {
-            "unexpected": counts.keys() - self.closed,
-            "missing": self.closed - counts.keys(),
-            "repeated": repeated,
-            "wrong": differing & self.closed - repeated,
+            "repeated": _keys(surplus & right),
+            "wrong": _keys(surplus.keys() - right),
+            "missing": self.closed - _keys(rows),
         }
         audit = importlib.import_module("labs.lab12_pipeline.audit").audit
         findings = defaultdict[str, list[Key]](list)
         for finding in audit(list(batch), list(rows), self.open_from):
             findings[str(finding.problem)].append((finding.user, finding.start))
         return Comparison(len(rows), _as_text(problems), _as_text(findings))
+
+
+def _keys(rows: Iterable[Total]) -> set[Key]:
+    return {(row.user, row.start) for row in rows}
 
 
 def _as_text(problems: Mapping[str, Iterable[Key]]) -> dict[str, list[str]]:

@@ -52,6 +52,11 @@ class Comparison(Struct, frozen=True):
     findings: dict[str, list[str]]
     """The same according to the solution's audit, which compares with the solution's batch job."""
 
+    @property
+    def agrees(self) -> bool:
+        """Whether both name the same windows. The unit tests check the kinds of the audit's findings."""
+        return set().union(*self.problems.values()) == set().union(*self.findings.values())
+
 
 class Report(Struct, frozen=True):
     orders: int

@@ -16,6 +16,7 @@ PART = Part(
     title="A linearizable store",
     page="labs/lab13.md",
     modules=("kv",),
+    adaptable_from=("2D1", "2D2", "2D3", "2D4", "10F"),
     cluster=cluster,
     generate=generate,
     schedules=SCHEDULES,

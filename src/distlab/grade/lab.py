@@ -222,6 +222,8 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     promises: Sequence[Promise]
     earlier_parts: Sequence[str] = ()
     """In a capstone: the parts of other labs whose solutions the cluster runs, such as ``4C``."""
+    adaptable_from: Sequence[str] = ()
+    """The parts of other labs whose solutions students could adapt to this part. Instructors get a warning."""
     page: str = ""
     """The part's handout, such as ``labs/lab1.md``."""
     cluster: Callable[[Solution, Scenario], Stage] | None = None

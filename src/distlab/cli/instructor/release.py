@@ -56,7 +56,9 @@ def release(
             usage("which labs? Add THROUGH=0 (--through 0), for example")
     else:
         _check_options(course, assignment, style)
-        edition = chosen_edition(course, assignment, solutions, early, out, screen.warn)
+        edition = chosen_edition(
+            course, assignment, solutions, early, out, screen.warn, through or 0
+        )
         through, style = max(through or 0, edition.through), edition.style
     tree = cutting.release_tree(project, through, Style(style), edition)
     labs = by_number({path.split("/")[1] for path in tree if path.startswith("labs/lab")})

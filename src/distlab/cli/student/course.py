@@ -18,8 +18,10 @@ from distlab.course.assignments.deadlines import find_zone, zone_advice
 from distlab.course.assignments.document import FILE_NAME, CourseFileError, quoted
 from distlab.course.assignments.loading import load_course, parse_course
 from distlab.course.assignments.plan import PLANS, plan_text
+from distlab.course.publish.adaptable import warnings_for_course
 from distlab.course.publish.dependencies import check_dependencies
 from distlab.grade.project.commands import adapt_commands
+from distlab.grade.project.layout import has_readable_solutions
 from distlab.grade.project.released import read_released
 
 
@@ -64,6 +66,9 @@ def course(plan: str | None, start: datetime | None, timezone: str) -> int:
                 f"For {percent * 100:g}%, write percent_per_day = {percent * 100:g}.",
                 "odd",
             )
+    for warning in warnings_for_course(found) if has_readable_solutions(project) else ():
+        screen.say("")
+        screen.say(f"Warning: {warning}", "odd")
     problems = check_dependencies(found, project)
     for problem in problems:
         screen.say("")

@@ -5,6 +5,9 @@ Wilkerson and Aiken, "Winnowing", 2003, without the sampling). Renaming, comment
 functions therefore have little effect. The skeleton's k-grams are excluded. A part is compared only if enough
 k-grams remain, because short correct solutions all look alike.
 
+A student can also take a solution of another lab, or put a copy into a new file. All files that a submission has for
+a lab are therefore compared with each of our modules too.
+
 No library is used, because compare50 is under the GPL and pins old packages, and copydetect needs NumPy and
 Matplotlib.
 """
@@ -18,12 +21,14 @@ import re
 import tokenize
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import cache
 from itertools import groupby
+from pathlib import Path
 
 from msgspec.structs import replace
 
 from distlab.core.overlay import is_there, text_of
-from distlab.course.classroom.submissions import Submission
+from distlab.course.classroom.submissions import Submission, known_labs
 from distlab.course.publish.skeleton import skeleton_of
 from distlab.grade.project.layout import solutions_folder
 
@@ -54,6 +59,9 @@ def with_copies_named(
     for part, files in parts.items():
         for number, whose, share in _copies(found, files):
             alike[number][whose].append(f"{part} {share:.0%}")
+    for lab in sorted({path.partition("/")[0] for files in parts.values() for path in files}):
+        for number, module, share in _copied_modules(found, lab):
+            alike[number][f"distlab's own modules, in {lab}"].append(f"{module} {share:.0%}")
     return [
         replace(
             one,
@@ -71,20 +79,13 @@ def _copies(found: Sequence[Submission], files: set[str]) -> Iterator[tuple[int,
         grams(text_of(file) for lab, name in places if is_there(file := lab / layer / name))
         for layer in ("reference", "alternative")
     ]
-    theirs = [
-        grams(one.files.get(path, b"")[:LONGEST].decode("utf-8-sig", "replace") for path in files)
-        if one.files
-        else set()
-        for one in found
-    ]
+    theirs = [_grams_of(one, files) for one in found]
     programs = [program - given for program in (*theirs, *ours)]
     bits = _as_bits(programs)
 
     def share(one: int, other: int) -> float:
-        """Return the fraction of k-grams that two programs share, or 0 if it is below the threshold."""
-        size = min(len(programs[one]), len(programs[other]))
-        common = (bits[one] & bits[other]).bit_count() / size if size >= LEAST else 0
-        return common if common >= (ALIKE_IF_SHORT if size < SHORT else ALIKE) else 0
+        common = (bits[one] & bits[other]).bit_count()
+        return _suspicious_share(common, min(len(programs[one]), len(programs[other])))
 
     compared = [(n, one) for n, one in enumerate(found) if len(programs[n]) >= LEAST]
     for number, one in compared:
@@ -101,6 +102,53 @@ def _copies(found: Sequence[Submission], files: set[str]) -> Iterator[tuple[int,
             most, whose = max(others, default=(0, ""))
         if most:
             yield number, whose, most
+
+
+def _copied_modules(found: Sequence[Submission], lab: str) -> Iterator[tuple[int, str, float]]:
+    """Yield (submission index, our module, shared fraction) for the copies that :func:`_copies` does not look for."""
+    labs = known_labs()
+    modules = [(each, name) for each in labs for name in sorted(labs[each])]
+    names = labs.get(lab, frozenset())
+    expected = {f"{lab}/{name}" for name in names}
+    given = grams(skeleton_of(solutions_folder(lab) / "reference" / name) for name in names)
+    for number, one in enumerate(found):
+        files = {path for path in one.files if path.startswith(f"{lab}/") and path.endswith(".py")}
+        added = _grams_of(one, files - expected) - given
+        whole = added | (_grams_of(one, files & expected) - given)
+        for each, name in modules:
+            program = added if each == lab else whole
+            if len(program) >= LEAST and (
+                share := _share_with_ours(program, solutions_folder(each), name)
+            ):
+                yield number, f"{each}/{name}", share
+
+
+def _share_with_ours(program: set[int], folder: Path, name: str) -> float:
+    """Return the suspicious share of the more similar of our two versions of a module."""
+    shares = [0.0]
+    for ours in _versions(folder, name):
+        if len(program & ours) >= ALIKE * LEAST:  # deriving the skeleton is slow
+            own = ours - grams([skeleton_of(folder / "reference" / name)])
+            shares.append(_suspicious_share(len(program & own), min(len(program), len(own))))
+    return max(shares)
+
+
+@cache
+def _versions(folder: Path, name: str) -> list[set[int]]:
+    files = (folder / layer / name for layer in ("reference", "alternative"))
+    return [grams([text_of(file)]) for file in files if is_there(file)]
+
+
+def _suspicious_share(common: int, size: int) -> float:
+    """Return the fraction of ``size`` k-grams that are ``common``, or 0 if it is below the threshold."""
+    share = common / size if size >= LEAST else 0
+    return share if share >= (ALIKE_IF_SHORT if size < SHORT else ALIKE) else 0
+
+
+def _grams_of(one: Submission, paths: Iterable[str]) -> set[int]:
+    return grams(
+        one.files.get(path, b"")[:LONGEST].decode("utf-8-sig", "replace") for path in paths
+    )
 
 
 def grams(sources: Iterable[str]) -> set[int]:

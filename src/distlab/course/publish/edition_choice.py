@@ -9,6 +9,7 @@ from pathlib import Path
 from distlab.course.assignments.deadlines import describe_due
 from distlab.course.assignments.model import Course
 from distlab.course.errors import UsageError
+from distlab.course.publish.adaptable import warnings_for_release
 from distlab.course.publish.dependencies import check_dependencies
 from distlab.course.publish.edition import Edition, accepts_work, closing_time
 from distlab.grade.project.layout import root
@@ -22,8 +23,12 @@ def chosen_edition(
     early: bool,
     out: Path,
     warn: Callable[[str], None],
+    through: int = 0,
 ) -> Edition:
-    """Return the edition that the options select. It keeps the solutions that the release in ``out`` has published."""
+    """Return the edition that the options select. It keeps the solutions that the release in ``out`` has published.
+
+    ``through`` is the number of the last lab, if the release has more labs than its assignments need.
+    """
     last, ids = course.assignment(assignment), [each.id for each in course.assignments]
     released = ids[: ids.index(last.id) + 1]
     earlier = read_released(out)
@@ -58,4 +63,6 @@ def chosen_edition(
             f"  warning   The published solution of {part} has code that also solves some of {other}, which is "
             f"withheld. To keep that code private, publish the solutions of {part} together with those of {other}."
         )
+    for warning in warnings_for_release(course, edition.withheld, max(through, edition.through)):
+        warn(f"  warning   {warning}")
     return edition
