@@ -63,7 +63,7 @@ combine: ## run a capstone on your own earlier labs  [LAB=11 PART= SOLUTION= EAR
 plot:   ## run a lab's experiments on your code and plot the results  [LAB=8 SOLUTION= OUT= INPUT=]
 doctor: ## check that this machine is ready
 submit: ## create the file to hand in
-update: ## install a new release and keep your work  [INPUT=]
+update: ## install a new release and keep your work  [INPUT= EDITED=1]
 
 docs: .venv/stamp-docs ## serve this documentation at http://127.0.0.1:8000  [PORT= WORKBENCH=1]
 	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(run)

@@ -198,6 +198,7 @@ def test_an_update_names_new_assignments_and_solutions(tmp_path: Path) -> None:
     ):
         (folder / "labs").mkdir(parents=True)
         files = {"course.toml": COURSE, "grading/released.json": json.dumps(released)}
+        files["labs/lab9_toy/keeper.py"] = ""
         deliver({path: text.encode() for path, text in files.items()}, folder)
     output = said(Toy(old), "update", "--input", str(new))
     assert "New assignment: hw2, due Mon 2120-02-05 23:59 CST." in output

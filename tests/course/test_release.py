@@ -206,14 +206,12 @@ def test_a_release_does_not_overwrite_an_unrelated_directory(tmp_path: Path) -> 
     assert [file.name for file in tmp_path.iterdir()] == ["notes"]
 
 
-def test_a_failed_release_deletes_nothing(tree: dict[str, bytes], tmp_path: Path) -> None:
+def test_an_incomplete_release_is_refused(tree: dict[str, bytes], tmp_path: Path) -> None:
     folder, half = lay_out(tree, tmp_path / "mine"), lay_out(tree, tmp_path / "half")
     (half / "README.md").unlink()
-    (half / "LICENSE").write_text("edited by the instructor\n")
-    said = run(folder, "update", "--input", str(half))
-    assert "and left as they are: 1 file" in said
+    said = run(folder, "update", "--input", str(half), "--edited", code=3)
+    assert "it lacks README.md" in said
     assert (folder / "README.md").read_bytes() == tree["README.md"]
-    assert (folder / "LICENSE").read_text() == "edited by the instructor\n"
 
 
 def test_gradescope_gets_its_two_scripts_and_all_that_they_run(tmp_path: Path) -> None:

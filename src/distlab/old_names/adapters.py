@@ -181,9 +181,9 @@ def printing_messages(write: Function) -> Function:
 def printing_delivery(deliver: Function) -> Function:
     """Accept a screen. With one, print the outcome and return the numbers of updated and kept files."""
 
-    def call(tree: Any, folder: Any, screen: Any = None) -> Any:
+    def call(tree: Any, folder: Any, screen: Any = None, *, source: Any = None) -> Any:
         if screen is None:
-            return deliver(tree, folder)
+            return deliver(tree, folder, source=source)
         deprecated("deliver(screen=)", "the returned Delivery")
         done = deliver(tree, folder)
         import_module("distlab.cli.views.delivery").say_delivery(screen, done)

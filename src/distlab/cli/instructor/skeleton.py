@@ -31,7 +31,9 @@ style_option = click.option(
 @single_option("--lab", "only this lab: 1, lab1 or lab1_mapreduce")
 @style_option
 @click.option("--check", is_flag=True, help="change nothing; fail if something would change")
-@click.option("--force", is_flag=True, help="also overwrite files that were edited")
+@click.option(
+    "--force", is_flag=True, help="also overwrite edited files; copies are kept in .distlab/update"
+)
 def skeleton(lab: str, style: str, check: bool, force: bool) -> int:
     """Regenerate labs/ from the reference solutions, the recorded failures of known bugs, and the handouts' points."""
     grading, labs = root() / "grading", root() / "labs"

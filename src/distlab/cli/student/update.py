@@ -15,6 +15,7 @@ from distlab.cli.views.delivery import say_delivery
 from distlab.course.publish.course import course_tree, read_settings
 from distlab.course.publish.release import MANIFEST
 from distlab.course.updates.arrivals import arrivals, installed
+from distlab.course.updates.completeness import defect
 from distlab.course.updates.delivery import deliver, read_release
 from distlab.grade.project.commands import is_course_directory
 from distlab.grade.project.layout import has_readable_solutions, root
@@ -27,7 +28,8 @@ from distlab.grade.project.layout import has_readable_solutions, root
     type=Typed(exists=True, file_okay=False, path_type=Path),
     help="the folder of the new release; default after `distlab init`: the installed course",
 )
-def update(source: Path | None) -> int:
+@click.option("--edited", is_flag=True, help="accept files that were edited in the new release")
+def update(source: Path | None, edited: bool = False) -> int:
     """Install a new release and keep your work."""
     if has_readable_solutions(require_project()):
         raise NotReady(
@@ -48,14 +50,15 @@ def update(source: Path | None) -> int:
         usage(
             f"which release? make update INPUT=folder, where it is unpacked (it has a {MANIFEST})"
         )
-    tree, missing = read_release(source)
-    screen, before = Screen(), installed()
-    done = deliver(tree, root())
-    say_delivery(screen, done)
-    if missing:
-        screen.say(
-            f"  missing in {shown(source)}, and left as they are: {plural(missing, 'file')}", "odd"
+    if source.samefile(root()):
+        usage("INPUT is your own directory: name the directory of the new release")
+    if reason := defect(source, may_be_edited=edited):
+        raise NotReady(
+            f"nothing was changed, because {shown(source)} is not a complete release: {reason}"
         )
+    screen, before = Screen(), installed()
+    done = deliver(read_release(source)[0], root(), source=source)
+    say_delivery(screen, done)
     screen.say(f"{plural(done.updated, 'file')} brought up to date, {done.kept} kept")
     for text in arrivals(before, installed()):
         screen.say(text)

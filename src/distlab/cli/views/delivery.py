@@ -6,6 +6,7 @@ import re
 
 from distlab.cli.state_folder import shown
 from distlab.cli.terminal.screen import Screen, plural, styled, wrapped
+from distlab.course.publish.backups import UPDATES
 from distlab.course.updates.delivery import Delivery
 from distlab.course.updates.edited_files import EditedFile
 
@@ -22,6 +23,9 @@ def say_delivery(screen: Screen, delivery: Delivery) -> None:
         screen.say(f"  kept      {', '.join(same)}: changed by you, unchanged in the release")
     for file in sorted(delivery.changed_by_both, key=lambda file: file.merged is None):
         _say_edited(screen, file)
+    if delivery.backups:
+        files = plural(delivery.backups, "file")
+        screen.say(f"  saved     the previous versions of {files} in {UPDATES}/labs/", "dim")
 
 
 def _say_edited(screen: Screen, file: EditedFile) -> None:

@@ -3,6 +3,9 @@
 It installs the skeletons in ``labs/``, and a new release over an earlier one. A manifest in the folder, such as
 ``labs/.derived.json``, maps each installed path to its SHA-256 (with normalized line endings). A file whose hash
 differs was edited, and is overwritten only with ``force``.
+
+:func:`apply` is the only function that replaces or removes a file in ``labs/``. It always keeps a copy, because a
+manifest can be wrong.
 """
 
 from __future__ import annotations
@@ -19,6 +22,7 @@ import msgspec
 from msgspec import Struct
 
 from distlab.core.errors import DistlabError
+from distlab.course.publish.backups import back_up
 from distlab.grade.limits.signals import uninterrupted
 
 MANIFEST = ".derived.json"
@@ -68,7 +72,7 @@ def changes(
             if new is None
             else "update"
         )
-        is_old_news = new is not None and known.get(path) == _digest(normalized(new))
+        is_old_news = new is not None and has_digest(new, known.get(path, ""))
         found.append(Change(path, kind, is_old_news))
     return found
 
@@ -87,10 +91,12 @@ def apply(
     force: bool = False,
     manifest: str = MANIFEST,
     merged: Mapping[str, bytes] | None = None,
-) -> None:
-    """Apply all changes or none. Raises ``OSError``.
+    digests: Mapping[str, str] | None = None,
+) -> list[Path]:
+    """Apply all changes or none, and return the backups of the files in ``labs/``. Raises ``OSError``.
 
-    An edited file is replaced only with ``force``, or if ``merged`` has its new content.
+    An edited file is replaced only with ``force``, or if ``merged`` has its new content. ``digests`` has the hashes
+    to record for files whose content in ``tree`` may already be edited.
     """
     merged = merged or {}
     known = read_manifest(folder / manifest)
@@ -100,7 +106,7 @@ def apply(
         # Also record files that are already up to date. For a kept file, record the new version, because the user has
         # seen its changes and the next update must not repeat them.
         if path in kept or path in paths or _is_equal(folder / path, content):
-            known[path] = _digest(normalized(content))
+            known[path] = (digests or {}).get(path) or _digest(normalized(content))
     folder.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix=".draft-", dir=folder) as place:
         drafts = {path: Path(place, str(n)) for n, path in enumerate(paths) if path in tree}
@@ -115,12 +121,16 @@ def apply(
         listed = {path: known[path] for path in sorted(known) if path in tree}
         drafts[manifest] = Path(place, "manifest")
         drafts[manifest].write_bytes(msgspec.json.format(msgspec.json.encode(listed)) + b"\n")
+        project = folder.parent if manifest == MANIFEST else folder
+        old = ((folder / path).relative_to(project) for path in paths if (folder / path).is_file())
+        backups = [back_up(project, str(file)) for file in old if file.parts[0] == "labs"]
         with uninterrupted():
             for path, draft in drafts.items():
                 draft.replace(folder / path)
             for path in set(paths) - tree.keys():
                 (folder / path).unlink()
                 _without_empty_folders((folder / path).parent, folder)
+    return backups
 
 
 def _is_equal(file: Path, content: bytes) -> bool:

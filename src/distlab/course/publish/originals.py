@@ -14,11 +14,9 @@ from pathlib import Path
 import msgspec
 
 from distlab.core.overlay import text_of
+from distlab.course.publish.backups import UPDATES as UPDATES
 from distlab.course.publish.install import has_digest
 from distlab.course.publish.skeleton import Style
-
-UPDATES = ".distlab/update"
-"""The directory that holds the latest released version of each file that an update found edited."""
 
 _REVISIONS = 200
 """The maximum number of a file's revisions in Git that are searched."""

@@ -11,7 +11,6 @@ from msgspec import Struct
 from distlab.course.publish.install import apply, changes, read_manifest
 from distlab.course.publish.release import MANIFEST
 from distlab.course.updates.edited_files import EditedFile
-from distlab.grade.project.layout import root
 
 _OURS = ("__pycache__", ".distlab", ".venv")
 """Folders that commands create; they are ignored."""
@@ -26,26 +25,24 @@ class Delivery(Struct, frozen=True):
     """The number of edited files that were left unchanged."""
     changed_by_user: list[str]
     changed_by_both: list[EditedFile]
+    backups: int = 0
+    """The number of files in ``labs/`` whose previous version was saved."""
 
 
 def read_release(source: Path) -> tuple[dict[str, bytes], int]:
     """Return the files of the release in ``source``, and the number of files that are missing there."""
-    # Use the files in the new release's folder, including an instructor's changes. If a file is missing there, for
-    # example from a partly unpacked archive, keep the local copy.
-    tree: dict[str, bytes] = {}
-    missing = 0
-    for path in read_manifest(source / MANIFEST):
-        if (source / path).is_file():
-            tree[path] = (source / path).read_bytes()
-        else:
-            missing += 1
-            if (root() / path).is_file():
-                tree[path] = (root() / path).read_bytes()
-    return tree, missing
+    files = {path: source / path for path in read_manifest(source / MANIFEST)}
+    tree = {path: file.read_bytes() for path, file in files.items() if file.is_file()}
+    return tree, len(files) - len(tree)
 
 
-def deliver(tree: Mapping[str, bytes], folder: Path) -> Delivery:
-    """Install the release ``tree`` into ``folder``, and merge its changes into edited files where possible."""
+def deliver(tree: Mapping[str, bytes], folder: Path, *, source: Path | None = None) -> Delivery:
+    """Install the release ``tree`` into ``folder``, and merge its changes into edited files where possible.
+
+    If ``tree`` was read from the directory ``source``, files that were edited in its ``labs/`` still count as edited.
+    """
+    listed = read_manifest(source / MANIFEST) if source else {}
+    released = {path: digest for path, digest in listed.items() if path.startswith("labs/")}
     todo = changes(folder, tree, manifest=MANIFEST)
     digests = read_manifest(folder / MANIFEST)
     kept = [change for change in todo if change.kind == "keep"]
@@ -57,11 +54,12 @@ def deliver(tree: Mapping[str, bytes], folder: Path) -> Delivery:
     merged = {file.path: file.merged for file in edited if file.merged is not None}
     for file in edited:
         file.save_backup_and_diff()
-    apply(folder, tree, todo, manifest=MANIFEST, merged=merged)
+    backups = apply(folder, tree, todo, manifest=MANIFEST, merged=merged, digests=released)
     for file in edited:
         file.save_new_version()
     same = [change.path for change in kept if change.is_old_news]
-    return Delivery(len(todo) - len(kept) + len(merged), len(kept) - len(merged), same, edited)
+    updated = len(todo) - len(kept) + len(merged)
+    return Delivery(updated, len(kept) - len(merged), same, edited, len(backups))
 
 
 def foreign(tree: Mapping[str, bytes], folder: Path) -> Iterator[str]:

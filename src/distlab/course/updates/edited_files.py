@@ -6,15 +6,16 @@ from itertools import count
 from pathlib import Path
 
 from distlab.course.files import write
+from distlab.course.publish.backups import UPDATES, back_up
 from distlab.course.publish.merge import Conflict, difference, merged
-from distlab.course.publish.originals import UPDATES, original
+from distlab.course.publish.originals import original
 
 
 class EditedFile:
     """An edited file of the release in ``folder``. ``new`` is None if the update removes the file."""
 
     def __init__(self, folder: Path, path: str, new: bytes | None, digest: str) -> None:
-        self.path, self.new = path, new
+        self._folder, self.path, self.new = folder, path, new
         self.copy = folder / UPDATES / path
         file = folder / path
         self._edited = file.read_bytes() if file.is_file() else b""
@@ -40,7 +41,7 @@ class EditedFile:
         if self.diff:
             write(self.diff_file, "".join(f"{line}\n" for line in self.diff))
         if self.merged is not None:
-            write(self.backup, self._edited)
+            self.backup = back_up(self._folder, self.path)
 
     def save_new_version(self) -> None:
         """Save the released version, on which the next merge is based. Call this after the update."""
