@@ -11,6 +11,7 @@ import pytest
 from distlab.check import Entry, History
 from distlab.check.linear import REGISTER, Read, Write, examine
 from distlab.check.linear.drawing import Timeline, timeline
+from distlab.check.linear.recorded import NAMES
 from distlab.cli.program import FAILED, PASSED, SETUP, USAGE, run
 from distlab.cli.state_folder import shown as shown_path
 from distlab.cli.terminal.screen import Screen, joined
@@ -324,7 +325,8 @@ def test_transactions_are_checked_at_the_given_isolation_level(
 def test_transactions_that_read_nothing_are_unknown(
     history: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    history.write_text("".join(SKEWED.splitlines(keepends=True)[:2]))
+    append = "{{:type :{}, :process 0, :f :txn, :value [[:append 0 7]]}}\n"
+    history.write_text(append.format("invoke") + append.format("ok"))
     assert run(["check", str(history)]) == FAILED
     assert "unknown: no transaction that was committed read anything" in capsys.readouterr().out
 
@@ -340,3 +342,26 @@ def test_a_last_record_that_nobody_read_is_lost_if_the_log_was_drained(tmp_path:
     assert b"kept" in subprocess.check_output(command)
     drained = subprocess.run([*command, "--drained"], capture_output=True)
     assert (drained.returncode, b"unobserved" in drained.stdout) == (1, True)
+
+
+@pytest.mark.parametrize("ending", ["fail", "info"])
+@pytest.mark.parametrize(
+    ("model", "operation"),
+    [
+        *((model, ":f :read") for model, names in NAMES.items() if "read" in names),
+        *((model, ":f :read") for model in ("bank", "eventual-set", "eventual-counter")),
+        *((model, ":f :enqueue, :value 1") for model in ("queue", "unordered-queue")),
+        ("stack", ":f :pop"),
+        ("set", ":f :add, :value 1"),
+        ("lock", ":f :acquire"),
+        ("log", ":f :send, :value [[:send 0 7]]"),
+        ("", ":f :txn, :value [[:append 0 7]]"),
+    ],
+)
+def test_a_history_without_a_successful_operation_is_unknown(
+    history: Path, capsys: pytest.CaptureFixture[str], model: str, operation: str, ending: str
+) -> None:
+    events = (f"{{:type :{kind}, :process 0, {operation}}}\n" for kind in ("invoke", ending))
+    history.write_text("".join(events))
+    assert run(["check", str(history), *(["--model", model] if model else [])]) == FAILED
+    assert "unknown: no operation succeeded" in capsys.readouterr().out

@@ -50,6 +50,7 @@ class Asked:
         self.initial = options["initial"]
         self.is_drained = bool(options["drained"])
         self.screen = Screen()
+        self.has_success = any(one.type == "ok" for one in recorded)
 
     def head(self, judged_as: str) -> None:
         """Print the report's header: the file name, and the model or isolation level that is checked."""
@@ -62,6 +63,15 @@ class Asked:
         """Report that the verdict would depend on a guess; returns the exit code."""
         self.screen.lines([joined(("unknown", "odd"), ": the history is ambiguous")])
         self.screen.say(why)
+        return FAILED
+
+    def report_no_success(self) -> int:
+        """Report that the history is valid only because nothing happened in it; returns the exit code."""
+        self.screen.lines([joined(("unknown", "odd"), ": no operation succeeded")])
+        self.screen.say(
+            "A history without a completion of type ok shows nothing about the system. "
+            "Check that the clients can reach it, and record the history again."
+        )
         return FAILED
 
 
@@ -154,6 +164,8 @@ def _objects(asked: Asked) -> int:
     examination = examine(history, model, budget=asked.budget)
     asked.head(f"a {name}{guessed}")
     screen.say("")
+    if not (asked.has_success or examination.verdict.is_broken):
+        return asked.report_no_success()
     if examination.verdict.is_broken:
         why = ambiguity.ambiguous_shape(asked.recorded, model, asked.budget)
         if not why and not asked.model and asked.initial is None:
@@ -185,6 +197,8 @@ def _workload(asked: Asked, name: str, guessed: str) -> int:
     asked.head(f"{name}{guessed}")
     screen.say(f"checked    {workload.requirement}", "dim")
     screen.say("")
+    if not (asked.has_success or verdict.is_broken):
+        return asked.report_no_success()
     word = {Finding.KEPT: "valid", Finding.BROKEN: "NOT valid"}.get(verdict.finding, "unknown")
     screen.lines([styled(word, WORDS[verdict.finding][1])])
     if verdict.reason:
@@ -226,6 +240,8 @@ def _transactions(asked: Asked) -> int:
     verdict = found.verdict(level)
     asked.head(f"transactions, held to {level}")
     screen.say("")
+    if not (asked.has_success or verdict.is_broken):
+        return asked.report_no_success()
     if verdict.is_broken and asked.initial is None:
         candidate = ambiguity.unwritten_value(history)
         if candidate is not None:
@@ -265,6 +281,8 @@ def _log(asked: Asked) -> int:
     verdict = logged.verdict()
     asked.head("a log")
     screen.say("")
+    if not (asked.has_success or verdict.is_broken):
+        return asked.report_no_success()
     if verdict.finding is Finding.KEPT:
         how = f"{plural(logged.acknowledged, 'acknowledged record')}, {logged.delivered:,} read"
         screen.lines([joined(("kept", "good"), f": {how}")])
