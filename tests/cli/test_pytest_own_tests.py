@@ -150,3 +150,9 @@ def test_the_examples_of_the_manual_pass_on_a_solved_lab(project):  # noqa: F811
     assert (status, list(found.values())) == (0, ["passed"] * 3)
     for command in re.findall(r"^\.venv/bin/(pytest .*)", page, re.MULTILINE):
         assert run(project, *shlex.split(command, comments=True), "--collect-only")[0] == 0
+
+
+def test_the_fixtures_cause_no_warning(tmp_path):
+    tests = "def test_fixtures(node, cluster):\n    pass\n"
+    code, output = run(toy(tmp_path, tests), "pytest", FILE)
+    assert (code, "Warning" in output) == (0, False), output

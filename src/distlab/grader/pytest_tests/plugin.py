@@ -70,7 +70,8 @@ class StudentTests:
         return Bench
 
     @pytest.fixture(scope="session")
-    def cluster(self) -> Callable[..., Simulation]:
+    @staticmethod
+    def cluster() -> Callable[..., Simulation]:
         """``cluster("0B", scenario)`` builds a part's cluster in the simulator, for a test to run step by step."""
         return build_cluster
 
