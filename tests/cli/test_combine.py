@@ -97,3 +97,8 @@ def test_a_failure_on_our_labs_is_blamed_on_the_capstone(course):
 )
 def test_bad_input_gets_advice(course, arguments, code, message):
     assert message in combine(course, arguments, code)
+
+
+def test_a_capstone_is_graded_with_its_reference_in_place_of_an_alternative(course):
+    command = ["grade", "--part", "11a", "--runs", "1", "--solution", "alternative"]
+    assert "lab11_payments has no alternative solution" in output_of(course, *command)

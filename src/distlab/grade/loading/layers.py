@@ -63,6 +63,14 @@ def layers_of(lab: Lab, part: Part, name: str, prior: str) -> Layers:
     return Layers(grading / "given", folders, held.fakes(part, is_own=False))
 
 
+def lacks_alternative(lab: Lab) -> bool:
+    """Return whether the lab has no second solution. One that a release only withholds does not count as lacking."""
+    folder = solutions_folder(lab.name) / "alternative"
+    return lab.is_capstone or not (
+        folder.is_dir() or is_packed(folder) or withholding(lab).of_lab()
+    )
+
+
 @cache
 def _paths_named(grading: Path, kind: str) -> tuple[Path, ...]:
     """Return all modules and directories below ``grading`` that have this name."""
