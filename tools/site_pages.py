@@ -246,7 +246,7 @@ def _with_workbench(markdown: str, page: str) -> str:
     if "lab2_log" in lab_names():
         link = f'<a target="_top" href="{top}workbench/playground.html">Break a running Raft cluster</a>'
         text = f"{link}: no code needed."
-        if embargo := withholding(load_lab("2")).of_lab():
+        if embargo := withholding(load_lab("lab2_log")).of_lab():
             text = escape(f"The Raft playground becomes available with {embargo}.")
         markdown = markdown.replace("<!-- playground -->", f"<p>{text}</p>")
     return HEADING.sub(with_link, markdown)

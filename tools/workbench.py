@@ -28,7 +28,12 @@ from distlab.course.assignments.points import points_as_toml
 from distlab.course.publish.skeleton import derived_tree
 from distlab.grade.lab import Lab, Part
 from distlab.grade.project import released
-from distlab.grade.project.layout import TUTORIAL, find_lab_name, lab_names, tutorial_and_lab_names
+from distlab.grade.project.layout import (
+    TUTORIAL,
+    earlier_lab_name,
+    lab_names,
+    tutorial_and_lab_names,
+)
 from tools.cache import ROOT, kept
 
 SOURCE = Path(distlab.__file__).parent
@@ -136,7 +141,7 @@ def _described(
 ) -> dict[str, object]:
     """Return a part's entry in ``parts.json``. Its ``labs`` field lists the labs whose modules the part needs."""
     imported = re.findall(r"^from labs\.(lab\w+)", "".join(given.values()), re.MULTILINE)
-    imported += [find_lab_name(re.split("[A-Z]", name)[0]) for name in part.earlier_parts]
+    imported += [earlier_lab_name(lab.name, name) for name in part.earlier_parts]
     return {
         "name": lab.name_of(part),
         "title": part.title,

@@ -67,7 +67,7 @@ The others depend on timing, which is unreliable on a busy machine, or on labels
 
 def stage(solution: Solution, folder: Path | None, workspace: Path) -> LiveStage:
     """Return a live run of two jobs over all files under ``folder``, which defaults to Python's standard library."""
-    missing = load_beside("1", solution.name)
+    missing = load_beside("lab1_mapreduce", solution.name)
     from grading.lab1_mapreduce import live as files  # This import needs lab 1 to be loaded.
     from labs.lab1_mapreduce.protocol import JobSpec, RunJob
 

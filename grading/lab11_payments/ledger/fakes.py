@@ -25,7 +25,7 @@ from grading.lab11_payments.ledger.model import (
 from labs.lab11_payments import transfers as t
 from labs.lab11_payments.protocol import Award, Awarded
 
-play("4")
+play("lab4_transactions")
 
 from labs.lab4_transactions import outbox, tcc  # noqa: E402
 from labs.lab4_transactions.database import Committed, Database, Row, open_database  # noqa: E402

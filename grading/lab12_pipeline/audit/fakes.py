@@ -11,7 +11,7 @@ from distlab.grade.simulated import Objects
 from distlab.grade.unit_tests import require
 from labs.lab12_pipeline.events import Total
 
-play("1")
+play("lab1_mapreduce")
 
 from labs.lab1_mapreduce import apps, sequential  # noqa: E402
 from labs.lab1_mapreduce.protocol import JobSpec  # noqa: E402

@@ -133,10 +133,10 @@ def _kafka_nodes(solution: Solution, config: KafkaConfig) -> tuple[dict[str, Mem
     use.
     """
     plain = {"kafka": Member(KafkaGateway, config)}
-    if "lab4_transactions" not in lab_names():
+    if "lab4_transactions" not in lab_names(with_drafts=True):
         return plain, "without transactions, which come with lab 4"
     try:
-        missing = load_beside("4", solution.name)
+        missing = load_beside("lab4_transactions", solution.name)
         from grading.lab2_log.shared.kafka.transaction_nodes import members
     except Exception as error:  # An unfinished lab 4 must not prevent lab 2 from running.
         return plain, f"without transactions, since part 4F raises {headline(error)}"

@@ -210,7 +210,7 @@ def coordinated(members: int, assignor: str, changes: list[dict[str, int]]) -> d
     """Return the same figures as :func:`alone` for the reference solution's coordinator. Each JoinGroup counts as a
     stop.
     """
-    lab = load_definition("2")
+    lab = load_definition("lab2_log")
     solution = load_solution(lab, lab.part("G2"), "reference")
     scenario = schedules.scenario(
         noise=Noise(seed=1, delay=(1 * MS, 5 * MS)),

@@ -143,7 +143,7 @@ def _cluster(program: type, modules: Any, **config: Any) -> Cluster:
 
 class _Modules:
     def __init__(self, solution: str) -> None:
-        lab = load_definition("2")
+        lab = load_definition("lab2_log")
         self._solution = load_solution(lab, lab.part("D1"), solution)
 
     def __getattr__(self, name: str) -> Any:

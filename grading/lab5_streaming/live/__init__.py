@@ -60,7 +60,7 @@ PROMISE: Final = Promise(
 
 def stage(solution: Solution, workspace: Path) -> LiveStage:
     """Return the processes, workload and faults of the live run."""
-    for lab in ("1", "2", "4"):
+    for lab in ("lab1_mapreduce", "lab2_log", "lab4_transactions"):
         play(lab)
     nodes = importlib.import_module("grading.lab5_streaming.live.nodes")
     rounds: list[list[tuple[str, Operation]]] = [

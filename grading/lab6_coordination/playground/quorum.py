@@ -33,7 +33,7 @@ def quorum(
     ``pace`` multiplies all timeouts. A pace of 1 suits the defaults of ``ServerConfig``; real processes need 3 or
     more. With ``share_processes``, each log node runs in the process that is named after its server.
     """
-    raft = load_component("2", "D", "Raft", solution)
+    raft = load_component("lab2_log", "D", "Raft", solution)
     # raft_log imports lab 2, so it can be imported only after lab 2 is loaded.
     raft_log = importlib.import_module("grading.lab6_coordination.playground.raft_log")
     config = raft_log.RaftLogConfig(

@@ -32,7 +32,7 @@ def playground(
     folder = (folder or run_folder()).absolute()
     data = data or folder.with_name(f"{folder.name}.data") / solution.name
     raft = load_raft(solution.name)
-    load_definition("6")  # the front uses lab 6's TCP ports
+    load_definition("lab6_coordination")  # the front uses lab 6's TCP ports
     importlib.import_module(
         f"{__package__}.group_log"
     )  # reports a name clash before any process starts

@@ -18,6 +18,7 @@ from distlab.grade.project.layout import (
     NoSuchThing,
     by_number,
     find_lab_name,
+    is_displaced,
     lab_names,
     lab_of,
     root,
@@ -151,12 +152,14 @@ def _within(assignments: Sequence[Assignment], lab: str, part: str) -> tuple[tup
     names = [name for each in assignments for name in each.parts]
     numbers = sorted(set(map(lab_of, names)), key=int)
     if lab or part:
+        ids = ", ".join(each.id for each in assignments)
         implied = numbers if len(numbers) == 1 and not lab_of(part) else []
         labs, wanted = _selection(split(lab) or implied, split(part), False)
+        for name in filter(is_displaced, labs):
+            usage(f"{name} is not in {ids}, where its number refers to another lab")
         for entry in split(wanted) or [""]:
             for name in [find_lab_name(lab_of(entry))] if lab_of(entry) else labs:
                 if set(part_names([name], entry)).isdisjoint(names):
-                    ids = ", ".join(each.id for each in assignments)
                     what = f"part {entry}" if entry else name
                     usage(f"{what} is not in {ids}, which has parts {', '.join(names)}")
         names = [name for name in part_names(labs, wanted) if name in names]
@@ -170,11 +173,17 @@ def _selection(labs: list[str], parts: list[str], or_tutorial: bool) -> tuple[tu
         parts = [both[1] + both[2] for both in in_labs if both]
         labs = [both[1] if both else lab for lab, both in zip(labs, in_labs, strict=True)]
     codes: dict[str, list[str]] = {find_lab_name(lab, or_tutorial=or_tutorial): [] for lab in labs}
+    for name in filter(is_displaced, codes):
+        if (own_lab := find_lab_name(name.partition("_")[0])) in codes:
+            usage(f"{name} and {own_lab} have the same number: run this command once for each")
     for part in sorted(parts, key=lambda part: not lab_of(part)):
         if number := lab_of(part):
-            if labs and not any(name.startswith(f"lab{number}_") for name in codes):
+            named = [name for name in codes if name.startswith(f"lab{number}_")]
+            if labs and not named:
                 usage(f"part {part} does not belong to lab {', '.join(labs)}")
-            codes.setdefault(find_lab_name(number), []).append(part.removeprefix(number))
+            codes.setdefault(named[0] if named else find_lab_name(number), []).append(
+                part.removeprefix(number)
+            )
         elif len(codes) == 1:
             next(iter(codes.values())).append(part)
         else:

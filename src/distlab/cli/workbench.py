@@ -178,7 +178,7 @@ def steer(method: str, *values: object) -> object:
 
 
 def _playground() -> ModuleType:
-    return importlib.import_module(f"grading.{load_lab('2').name}.playground.raft_cluster")
+    return importlib.import_module(f"grading.{load_lab('lab2_log').name}.playground.raft_cluster")
 
 
 # -- files and results ------------------------------------------------------------------------------------------------

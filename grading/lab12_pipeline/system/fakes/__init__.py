@@ -2,5 +2,5 @@
 
 from distlab.grade.runs.earlier_labs import play
 
-for lab in "2345":
+for lab in ("lab2_log", "lab3_scheduler", "lab4_transactions", "lab5_streaming"):
     play(lab)

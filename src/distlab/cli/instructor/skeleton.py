@@ -13,7 +13,13 @@ from distlab.course.publish.handout_points import write_points
 from distlab.course.publish.install import apply, changes
 from distlab.course.publish.skeleton import Style, derived_tree
 from distlab.grade.costs import write_costs
-from distlab.grade.project.layout import find_lab_name, has_readable_solutions, lab_names, root
+from distlab.grade.project.layout import (
+    SHIPPED,
+    find_lab_name,
+    has_readable_solutions,
+    lab_names,
+    root,
+)
 from distlab.grader.planted.verify_mutant import known_failures
 from distlab.grader.processes.skeleton_recorder import record_skeleton_results
 from distlab.grader.selfcheck.verify import correct_solutions
@@ -91,7 +97,7 @@ def _derived_files() -> dict[Path, bytes]:
 def _folder(name: str) -> str:
     """Return the name of a lab's folder, even if the lab is unfinished and cannot be loaded."""
     folders = sorted(f.name for f in (root() / "grading").glob("lab*_*") if f.is_dir())
-    for full in folders:
+    for full in sorted(folders, key=lambda folder: folder in SHIPPED):
         if name.lower() in (full, full.split("_")[0], full.split("_")[0].removeprefix("lab")):
             return full
     return find_lab_name(name)

@@ -13,7 +13,7 @@ from distlab.cli.terminal.screen import Screen, styled, wrapped
 from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.withholding import withholding
 from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.layout import NoSuchThing
+from distlab.grade.project.layout import NoSuchThing, lab_argument
 from distlab.grade.runs.earlier_labs import earlier_labs
 from distlab.grade.solution import SOLUTIONS, load_definition, load_whole, unwritten, written
 from distlab.grader.engine.combination import Failed, tests_of
@@ -43,7 +43,7 @@ def combine(lab: str, part: str, solution: str, earlier: str) -> int:
     capstone, screen = load_definition(lab), Screen()
     if not capstone.is_capstone:
         usage(
-            f"{capstone.name} is not a capstone; to test it, run make grade LAB={capstone.number}"
+            f"{capstone.name} is not a capstone; to test it, run make grade LAB={lab_argument(capstone.name)}"
         )
     runnable = [each for each in capstone.parts if tests_of(each)]
     selected = [
@@ -160,7 +160,7 @@ class _Runner:
         fixed = [lab for lab in self.labs if withholding(lab).withheld]
         replaceable = [lab for lab in self.labs if lab.name in chosen and lab not in fixed]
         if not replaceable or not passes([], "with our earlier labs"):
-            grade = f"make grade LAB={self.capstone.number} PART={part.code.lower()}"
+            grade = f"make grade LAB={lab_argument(self.capstone.name)} PART={part.code.lower()}"
             if fixed:
                 return (
                     f"The fault is in the capstone's code or in {_named(fixed, 'or')}, for which this release "
@@ -185,7 +185,7 @@ class _Runner:
                 if not passes([lab], f"with ours for all but lab {lab.number}")
             ] or replaceable
             finding = f"No single replacement helps. Suspect {_named(suspects, 'and')}."
-        commands = " and ".join(f"make grade LAB={lab.number}" for lab in suspects)
+        commands = " and ".join(f"make grade LAB={lab_argument(lab.name)}" for lab in suspects)
         return (
             f"{finding} This is only a hint, because a replacement also changes the timing, which can hide "
             f"a bug elsewhere. Run {commands}"

@@ -71,7 +71,7 @@ def demo() -> int:
 
 
 def _run_demo() -> int:
-    if LAB not in lab_names():
+    if LAB not in lab_names(with_drafts=True):
         advice = ". To see a live cluster now, run: make live LAB=0 SOLUTION=reference"
         raise NotReady(
             "the demo uses the Raft of lab 2, which is not in this release"

@@ -22,7 +22,7 @@ from distlab.grade.lab import Lab
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.live import BadInput
 from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.layout import NoSuchThing, lab_names
+from distlab.grade.project.layout import NoSuchThing, lab_argument, lab_names
 from distlab.grade.runs.perform import problem_of
 from distlab.grade.solution import SOLUTIONS, load_solution, unwritten
 from distlab.grade.unit_tests import Wrong
@@ -111,7 +111,9 @@ def _run_all(
             screen.lines(styled(line, "bad") for line in lines)
             for frame in result.frames[-1:]:
                 screen.lines(quoted(frame, {}, screen.width))
-            command = adapt_commands(f"make grade LAB={lab.number} PART={experiment.part.lower()}")
+            command = adapt_commands(
+                f"make grade LAB={lab_argument(lab.name)} PART={experiment.part.lower()}"
+            )
             screen.lines([styled(f"  To look for a small failing run: {command}")])
         screen.say("")
     return panels, has_failed

@@ -20,6 +20,7 @@ from distlab.cli.terminal.grading_bars import Progress
 from distlab.cli.terminal.screen import Screen, styled
 from distlab.course.assignments.loading import load_lab
 from distlab.grade.project.commands import adapt_commands
+from distlab.grade.project.layout import lab_argument
 from distlab.grader.failures.counterexample import Counterexample, trace_file
 from distlab.grader.reports.result import Report
 from distlab.trace import Trace
@@ -122,7 +123,7 @@ def _record(saved: Counterexample) -> Path:
     if answer.broken is None:
         screen.say(f"This is the run of {saved.id} on the current code, where it passes.", "odd")
     elif saved.promise and saved.test is None and not saved.digest:
-        command = f"make grade LAB={load_lab(saved.lab).number} PART={saved.part.lower()} PROMISE={saved.promise}"
+        command = f"make grade LAB={lab_argument(saved.lab)} PART={saved.part.lower()} PROMISE={saved.promise}"
         screen.say(
             adapt_commands(f"This run is not minimized. For a smaller one: {command}"), "dim"
         )

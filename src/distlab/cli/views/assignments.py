@@ -19,7 +19,7 @@ from distlab.course.assignments.deadlines import (
 from distlab.course.assignments.model import Assignment, Course
 from distlab.course.pages.states import broken, is_done, status
 from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.layout import TUTORIAL
+from distlab.grade.project.layout import TUTORIAL, is_displaced
 from distlab.grader.reports.result import LabResult, Report, failing_together
 
 
@@ -29,7 +29,7 @@ def results_of(assignment: Assignment, report: Report | None) -> LabResult:
         replace(part, code=name, together=part.together and replace(part.together, code=name))
         for lab in (report.labs if report else ())
         for part in lab.parts
-        if (name := lab.name_of(part)) in assignment.parts
+        if (name := lab.name_of(part)) in assignment.parts and not is_displaced(lab.name)
     )
     return LabResult(0, assignment.id, assignment.title, parts)
 

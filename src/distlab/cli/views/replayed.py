@@ -8,6 +8,7 @@ from distlab import __version__
 from distlab.cli.terminal.screen import joined, plural, styled, wrapped
 from distlab.grade.lab import Lab
 from distlab.grade.project.commands import adapt_commands
+from distlab.grade.project.layout import lab_argument
 from distlab.grader.engine.replay import Outcome, Replayed
 from distlab.grader.failures.counterexample import Counterexample
 from distlab.grader.reports.result import LabResult, PartResult, PromiseResult, Report, State
@@ -21,7 +22,7 @@ class ReplayVerdict:
         self.answer = answer
 
     def render(self, width: int) -> list[Text]:
-        number = self.saved.lab.split("_")[0].removeprefix("lab")
+        number = lab_argument(self.saved.lab)
         word, style, text = self.words(self.saved.id, adapt_commands(f"make grade LAB={number}"))
         lines = wrapped(text, width, " " * (len(word) + 2), f"{word}: ")
         first = joined((word, style), lines[0][len(word) :])

@@ -13,7 +13,7 @@ from distlab.course.assignments.loading import load_lab
 from distlab.course.assignments.model import Assignment, Course
 from distlab.course.publish.handout_points import with_points
 from distlab.grade.lab import Part
-from distlab.grade.project.layout import by_number, lab_names
+from distlab.grade.project.layout import by_number, is_displaced, lab_names
 from distlab.grade.solution import load_definition
 
 ASSIGNMENTS_PAGE = "labs/assignments.md"
@@ -49,6 +49,7 @@ def with_course(
     parts = {
         lab.name_of(part): part
         for lab in map(load_lab, lab_names() if labs is None else by_number(labs))
+        if not is_displaced(lab.name)
         for part in lab.parts
     }
     if page == ASSIGNMENTS_PAGE:

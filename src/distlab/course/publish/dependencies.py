@@ -11,7 +11,13 @@ from distlab.course.assignments.model import Assignment, Course
 from distlab.course.publish.secrets import Secrets
 from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.needs import needs_of
-from distlab.grade.project.layout import has_readable_solutions, lab_names, root
+from distlab.grade.project.layout import (
+    earlier_lab_name,
+    has_readable_solutions,
+    is_displaced,
+    lab_names,
+    root,
+)
 from distlab.grade.solution import load_definition
 
 
@@ -53,7 +59,7 @@ def check_dependencies(
         if lab.name_of(part) in assignment.parts
         for found in (
             *_of_part(project, course, secrets, assignment, lab, part, published is not None),
-            *_of_earlier_labs(course, secrets, withheld, assignment, lab.name_of(part), part),
+            *_of_earlier_labs(course, secrets, withheld, assignment, lab, part),
         )
     ]
 
@@ -63,11 +69,14 @@ def _of_earlier_labs(
     secrets: Secrets,
     withheld: Collection[str],
     assignment: Assignment,
-    name: str,
+    lab: Lab,
     part: Part,
 ) -> Iterator[Dependency]:
     """A capstone runs the student's own code for an earlier part whose solution the release lacks."""
+    name = lab.name_of(part)
     for needed in part.earlier_parts:
+        if is_displaced(earlier_lab_name(lab.name, needed)):
+            continue
         reasons = {needed, *secrets.revealed_by(needed)}.intersection(withheld)
         if not (owners := [each for each in course.assignments if reasons & set(each.parts)]):
             continue

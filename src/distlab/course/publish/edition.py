@@ -24,7 +24,7 @@ from distlab.course.publish.secrets import Secrets
 from distlab.course.publish.skeleton import Style, derive, without_markers
 from distlab.grade.lab import Lab
 from distlab.grade.loading.withholding import Withholding, latest
-from distlab.grade.project.layout import lab_names, solutions_folder
+from distlab.grade.project.layout import is_displaced, lab_names, solutions_folder
 from distlab.grade.project.markers import blocks
 from distlab.grade.project.released import Embargo, Released
 from distlab.grade.solution import load_definition
@@ -147,7 +147,7 @@ class Edition:
             for assignment in self.published
             for lab in map(load_definition, labs)
             for part in lab.parts
-            if lab.name_of(part) in assignment.parts
+            if lab.name_of(part) in assignment.parts and not is_displaced(lab.name, self._project)
             for module in part.modules
         }
 

@@ -38,7 +38,12 @@ from distlab.course.publish.skeleton import Style, derived_tree, skeleton_of
 from distlab.course.teaching.warmup_cache import recordings
 from distlab.grade.loading.import_rule import COURSE_PACKAGES
 from distlab.grade.loading.withholding import Withholding
-from distlab.grade.project.layout import TUTORIAL, lab_names, lab_number, solutions_folder
+from distlab.grade.project.layout import (
+    TUTORIAL,
+    lab_number,
+    released_lab_names,
+    solutions_folder,
+)
 from distlab.grade.project.markers import blocks
 from distlab.grade.project.released import FILE as RELEASED
 from distlab.grade.solution import load_definition
@@ -82,7 +87,7 @@ def release_tree(
     Without ``edition``, the release has all solutions of its labs.
     """
     grading = project / "grading"
-    labs = [name for name in lab_names(project=project) if lab_number(name) <= through]
+    labs = [name for name in released_lab_names(project) if lab_number(name) <= through]
     labs += [TUTORIAL] * (grading / TUTORIAL / "__init__.py").exists()
     tree: Tree = {
         f"labs/{path}": content for path, content in derived_tree(grading, style, labs).items()
@@ -249,7 +254,7 @@ def leaks(project: Path, tree: Tree) -> Iterator[Leak]:
     """
     grading = project / "grading"
     open_lines = set(_lines(path.read_text() for path in (project / "src").rglob("*.py")))
-    labs = lab_names(project=project)
+    labs = released_lab_names(project)
     given = (path for lab in labs for path in grading.glob(f"{lab}/given/**/*.py"))
     open_lines |= set(_lines(path.read_text() for path in given))
     secret: dict[str, str] = {}

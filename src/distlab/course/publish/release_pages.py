@@ -17,7 +17,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from distlab.core.errors import DistlabError
-from distlab.grade.project.layout import draft_names, lab_names
+from distlab.grade.project.layout import draft_names, is_displaced, lab_names
 from distlab.grade.project.layout import lab_number as lab_number
 
 Tree = dict[str, bytes]
@@ -71,7 +71,9 @@ def files_below(project: Path, folder: Path) -> Tree:
 
 def draft_filter(project: Path) -> Callable[[str], bool]:
     """Return a function that tests whether a path, such as ``docs/labs/lab9-redis.md``, belongs to a draft lab."""
-    drafts = {str(lab_number(name)) for name in draft_names(project)}
+    drafts = {
+        str(lab_number(name)) for name in draft_names(project) if not is_displaced(name, project)
+    }
     return lambda path: not drafts.isdisjoint(re.findall(r"(?:^|/)lab(\d+)", path))
 
 

@@ -15,6 +15,7 @@ from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.needs import fake_of, needs_of
 from distlab.grade.project.layout import (
     NoSuchThing,
+    is_displaced,
     root,
 )
 from distlab.grade.project.released import Embargo, read_released, withheld_parts
@@ -31,6 +32,8 @@ class Withholding:
     def __init__(self, project: Path, lab: Lab, withheld: dict[str, Embargo] | None = None) -> None:
         self._project, self._lab = project, lab
         by_name = withheld_parts(project) if withheld is None else withheld
+        if by_name and is_displaced(lab.name, project):
+            by_name = {}
         self.withheld = {
             p.code: by_name[lab.name_of(p)] for p in lab.parts if lab.name_of(p) in by_name
         }
@@ -49,7 +52,9 @@ class Withholding:
     def of_bugs(self, part: Part) -> Embargo | None:
         """Return the embargo on the complete set of the part's known bugs."""
         released = read_released(self._project)
-        return None if released is None else released.withheld_bugs.get(self._lab.name_of(part))
+        if released is None or is_displaced(self._lab.name, self._project):
+            return None
+        return released.withheld_bugs.get(self._lab.name_of(part))
 
     def first_with_reference(self) -> Part:
         """Return a part for which the reference can be loaded, or the first part if there is none."""

@@ -10,7 +10,7 @@ import click
 
 from distlab.core.values import SECOND
 from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.layout import lab_number, root
+from distlab.grade.project.layout import lab_argument, root
 from distlab.live import ControlClient, NotRunning
 
 
@@ -22,7 +22,7 @@ def connected(lab_name: str, advice: str) -> Iterator[ControlClient]:
         with ControlClient(Path(socket_path.read_text())) as control:
             yield control
     except (FileNotFoundError, NotRunning):
-        advice += f" in another terminal: make live LAB={lab_number(lab_name)} KEEP=1"
+        advice += f" in another terminal: make live LAB={lab_argument(lab_name)} KEEP=1"
         raise click.ClickException(adapt_commands(advice)) from None
 
 

@@ -15,6 +15,23 @@ TUTORIAL = "tutorial"
 """The name of the tutorial. It is graded like a lab if it is requested by name, but it is not a lab of the course."""
 DRAFT = "DRAFT"
 """The file in ``grading/<lab>`` that marks an unfinished lab. A draft is graded only if it is requested by name."""
+SHIPPED = (
+    "lab0_rpc",
+    "lab1_mapreduce",
+    "lab2_log",
+    "lab3_scheduler",
+    "lab4_transactions",
+    "lab5_streaming",
+    "lab6_coordination",
+    "lab7_tasks",
+    "lab8_tail",
+    "lab9_store",
+    "lab10_leaderless",
+    "lab11_payments",
+    "lab12_pipeline",
+    "lab13_design",
+)
+"""The labs of distlab itself. Any other lab is an instructor's own, and keeps its number (:func:`is_displaced`)."""
 
 _MANY = 30
 
@@ -29,6 +46,18 @@ class NoSuchThing(DistlabError):
         super().__init__(f"there is no {what} {name!r}; there are {', '.join(near) or 'none'}")
         self.name = name
         self.known = list(known)
+
+
+class AmbiguousLab(NoSuchThing):
+    """Several labs have one number, and none of them takes precedence."""
+
+    def __init__(self, labs: Sequence[str]) -> None:
+        self.name = (
+            f"there is no single lab {lab_number(labs[0])}, because {' and '.join(labs)} have the same number. "
+            "Give each of these labs its own number"
+        )
+        self.known = []
+        DistlabError.__init__(self, self.name)
 
 
 def root() -> Path:
@@ -84,9 +113,53 @@ def is_in_project() -> bool:
 
 
 def lab_names(*, with_drafts: bool = False, project: Path | None = None) -> list[str]:
-    """All labs of the course, without the tutorial, ordered by number: ``["lab0_rpc", "lab1_mapreduce", ...]``."""
-    folders = (file.parent for file in (project or root()).glob("grading/lab*_*/__init__.py"))
-    return by_number(f.name for f in folders if with_drafts or not (f / DRAFT).exists())
+    """All labs of the course, without the tutorial, ordered by number: ``["lab0_rpc", "lab1_mapreduce", ...]``.
+
+    Each has its own number, or :class:`AmbiguousLab` is raised. ``with_drafts`` adds the labs that are graded only on
+    request, which are the drafts and the displaced labs.
+    """
+    names = by_number(f.parent.name for f in (project or root()).glob("grading/lab*_*/__init__.py"))
+    if with_drafts:
+        return names
+    drafts = draft_names(project)
+    return [name for name in names if name not in drafts and name == _holder(name, names)]
+
+
+def _holder(name: str, names: Sequence[str]) -> str:
+    """Return the lab among ``names`` that the number of the lab ``name`` selects."""
+    same = [other for other in names if other.partition("_")[0] == name.partition("_")[0]]
+    holders = [other for other in same if other not in SHIPPED] or same
+    if len(holders) > 1:
+        raise AmbiguousLab(holders)
+    return holders[0]
+
+
+def is_displaced(name: str, project: Path | None = None) -> bool:
+    """Return whether this is a shipped lab whose number an instructor's own lab also has.
+
+    The number and part names such as ``9A`` then refer to the instructor's lab. A displaced lab is selected only by
+    its full name, and belongs to no assignment.
+    """
+    files = (project or root()).glob(f"grading/lab{lab_number(name)}_*/__init__.py")
+    return name in SHIPPED and any(file.parent.name not in SHIPPED for file in files)
+
+
+def released_lab_names(project: Path) -> list[str]:
+    """The labs that a release may contain. Displaced labs are among them, because other labs may run them."""
+    drafts = draft_names(project)
+    return [name for name in lab_names(with_drafts=True, project=project) if name not in drafts]
+
+
+def lab_argument(name: str) -> str:
+    """Return the value of ``LAB=`` that selects this lab, which is usually its number."""
+    return name if name == TUTORIAL or is_displaced(name) else str(lab_number(name))
+
+
+def earlier_lab_name(capstone: str, part_name: str) -> str:
+    """Return the lab of one of a capstone's ``earlier_parts``. A shipped capstone runs only shipped labs."""
+    number = lab_of(part_name)
+    ours = (name for name in SHIPPED if capstone in SHIPPED and name.startswith(f"lab{number}_"))
+    return next(ours, None) or find_lab_name(number)
 
 
 def draft_names(project: Path | None = None) -> list[str]:
@@ -115,13 +188,15 @@ def find_lab_name(name: str, *, or_tutorial: bool = False) -> str:
     """The full name of the lab called ``1``, ``lab1`` or ``lab1_mapreduce``. Raises :class:`NoSuchThing`.
 
     The name ``tutorial`` is accepted only with ``or_tutorial``, so that the tutorial is never submitted or counted.
-    A draft is found too.
+    A draft is found too. A number selects an instructor's own lab before a shipped one (:func:`is_displaced`).
     """
     names = tutorial_and_lab_names if or_tutorial else lab_names
-    wanted = name.lower()
-    for full in names(with_drafts=True):
-        if wanted in (full, full.split("_")[0], full.split("_")[0].removeprefix("lab")):
+    wanted, known = name.lower(), names(with_drafts=True)
+    for full in known:
+        if wanted == full:
             return full
+        if wanted in (full.split("_")[0], full.split("_")[0].removeprefix("lab")):
+            return _holder(full, known)
     raise NoSuchThing("lab", name, names())
 
 

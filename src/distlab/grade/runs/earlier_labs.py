@@ -1,6 +1,7 @@
 """Loads the solutions of earlier labs, so that a later lab can run them as nodes of its own.
 
-The student's code never imports these labs. A grader wraps their nodes, and translates its own messages.
+The student's code never imports these labs. A grader wraps their nodes, and translates its own messages. It should
+name a lab in full, because a number may select an instructor's own lab.
 """
 
 from __future__ import annotations
@@ -8,7 +9,14 @@ from __future__ import annotations
 from distlab.core.overlay import inherited, overlay
 from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.withholding import withholding
-from distlab.grade.project.layout import find_lab_name, lab_number, root, solutions_folder
+from distlab.grade.project.layout import (
+    by_number,
+    earlier_lab_name,
+    find_lab_name,
+    lab_number,
+    root,
+    solutions_folder,
+)
 from distlab.grade.solution import load_definition, load_whole
 
 CHOSEN: dict[str, str] = {}
@@ -17,8 +25,9 @@ CHOSEN: dict[str, str] = {}
 
 def earlier_labs(capstone: Lab) -> list[Lab]:
     """Return the labs whose solutions the capstone runs, ordered by number."""
-    numbers = {lab_number(f"lab{name}") for part in capstone.parts for name in part.earlier_parts}
-    return [load_definition(str(number)) for number in sorted(numbers)]
+    parts = (name for part in capstone.parts for name in part.earlier_parts)
+    names = {earlier_lab_name(capstone.name, part) for part in parts}
+    return [load_definition(name) for name in by_number(names)]
 
 
 def load_beside(lab: str, solution: str) -> list[Part]:
@@ -33,10 +42,11 @@ def load_beside(lab: str, solution: str) -> list[Part]:
 def load_component(lab: str, part: str, name: str, solution: str) -> str:
     """Call :func:`load_beside`, and describe whose code implements ``part``, such as ``your Raft (lab 2D)``."""
     missing = load_beside(lab, solution)
-    if ours := [lab + each.code for each in missing if each.code.startswith(part)]:
-        return f"lab {lab}{part}, with our {', '.join(ours)}"
+    number = lab_number(find_lab_name(lab))
+    if ours := [f"{number}{each.code}" for each in missing if each.code.startswith(part)]:
+        return f"lab {number}{part}, with our {', '.join(ours)}"
     whose = {"own": "your", "alternative": "the alternative's"}.get(solution, "the reference's")
-    return f"{whose} {name} (lab {lab}{part})"
+    return f"{whose} {name} (lab {number}{part})"
 
 
 def play(lab: str) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from distlab.grade.lab import Lab, Part
+from distlab.grade.project.layout import is_displaced
 from distlab.grader.reports.result import PartResult
 
 Points = dict[str, dict[str, int]]
@@ -19,7 +20,9 @@ def lab_with_points(lab: Lab, points: Points) -> Lab:
         promises = [replace(p, points=new.get(p.code, p.points)) for p in part.promises]
         return replace(part, promises=promises) if new else part
 
-    return replace(lab, parts=[changed(part) for part in lab.parts]) if points else lab
+    if not points or is_displaced(lab.name):
+        return lab
+    return replace(lab, parts=[changed(part) for part in lab.parts])
 
 
 def result_with_points(result: PartResult, part: Part) -> PartResult:

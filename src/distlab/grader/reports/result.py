@@ -16,7 +16,7 @@ from distlab.grade.problems import STEPS_TOLD as STEPS_TOLD
 from distlab.grade.problems import Frame as Frame
 from distlab.grade.problems import Problem as Problem
 from distlab.grade.problems import State as State
-from distlab.grade.project.layout import TUTORIAL
+from distlab.grade.project.layout import TUTORIAL, lab_argument
 from distlab.grader.reports.sources import Source, read_label
 
 FORMAT = 1
@@ -177,7 +177,7 @@ class LabResult(Struct, frozen=True):
     @property
     def argument(self) -> str:
         """The value of ``LAB=`` that selects this lab: ``2``, or ``tutorial``."""
-        return self.name if self.name == TUTORIAL else str(self.number)
+        return lab_argument(self.name)
 
     def name_of(self, part: PartResult) -> str:
         """The part's name in reports, such as ``2D1``. The tutorial has no number."""

@@ -25,7 +25,7 @@ class Program:
         try:
             if name not in SOLUTIONS:
                 raise NoSuchThing("solution", name, SOLUTIONS)
-            solution, missing = load_whole(load_definition("7"), name)
+            solution, missing = load_whole(load_definition("lab7_tasks"), name)
         except NoSuchThing as error:
             raise RaySystemError(f"cannot run lab 7: {error}") from None
         except NotImplementedError as error:
