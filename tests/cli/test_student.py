@@ -230,4 +230,4 @@ def test_the_remaining_commands_run(student: Student) -> None:
     assert "0 to fix" in student.types("make doctor")
     copy = shutil.copytree(student.folder, student.folder.parent / "new", symlinks=True)
     (copy / "labs/lab0_rpc/server.py").write_text("# as released today\n")
-    assert "1 file brought up to date" in student.types(f"make update INPUT={copy}")
+    assert "1 file brought up to date" in student.types(f"make update INPUT={copy} EDITED=1")
