@@ -162,3 +162,26 @@ def test_canvas_feedback_has_the_format_of_the_upload_whose_name_it_gets(tmp_pat
     assert b"10 of 10 points" in source.getvalue()
     assert all(line.startswith(b"#") for line in source)
     assert text.getvalue().rstrip().endswith("upload of: d")
+
+
+@pytest.mark.parametrize(
+    ("heading", "grade"),
+    [
+        ("Lab 0 Points Grade <Numeric MaxPoints:20 Weight:5 Category:Labs>", "20"),
+        ("Lab 0 / 1 Points Grade <Numeric MaxPoints:2.5>", "2.5"),
+        ("Lab 0 [Total Pts: 20 Score] |123456", "20"),
+        ("Points [Total Pts: up to 100 Score] |123456", "100"),
+        ("Points (out of 20)", "20"),
+        ("Lab 0 (20 pts)", "20"),
+        ("Score/20", "20"),
+        ("Lab 0 (5501)", "10"),
+    ],
+)
+def test_points_are_scaled_to_the_maximum_in_the_heading(tmp_path, heading, grade):
+    table = f"name,{heading}\nAda Lovelace,"
+    assert written(tmp_path, f"{table}\n")[0] == f"{table}{grade}\n"
+
+
+def test_an_ambiguous_maximum_is_refused(tmp_path):
+    with pytest.raises(UsageError, match=r"the maximum 1,000 .* is ambiguous"):
+        written(tmp_path, 'name,"Lab 0 [Total Pts: 1,000 Score] |1"\nAda Lovelace,\n')

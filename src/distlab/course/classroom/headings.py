@@ -14,7 +14,7 @@ from distlab.course.classroom.timestamps.durations import (
     VAGUE,
     heading_words,
 )
-from distlab.grade.sheets import NoTable, words
+from distlab.grade.sheets import NoTable, number, words
 
 HEADINGS = {
     "name": (
@@ -33,7 +33,7 @@ HEADINGS = {
     "number": ("identifier", "canvas_user_id", "id", "identifiant", "identificador", "roster_identifier"),
     "sid": (
         "sid", "sis user id", "student id", "student number", "student no", "id number", "user_id", "id-nummer",
-        "matrikelnummer",
+        "matrikelnummer", "orgdefinedid",
     ),
     "login": (
         "sis login id", "login_id", "login", "username", "netid", "anmeldename", "nom d'utilisateur",
@@ -66,6 +66,15 @@ _NOTE_IS_GRADE = {"notemaximale", "nom", "nomcomplet", "prenom", "vorname", "nac
 
 _ASSIGNMENT = re.compile(r"(.+) \(\d+\)")
 """Canvas has a column for each assignment, with its number."""
+_DESCRIPTION = re.compile(
+    r"(?: Points Grade)? ?<Numeric\b.*| Points Grade$| ?\[Total Pts:.*", re.IGNORECASE
+)
+"""What Brightspace and Blackboard append to an assignment's title."""
+_MAXIMUM = re.compile(
+    r"(?:\bMaxPoints:|\bTotal Pts: ?(?:up to )?|\bout of |[(\[]max(?:imum)?[.:]? ?|(?<!\d)/ ?)(\d+(?:[.,]\d+)*)"
+    r"|[(\[](\d+(?:[.,]\d+)*) ?(?:points|pts)\b",
+    re.IGNORECASE,
+)
 _LAB = re.compile(r"\blab ?0*(\d+)(?: ?(?:part )?([a-z]\d?))?\b")
 _NO_POINTS = re.compile(
     r"\b(?:comments?|feedback|notes?|late|lateness|max|maximum|time|date|due|extension)\b"
@@ -87,6 +96,8 @@ def columns_of(headings: Sequence[str]) -> dict[str, list[int]]:
 def _kind(heading: str) -> tuple[str, int] | None:
     bare = re.sub(rf"{BRACKETS}|/ ?\d+|out of \d+", "", heading[:200])
     if known := _KINDS.get(squeezed(heading[:200])) or _KINDS.get(squeezed(bare)):
+        return known
+    if (known := _KINDS.get(squeezed(_DESCRIPTION.sub("", heading[:200])))) and known[0] == "grade":
         return known
     known = _KINDS.get("".join(word for word in heading_words(bare) if word not in _FILLERS))
     return known if known and known[0] in ("late", "extension") else None
@@ -113,7 +124,11 @@ def points_column(
     Raises :class:`NoTable` if several columns match, or if the columns belong to other assignments.
     """
     general = columns_of(headings).get("grade", [])
-    canvas = [n for n, one in enumerate(headings) if _ASSIGNMENT.fullmatch(one) and not _kind(one)]
+    canvas = [
+        n
+        for n, one in enumerate(headings)
+        if (_ASSIGNMENT.fullmatch(one) or _DESCRIPTION.search(one)) and not _kind(one)
+    ]
     titles = {n: " ".join(words(_title(headings[n]))) for n in canvas or range(len(headings))}
     of_labs = {
         n: (int(match[1]), match[2] or "")
@@ -159,5 +174,21 @@ def assignment_columns(headings: Sequence[str], code: str, title: str) -> list[i
     return exact or similar
 
 
+def maximum_in(heading: str) -> float | None:
+    """Return the maximum grade that a heading states, or None. Raises :class:`NoTable` if it is ambiguous."""
+    described = _DESCRIPTION.search(heading)
+    if (match := _MAXIMUM.search(described[0] if described else heading)) is None:
+        return None
+    text = match[1] or match[2]
+    if number(text) is None or re.fullmatch(r"[1-9]\d{0,2}[.,]\d{3}", text):
+        raise NoTable(
+            f"the maximum {text} in the heading {heading!r} is ambiguous: write it like 1000 or 12.5"
+        )
+    return number(text)
+
+
 def _title(heading: str) -> str:
+    """Return a heading without what the platform appends to the assignment's title."""
+    if described := _DESCRIPTION.search(heading):
+        return heading[: described.start()]
     return match[1] if (match := _ASSIGNMENT.fullmatch(heading)) else heading

@@ -3,6 +3,7 @@
 :data:`FORMS` lists the supported naming schemes, and one folder may mix several of them. The sources are Moodle's
 ``mod/assign/classes/downloader.php``, Canvas's ``lib/content_zipper.rb``, GitHub's ``gh classroom clone
 student-repos`` and Gradescope's *Export Submissions*, whose ``submission_metadata.yml`` names the students.
+:mod:`.attempts` parses the names of the other platforms.
 """
 
 from __future__ import annotations
@@ -14,6 +15,13 @@ from itertools import takewhile
 
 from msgspec import Struct
 
+from distlab.course.classroom.attempts import (
+    AUTOLAB,
+    BLACKBOARD,
+    BRIGHTSPACE,
+    attempts_in,
+    is_attempt,
+)
 from distlab.course.classroom.downloads import Item
 from distlab.course.classroom.entries import ARCHIVE
 from distlab.course.classroom.file_names import without_copy_marks
@@ -55,12 +63,15 @@ FORMS = (
         r"(?:(?P<upload>\d+)_(?P<file>.+)|(?:text|link)\.html)",
     ),
     _form("Gradescope", "submission_12345/framing.py", r"submission_(?P<id>\d+)"),
+    Form("Blackboard", "Lab 0_ada_attempt_2027-02-05-21-30-00_submission.tar.gz", BLACKBOARD),
+    Form("Brightspace", "12345-67890 - Ada Lovelace - Feb 5, 2027 930 PM/framing.py", BRIGHTSPACE),
+    Form("Autolab", "ada@example.org_3_handin.tar", AUTOLAB),
     _form("GitHub Classroom", "lab0-submissions/lab0-ada/.git", r"(?P<name>.+)"),
     _form("folders and archives", "ada/labs/lab0_rpc/framing.py, ada.zip", r"(?P<name>.+)"),
 )
 """The supported naming schemes, with the most distinctive first."""
 
-_MOODLE, _CANVAS, _GRADESCOPE, _GITHUB, _PLAIN = FORMS
+_MOODLE, _CANVAS, *_ = FORMS
 _ENDING = re.compile(r"(?:\.tar)?(?P<mark>(?: ?\(\d+\))?)\.\w+$")
 
 
@@ -101,6 +112,7 @@ def students_of(items: Sequence[Item], above: str = "") -> tuple[list[Student], 
     found: dict[str, Student] = {}
     plain: list[Item] = []
     others: list[str] = []
+    repeaters, items = _with_attempts(items)
     canvas = _of_canvas(items)
     for item in items:
         if (match := _MOODLE.names.fullmatch(item.name)) is not None:
@@ -121,7 +133,7 @@ def students_of(items: Sequence[Item], above: str = "") -> tuple[list[Student], 
             others.append(item.name)
     for student in found.values():
         student.attempts = [_as_given(student.attempts[0])]
-    students = [*found.values(), *_plain(plain, above)]
+    students = [*found.values(), *repeaters, *_plain(plain, above)]
     for item in items if len(students) == 1 else ():
         if item.name == AUTOGRADER_FILE and not item.is_folder:
             with item.open() as file:
@@ -136,9 +148,27 @@ def _is_download(folder: Item, items: Sequence[Item]) -> bool:
         return False
     return (
         any(item.name == FILE or _MOODLE.names.fullmatch(item.name) for item in items)
+        or (not is_attempt(folder.name) and any(is_attempt(item.name) for item in items))
         or len({match["id"] for match in _of_canvas(items).values()}) > 1
         or (folder.name.endswith("-submissions") and all(item.is_clone for item in items))
     )
+
+
+def _with_attempts(items: Sequence[Item]) -> tuple[list[Student], list[Item]]:
+    """Return the students of the platforms that keep every attempt, and the remaining items."""
+    attempts = attempts_in([item for item in items if not _MOODLE.names.fullmatch(item.name)])
+    names: dict[str, str] = {}
+    uploads: dict[str, dict[tuple[int, ...], list[Upload]]] = defaultdict(dict)
+    for item in items:
+        if attempt := attempts.get(item.name):
+            names[attempt.id] = attempt.name
+            files = uploads[attempt.id].setdefault(attempt.order, [])
+            files += [] if attempt.file is None else [Upload(item, attempt.file)]
+    students = [
+        Student(names[key], (key,), [of[n] for n in sorted(of, reverse=True) if of[n]] or [[]])
+        for key, of in uploads.items()
+    ]
+    return students, [item for item in items if item.name not in attempts]
 
 
 def _of_canvas(items: Sequence[Item]) -> dict[str, re.Match[str]]:

@@ -15,7 +15,7 @@ from functools import cached_property
 
 from msgspec import Struct
 
-from distlab.course.classroom.headings import columns_of, named_column, points_column
+from distlab.course.classroom.headings import columns_of, maximum_in, named_column, points_column
 from distlab.course.classroom.names import spellings, spelt, squeezed
 from distlab.grade.sheets import SEPARATORS, NoTable, Sheet, number, visible, words, written
 
@@ -112,8 +112,8 @@ class Roster:
     def _ids(self, row: int) -> frozenset[str]:
         ids = set()
         for kind in ("email", "sid", "login", "github", "number"):
-            # Spreadsheets and pandas may turn the ID 12 into 12.0.
-            value = re.sub(r"^(\d+)[.,]0+$", r"\1", self.cell(row, kind).lower())
+            # Spreadsheets and pandas may turn the ID 12 into 12.0, and Brightspace writes #12.
+            value = re.sub(r"^(\d+)[.,]0+$", r"\1", self.cell(row, kind).lower().removeprefix("#"))
             if value in (*BLANK, "n/a"):
                 continue
             if kind != "number" or "@" in value:
@@ -209,12 +209,13 @@ class Roster:
         """Write each row's points, which are out of ``of``, into the column's writable cells. Return the maximum
         grade.
 
-        If the table states its own maximum grade, in a column or above the students, the points are scaled to it.
+        If the table states its own maximum grade, in a column, above the students or in the heading, the points are
+        scaled to it.
         """
         first = self.students[0].row
         above = [self.text(row, column) for row in range(self._head + 1, first)]
         example = self.cell(first, "most") or next(filter(number, reversed(above)), "")
-        best = number(example) or of
+        best = number(example) or maximum_in(self.heading(column)) or of
         for row, earned in points.items():
             if self.is_writable(row, column):
                 grade = earned * best / of if of else earned

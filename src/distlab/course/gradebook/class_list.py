@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from distlab.course.assignments.loading import load_course, load_lab
 from distlab.course.classroom.course import Plan, Record
 from distlab.course.classroom.file_names import readably
-from distlab.course.classroom.headings import assignment_columns
+from distlab.course.classroom.headings import assignment_columns, maximum_in
 from distlab.course.classroom.matching import UNMATCHED, Matcher, listed, rows_of
 from distlab.course.classroom.rosters import Listed
 from distlab.course.classroom.submissions import Submission
@@ -48,6 +48,8 @@ class ClassList:
         self._matcher = Matcher(self.roster, groups.roster if groups else None)
         try:
             self._column = self._grade_column(column)
+            if self._column is not None:
+                maximum_in(self.roster.heading(self._column))  # fail before the grading, not after
         except NoTable as error:
             raise UsageError(f"{shown(self._file)}: {error}") from None
 
