@@ -71,7 +71,7 @@ def test_regrading_one_student_keeps_the_other_grades_and_changes_are_listed(pro
     run(project, f"{command} --runs 1 --roster list.csv --late late.csv --penalty 25")
     assert "changed no earlier grade" in run(project, f"{command} --student ada")
     assert column(grades, "points") == ["40", "10"]
-    said = run(project, f"{command} --student ada --forget penalty")
+    said = run(project, f"{command} --forget penalty")
     assert said.endswith("changed 1 grade: bob: hw2 10 -> 28")
     assert column(grades, "points") == ["40", "28"]
 

@@ -74,7 +74,11 @@ from distlab.grade.limits.signals import uninterrupted
     "--due", default="", help="the deadline for the platform's timestamps: 2027-02-05T23:59-06:00"
 )
 @click.option("--own-tests/--no-own-tests", help="extra points for students' own tests")
-@click.option("--student", default="", help="only the student with this name")
+@click.option(
+    "--student",
+    default="",
+    help="only the student with this name; late options then apply to no other",
+)
 @click.option("--anonymous/--no-anonymous", help="no names in difficulties.html")
 @lab_option
 @part_option
@@ -150,7 +154,7 @@ def class_(
     selection = Plan(Seeds(), request.labs, request.part, assignment=assignment_of(request))
     forgotten |= set(RUNNING) if dry_run else set()  # no program runs
     earlier = ClassResults(out, selection).stored() if out else []
-    settings = RunSettings(out, earlier, selection, given, forgotten)
+    settings = RunSettings(out, earlier, selection, given, forgotten, student)
     if reused := settings.describe():
         screen.say(f"  reused from earlier runs: {readably(reused)}; --forget NAME clears one")
     job = ClassJob(selection, settings, names_parts=bool(part))

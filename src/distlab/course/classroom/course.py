@@ -9,7 +9,7 @@ submission that could not be graded because a machine failed has no key, so it i
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from concurrent.futures import CancelledError, Executor, Future, as_completed
 from functools import lru_cache
 from pathlib import Path
@@ -25,6 +25,7 @@ from distlab.course.assignments.model import Assignment
 from distlab.course.classroom.own_tests import Bonus
 from distlab.course.classroom.seeds import Seeds
 from distlab.course.classroom.submissions import Submission
+from distlab.course.classroom.terms import Identity, Terms
 from distlab.course.classroom.timestamps.model import Timestamp
 from distlab.course.classroom.work import Graded, GradingFailed, Work, carry_out, decoded
 from distlab.grade.project.layout import lab_names, root
@@ -185,6 +186,14 @@ class Record(Struct, frozen=True):
     """For each part, the platform's record of the submission that its result comes from."""
     adjustments: tuple[Adjustment, ...] = ()
     """An entry for each grade that had late days or extra points when it was last calculated."""
+    terms: tuple[Terms, ...] = ()
+    """The lateness and the penalty of each grade, from which ``adjustments`` are derived."""
+    identities: dict[str, Identity] = {}
+    """Where each of ``ids`` came from."""
+
+    def terms_of(self, parts: Collection[str]) -> Terms | None:
+        """Return the terms of the grade for exactly these parts, or None."""
+        return next((one for one in self.terms if set(one.parts) == set(parts)), None)
 
     @property
     def earned(self) -> int:

@@ -173,9 +173,8 @@ def listed(
         if not match.students:
             remark = f"{UNMATCHED}: {match.conflict}" if match.conflict else NOT_LISTED
             name = submission.name + f" ({UNMATCHED})" * (submission.name in taken)
-            ids = (
-                () if match.conflict else submission.ids
-            )  # they could identify another student's record
+            # After a conflict, the plain IDs could identify another student's record.
+            ids = tuple(f"unmatched {one}" if match.conflict else one for one in submission.ids)
             result.append(
                 replace(submission, name=name, ids=ids, remarks=(*submission.remarks, remark))
             )

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from datetime import datetime
 from pathlib import Path
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -73,18 +74,25 @@ def late_rules(
     max_days: int | None,
 ) -> tuple[datetime | None, model.LatePolicy | None]:
     """Return the deadline and the late policy. The options override the assignment's values."""
-    deadline = _deadline(due, assignment)
-    given = {"percent_per_day": penalty, "free_days": free_days, "max_days": max_days}
-    given = {name: value for name, value in given.items() if value is not None}
+    options = {"due": due, "penalty": penalty, "free_days": free_days, "max_days": max_days}
+    deadline, rules = rules_of(assignment, options)
     has_penalty, has_lateness = penalty is not None or max_days is not None, bool(table or deadline)
     if assignment is None and (has_penalty != has_lateness or (free_days and not has_lateness)):
         raise UsageError(
             "late penalties need both a table and a percentage: --late late.csv --penalty 10. "
             "To use the platform's timestamps, pass --due instead of the table, or an --assignment of course.toml"
         )
-    if not has_lateness:
-        return None, None
-    return deadline, replace(assignment.late if assignment else model.LatePolicy(), **given)
+    return (deadline, rules) if has_lateness else (None, None)
+
+
+def rules_of(
+    assignment: Assignment | None, options: Mapping[str, Any]
+) -> tuple[datetime | None, model.LatePolicy]:
+    """Return the deadline and the late policy as :func:`late_rules` does, without checking that they are complete."""
+    fields = {"percent_per_day": "penalty", "free_days": "free_days", "max_days": "max_days"}
+    given = {field: options[k] for field, k in fields.items() if options.get(k) is not None}
+    rules = replace(assignment.late if assignment else model.LatePolicy(), **given)
+    return _deadline(options.get("due", ""), assignment), rules
 
 
 def _deadline(text: str, assignment: Assignment | None) -> datetime | None:

@@ -42,7 +42,7 @@ def covers_whole_labs(plan: Plan) -> bool:
 def grades(records: Sequence[Record], plan: Plan, policy: LatePolicy | None = None) -> list[Grade]:
     """Return the grades of the students who have a result for every part of the assignment.
 
-    Without an assignment, a result for one part of the plan is enough.
+    Without an assignment, a result for one part of the plan is enough. The terms in a record override ``policy``.
     """
     asked, labs, found = plan.counted, plan.labs or lab_names(), []
     if policy:
@@ -50,10 +50,11 @@ def grades(records: Sequence[Record], plan: Plan, policy: LatePolicy | None = No
     for record in records:
         earned = _earned(record, asked)
         if earned and (plan.assignment is None or len(earned) == len(asked)):
-            extra = sum(
-                b.points for lab, b in record.bonus.items() if plan.own_tests and lab in labs
-            )
+            terms = record.terms_of(asked)
+            own_tests = terms.own_tests if terms else plan.own_tests
+            extra = sum(b.points for lab, b in record.bonus.items() if own_tests and lab in labs)
             late, off = policy.of(record) if policy else (Lateness(), 0)
+            late, off = (terms.late, terms.percent) if terms else (late, off)
             found.append(Grade(record, sum(earned), extra, late, off))
     return found
 

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from copy import copy
 from datetime import datetime
 from pathlib import Path
 
 from distlab.course.assignments import model
 from distlab.course.assignments.deadlines import describe_due, describe_late_policy
 from distlab.course.classroom.course import Record
+from distlab.course.classroom.file_names import readable
 from distlab.course.classroom.lateness import Lateness, lateness, states, unread_columns
 from distlab.course.classroom.matching import Evidence, Match, Matcher
 from distlab.course.classroom.regrading.settings import Penalty
 from distlab.course.classroom.rosters import Listed
+from distlab.course.classroom.terms import LateRow, Terms
 from distlab.course.classroom.timestamps.model import CANVAS, Timestamp, days_after, in_zone_of
 from distlab.course.classroom.timestamps.moodle import SOURCE as MOODLE
 from distlab.course.errors import UsageError
@@ -23,7 +26,14 @@ from distlab.course.messages import plural
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.sheets import NoTable
 
+EARLIER = "the earlier calculation"
+"""The source of lateness that an earlier release calculated."""
+
 _SUPPLY = "pass LATE=late.csv, a table with the columns name and days late"
+
+
+def _described(time: datetime | None) -> str:
+    return describe_due(time) if time else ""
 
 
 class LateTable:
@@ -83,31 +93,59 @@ class LatePolicy:
 
     def of(self, student: Record) -> tuple[Lateness, float]:
         """Return how late the student was, and the penalty in percent."""
-        listed, stamp, rules = self._listed(student), self._timestamp(student), self._rules
-        recorded = self._recorded(stamp)
-        late = Lateness(
-            listed.get("late", recorded.days), listed.get("extension", recorded.extension)
-        )
-        if earlier := self._earlier.get(student.name):
-            late = earlier.late
-            if self._keeps_percent:
-                return late, earlier.percent
-        if rules.max_days is not None and late.counted(0) > rules.max_days:
-            return late, 100
-        return late, min(100, rules.percent_per_day * late.counted(rules.free_days))
+        terms = self._terms(student)
+        return terms.late, terms.percent
 
-    def _listed(self, student: Record) -> dict[str, float]:
-        """Return the days that the table gives for ``late`` and ``extension``, in the student's or the group's row."""
+    def _terms(self, student: Record) -> Terms:
+        """Return the student's stored terms. They are calculated only if the record has none."""
+        return student.terms_of(self._parts) or self.calculated(student, self.row(student))
+
+    def under(self, due: datetime | None, rules: model.LatePolicy) -> LatePolicy:
+        """Return a policy with the same evidence, but another deadline and other rules."""
+        other = copy(self)
+        other.due, other._rules = due, rules
+        other._keeps_percent &= rules == self._rules
+        return other
+
+    def calculated(self, student: Record, listed: LateRow | None) -> Terms:
+        """Return the terms that follow from the student's timestamp and a row, which overrides it."""
+        stamp, rules = self._timestamp(student), self._rules
+        row, recorded = listed or LateRow(""), self._recorded(stamp)
+        late = Lateness(
+            recorded.days if row.days is None else row.days,
+            recorded.extension if row.extension is None else row.extension,
+        )
+        time = in_zone_of(stamp.time, self.due) if stamp and stamp.time and self.due else None
+        source = row.table if row.days is not None else stamp.source if stamp else "no timestamp"
+        if row.days is None and stamp and stamp.is_marked_late and not time:
+            source += ": late by an unknown time"
+        if row.days is None and row.extension is not None:
+            source += f"; extension from {row.table}"
+        if earlier := self._earlier.get(student.name):
+            late, source = earlier.late, EARLIER
+        percent = min(100, rules.percent_per_day * late.counted(rules.free_days))
+        if earlier and self._keeps_percent:
+            percent = earlier.percent
+        elif rules.max_days is not None and late.counted(0) > rules.max_days:
+            percent = 100
+        times = _described(time), _described(self.due)
+        return Terms(tuple(self._parts), late, percent, source, *times, rules, listed)
+
+    def row(self, student: Record) -> LateRow | None:
+        """Return the days in the student's or the group's row of the table, or None if there is no table."""
         if self._table is None:
-            return {}
+            return None
+        table = self._table.table
         rows = [row for match in self._table.matches(student) for row in match.students]
-        return {
+        listed = {
             kind: days
             for row in reversed(rows if self.due else rows[:1])
             for late in [self._table.rows[row]]
             for kind, days in (("late", late.days), ("extension", late.extension))
-            if states(self._table.table.roster, row, kind)
+            if states(table.roster, row, kind)
         }
+        days = listed.get("late"), listed.get("extension")
+        return LateRow(readable(table.file.name), table.fingerprint, *days, _described(self.due))
 
     def _timestamp(self, student: Record) -> Timestamp | None:
         """Return the record of the latest submission that the grade is based on."""
@@ -126,20 +164,8 @@ class LatePolicy:
 
     def evidence(self, student: Record) -> tuple[str, str, str]:
         """Return the time of the submission, the deadline, and the source of the late days."""
-        assert self.due is not None
-        stamp, listed = self._timestamp(student), self._listed(student)
-        time = describe_due(in_zone_of(stamp.time, self.due)) if stamp and stamp.time else ""
-        table = self._table.table.file.name if self._table else ""
-        source = stamp.source if stamp else "no timestamp"
-        if student.name in self._earlier:
-            source = "the earlier calculation"
-        elif "late" in listed:
-            source = table
-        elif stamp and stamp.is_marked_late and not time:
-            source += ": late by an unknown time"
-        if "extension" in listed and "late" not in listed:
-            source += f"; extension from {table}"
-        return time, describe_due(self.due), source
+        terms = self._terms(student)
+        return terms.submitted, terms.due, terms.source
 
     def describe(self, student: Record) -> str:
         """Return a phrase such as ``submitted Sat 2027-02-06 09:00 CST (...); 1 day late; 10% off``."""
@@ -182,7 +208,8 @@ class LatePolicy:
 
     def _doubt(self, student: Record) -> str:
         stamp, kinds = self._timestamp(student), {one.partition(" ")[0] for one in student.ids}
-        if "late" in self._listed(student) or student.name in self._earlier:
+        terms = self._terms(student)
+        if (terms.row and terms.row.days is not None) or terms.source == EARLIER:
             if stamp and stamp.source == CANVAS and stamp.is_marked_late and self.of(student)[1]:
                 return "turn off Canvas's own late policy before the import, or it deducts points again"
             return ""

@@ -10,7 +10,6 @@ import fcntl
 import hashlib
 import os
 import re
-from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from html import unescape
@@ -24,13 +23,14 @@ from distlab.course.assignments.loading import load_course
 from distlab.course.classroom.course import Adjustment, Plan, Record, Summary, summary
 from distlab.course.classroom.difficulties import Difficulty, difficulties, spreads
 from distlab.course.classroom.merging import apart, merged, news, second_gradings, with_origins
-from distlab.course.classroom.names import agree
 from distlab.course.classroom.points.scoring import Scoring
 from distlab.course.classroom.rosters import NOTHING
-from distlab.course.classroom.submissions import ARCHIVES, Submission
+from distlab.course.classroom.submissions import Submission
+from distlab.course.classroom.terms import Terms
 from distlab.course.errors import UsageError
 from distlab.course.files import write
 from distlab.course.gradebook.feedback import gradescope_results
+from distlab.course.gradebook.identity import KnownStudents, identities
 from distlab.course.pages.class_page import class_page, student_page
 from distlab.course.pages.difficulties_page import difficulties_page
 from distlab.grade.limits.signals import uninterrupted
@@ -81,23 +81,8 @@ class ClassResults:
         return [replace(record, counterexamples=[]) for record in found if record]
 
     def under_known_names(self, found: Sequence[Submission]) -> list[Submission]:
-        """Rename the submissions to match their students' existing records, which are found by platform ID.
-
-        Earlier releases stored no IDs, and named each student after the submitted file.
-        """
-        known: dict[str, str] = {}
-        ids: dict[str, tuple[str, ...]] = {}
-        for file in self._students.glob("*/record.json"):
-            with suppress(OSError, msgspec.DecodeError):
-                student = msgspec.json.decode(file.read_bytes(), type=_Student)
-                known |= dict.fromkeys(student.ids or (f"file {student.name}",), student.name)
-                ids[student.name] = student.ids
-        names = [_known_name(submission, known, ids) for submission in found]
-        count = Counter(names)
-        return [
-            replace(submission, name=name) if count[name] == 1 else submission
-            for submission, name in zip(found, names, strict=True)
-        ]
+        """Rename the submissions to match their students' existing records, which are found by platform ID."""
+        return KnownStudents(self._students, self._plan).named(found)
 
     @contextmanager
     def _locked(self) -> Iterator[None]:
@@ -119,7 +104,12 @@ class ClassResults:
     def _keep(self, new: Record) -> Record:
         old = self.find(new.slug)
         record = merged(old, self._scoring.scored(new), are_labs_whole=not self._plan.part)
-        record = replace(record, adjustments=old.adjustments if old else ())
+        record = replace(
+            record,
+            adjustments=old.adjustments if old else (),
+            terms=old.terms if old else (),
+            identities=identities(old, new, self._plan),
+        )
         if old is not None and len(record.earlier) > len(old.earlier):
             place = self._students / new.slug / "earlier" / str(len(record.earlier))
             for name, content in _views(with_origins(old)).items():
@@ -144,6 +134,17 @@ class ClassResults:
         total = summary(records, self._plan)
         self._write_tables(records, total)
         return records, total
+
+    def store_terms(self, records: Sequence[Record], new: Mapping[str, Terms]) -> list[Record]:
+        """Store the terms in ``new``, which is keyed by slug, in place of those for the same parts."""
+        updated = {record.slug: record for record in records}
+        with self._locked():
+            for slug, terms in new.items():
+                if (old := self.find(slug)) and (replaced := old.terms_of(terms.parts)) != terms:
+                    current = (*(one for one in old.terms if one is not replaced), terms)
+                    self._write(replace(with_origins(old), terms=current), old)
+                    updated[slug] = replace(updated[slug], terms=current)
+        return list(updated.values())
 
     def adjust(
         self, records: Sequence[Record], new: Mapping[str, Adjustment], parts: Collection[str] = ()
@@ -268,35 +269,6 @@ class ClassResults:
             file.rename(new_path)
             self.changed.append(new_path)
         write(file, content)
-
-
-class _Student(msgspec.Struct):
-    """The fields of a record that identify the student."""
-
-    name: str
-    ids: tuple[str, ...] = ()
-
-
-def _known_name(
-    submission: Submission, known: Mapping[str, str], ids: Mapping[str, tuple[str, ...]]
-) -> str:
-    """Return the name of the student's record. ``known`` maps IDs to record names, and ``ids`` is the reverse
-    mapping.
-    """
-    files = (next((f[: -len(e)] for e in ARCHIVES if f.endswith(e)), f) for f in submission.sources)
-    names = {known[f"file {f}"] for f in files if f"file {f}" in known and not submission.group}
-    for one in known.keys() & submission.ids:
-        # Moodle's groups and participants share numbers, and Canvas lists a group under a member's number.
-        may_be_group = one.startswith("moodle " if not submission.group else ("moodle ", "canvas "))
-        if not may_be_group or agree(known[one], submission.name):
-            names.add(known[one])
-    if len(names) == 1:
-        return names.pop()
-    # Another student with the same name must not replace the record. Moodle's IDs cannot tell the two apart, because
-    # they differ between assignments.
-    kinds = {one.partition(" ")[0] for one in ids.get(submission.name, ())} & {"canvas", "sid"}
-    other = [one.partition(" ")[2] for one in submission.ids if one.partition(" ")[0] in kinds]
-    return f"{submission.name} {other[0]}" if other and not names else submission.name
 
 
 class _About(msgspec.Struct):

@@ -40,6 +40,7 @@ from distlab.course.gradebook.grades import (
     write_gradescope_results,
 )
 from distlab.course.gradebook.job import ClassJob
+from distlab.course.gradebook.ledger import Ledger
 from distlab.course.gradebook.results import ClassResults, assignment_parts
 from distlab.course.messages import Message
 from distlab.grade.project.layout import NoSuchThing
@@ -63,6 +64,13 @@ class ClassRun:
                 raise NoSuchThing("student", student, list(named))
             self.submissions, self.absent = [named[student]], []
         self._is_unassigned = plan.assignment is None and load_course() is not None
+        has_terms = not self._is_unassigned or job.policy or job.whole.own_tests
+        self._ledger = (
+            Ledger(job)
+            if has_terms or any(r.terms_of(job.whole.counted) for r in earlier)
+            else None
+        )
+        self._earlier = earlier
         self.warnings = [*job.warnings, *self._warnings(earlier)]
         self._titles = assignment_parts() | {settings.scope.name: job.whole.counted}
         self._unrecorded = {settings.scope.name: settings.earlier_penalties}
@@ -85,6 +93,8 @@ class ClassRun:
     def grade(self, pool: Executor, on_graded: Callable[[Record], None]) -> None:
         """Store the settings, grade the submissions, and store each record when it arrives."""
         results, plan = self.results, self.job.plan
+        if self._ledger:  # first, because the new settings may replace the source of these terms
+            results.store_terms(self._earlier, self._ledger.completed(self._earlier))
         self.job.settings.save(results.folder, is_for_one_student=bool(self._student))
         for record in grade_class(self.submissions, plan, pool, lambda s: results.find(s.slug)):
             on_graded(graded_now(results.keep(record), plan))
@@ -98,9 +108,14 @@ class ClassRun:
         """Write the class's pages and tables, and record late penalties and extra points."""
         whole, policy = self.job.whole, self.job.policy
         self.records, total = self.results.close()
-        if not self._is_unassigned or policy or whole.own_tests:
-            new = adjustments(self.records, whole, policy)
-            self.records = self.results.adjust(self.records, new, whole.counted)
+        if self._ledger:
+            revised = self._ledger.revised(self.records, self.slugs)
+            records = self.results.store_terms(self.records, revised)
+            # The adjustment of a grade with other parts is replaced only for students whom the run may change.
+            covered = [r for r in records if r.slug in revised or not _has_other_grade(r, whole)]
+            new = self.results.adjust(covered, adjustments(records, whole, policy), whole.counted)
+            self.records = list({r.slug: r for r in (*records, *new)}.values())
+            self.warnings += self._ledger.warnings(self.records)
         return total
 
     def export(self, download: Path) -> Iterator[Message]:
@@ -110,7 +125,10 @@ class ClassRun:
         yield from write_feedback(these, out, job.plan.counted if job.plan.assignment else ())
         if job.policy and len(these) == 1 and (download / AUTOGRADER_FILE).is_file():
             write_gradescope_results(these[0], job.plan, job.policy, out)
-        if job.policy or job.whole.own_tests or calculation_file(job.whole, out).exists():
+        is_adjusted = (
+            job.policy or job.whole.own_tests or adjustments(self.records, job.whole, None)
+        )
+        if is_adjusted or calculation_file(job.whole, out).exists():
             yield from write_calculation(self.records, job.whole, job.policy, out)
         if job.class_list:
             yield from job.class_list.write_grades(self.records, out, job.policy)
@@ -118,6 +136,12 @@ class ClassRun:
     def grades(self) -> Grades:
         """Return the final grades of a finished run."""
         return final_grades(self.records, self._titles)
+
+
+def _has_other_grade(record: Record, plan: Plan) -> bool:
+    """Return whether the record has an adjustment for parts that overlap the plan's, but are not the same."""
+    parts = set(plan.counted)
+    return any(parts & set(one.parts) and parts != set(one.parts) for one in record.adjustments)
 
 
 def _outdated_times(found: list[Submission], earlier: list[Record], plan: Plan) -> list[str]:

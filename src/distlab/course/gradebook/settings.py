@@ -22,6 +22,7 @@ from distlab.course.classroom.regrading.earlier_settings import recovered
 from distlab.course.classroom.regrading.settings import (
     LATE_RULES,
     OPTIONS,
+    PERSONAL,
     RUNNING,
     TABLES,
     Settings,
@@ -34,6 +35,7 @@ from distlab.course.classroom.regrading.settings import (
 from distlab.course.classroom.seeds import Seeds, WeakSecret
 from distlab.course.errors import UsageError
 from distlab.course.files import shown, write
+from distlab.course.gradebook.results import assignment_parts
 from distlab.course.gradebook.tables import Table
 
 FOLDER = "settings"
@@ -52,10 +54,14 @@ def forgotten_options(names: Collection[str]) -> set[str]:
 
 def stored_settings(out: Path | None, forgotten: Collection[str]) -> list[Settings]:
     """Return all settings in a results folder. A damaged file is an error, unless all options are forgotten."""
-    found = []
+    return list(_by_file(out, forgotten).values())
+
+
+def _by_file(out: Path | None, forgotten: Collection[str]) -> dict[Path, Settings]:
+    found = {}
     for file in sorted(out.glob(f"{FOLDER}/*.json")) if out else ():
         try:
-            found.append(msgspec.json.decode(file.read_bytes(), type=Settings))
+            found[file] = msgspec.json.decode(file.read_bytes(), type=Settings)
         except (msgspec.DecodeError, UnicodeError) as error:
             if not set(OPTIONS).issubset(forgotten):
                 raise UsageError(
@@ -65,7 +71,10 @@ def stored_settings(out: Path | None, forgotten: Collection[str]) -> list[Settin
 
 
 class RunSettings:
-    """The options of one run: those that were ``given``, completed from the earlier runs in ``out``."""
+    """The options of one run: those that were ``given``, completed from the earlier runs in ``out``.
+
+    If a ``student`` is named, the options that turn points into a grade are given or forgotten for that student only.
+    """
 
     def __init__(
         self,
@@ -74,12 +83,15 @@ class RunSettings:
         selection: Plan,
         given: Mapping[str, Any],
         forgotten: Collection[str],
+        student: str = "",
     ) -> None:
-        self.given = given
+        self.given, self.forgotten, self.student = given, forgotten, student
+        self._inputs = out, records, selection
         self._contents: dict[str, bytes] = {}
         self.warnings: list[str] = []
         wanted = Settings.of(selection)
-        sources = related(stored_settings(out, forgotten), wanted)
+        self._files = _by_file(out, forgotten)
+        sources = related(list(self._files.values()), wanted, assignment_parts())
         self._is_recovered = False
         if out and not sources and (earlier := recovered(out, records, selection)):
             sources, self._is_recovered = [earlier], True
@@ -87,15 +99,16 @@ class RunSettings:
                 self.warnings.append(
                     "these results had no stored settings: if you used --roster, repeat it to update the list"
                 )
-        self._has_earlier_run = bool(sources)
+        self._sources = sources
         self.scope = _scope(sources, wanted, given)
         """The selection whose grades the run calculates, with the options that it had before."""
         self.is_mixture = not wanted.assignment and any(one.assignment for one in sources)
         """Whether the parts belong to several assignments, whose deadlines and class lists do not apply."""
         dropped = {*forgotten, *(set(OPTIONS) - set(RUNNING) if self.is_mixture else ())}
-        self._reused = reused(sources, given, dropped)
+        personal = set(PERSONAL) if student and not self.is_mixture else set()
+        self._reused = reused(sources, given, dropped - personal)
         has_lateness = not {"late", "due"}.isdisjoint({*given, *self._reused})
-        if not (wanted.assignment or has_lateness):
+        if not (wanted.assignment or has_lateness or student):
             self._reused = {k: v for k, v in self._reused.items() if k not in LATE_RULES}
         self.earlier_penalties = {k: v for one in sources for k, v in one.penalties.items()}
         self.penalties = kept_penalties(self.earlier_penalties, given, dropped)
@@ -111,6 +124,13 @@ class RunSettings:
             self.values[name] = (
                 self._file(out, name, value) if isinstance(value, StoredFile) else value
             )
+        of_class = reused(sources, {}, set(OPTIONS) - personal) if student else self.values
+        self.class_options: dict[str, Any] = {k: v for k, v in of_class.items() if k in PERSONAL}
+        """The options that turn points into a grade, for students who have none of their own."""
+
+    def without_changes(self) -> RunSettings:
+        """Return the settings of grades as the earlier runs left them. Raises ``UsageError``."""
+        return RunSettings(*self._inputs, {}, (*RUNNING, "roster"))
 
     def seeds(self) -> Seeds:
         """Return the rule for the seeds."""
@@ -156,18 +176,36 @@ class RunSettings:
         return " ".join(words)
 
     def save(self, out: Path, *, is_for_one_student: bool) -> None:
-        """Store the settings. Options for running one student's programs do not replace those of the class."""
+        """Store the settings. Options for one student do not replace those of the class."""
         options = dict(self._reused)
         for name, value in self.given.items():
             options[name] = self._remember(out, name) if isinstance(value, Path) else value
         before = self.scope.options
         is_known = not self._is_recovered or "secret" not in before
-        if is_for_one_student and self._has_earlier_run and is_known:
+        if is_for_one_student and self._sources and is_known:
             options = {k: v for k, v in options.items() if k not in RUNNING}
             options |= {k: v for k, v in before.items() if k in RUNNING}
-        settings = replace(self.scope, options=options, penalties=self.penalties)
-        text = msgspec.json.format(msgspec.json.encode(settings))
-        write(out / FOLDER / f"{settings.name}.json", text + b"\n")
+        penalties = self.penalties
+        if self.student:
+            options = {k: v for k, v in options.items() if k not in PERSONAL} | self.class_options
+            penalties = penalties | {
+                k: v for k, v in self.earlier_penalties.items() if k != self.student
+            }
+        settings = replace(self.scope, options=options, penalties=penalties)
+        file = out / FOLDER / f"{settings.name}.json"
+        if settings.assignment:
+            self._follow_renaming(file)
+        write(file, msgspec.json.format(msgspec.json.encode(settings)) + b"\n")
+
+    def _follow_renaming(self, file: Path) -> None:
+        """Move the settings from the assignment's former ID to ``file``. Keep those of the ID's former owner."""
+        other = self._files.get(file)
+        if other and other.parts and other not in self._sources:
+            file.replace(file.with_stem(f"{file.stem}.{other.parts[0]}"))
+        for path, old in self._files.items():
+            is_replaced = old in self._sources and set(old.parts) <= set(self.scope.parts)
+            if old.assignment and is_replaced:
+                path.replace(file)
 
     def _remember(self, out: Path, name: str) -> StoredFile:
         path = os.fsencode(self.values[name].absolute()).decode(errors="replace")

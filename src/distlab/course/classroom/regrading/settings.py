@@ -19,6 +19,8 @@ from distlab.course.errors import UsageError
 RUNNING = ("seed", "secret", "per_student", "runs", "prior", "time_limit", "memory_limit")
 """The options that decide how the programs run."""
 LATE_RULES = ("penalty", "free_days", "max_days", "due")
+PERSONAL = (*LATE_RULES, "late", "own_tests")
+"""The options that turn points into a grade. With ``--student``, they are stored for that student only."""
 TABLES = ("late", "roster", "groups")
 OPTIONS = (*RUNNING, *LATE_RULES, *TABLES, "column", "encoding", "own_tests", "anonymous")
 
@@ -77,17 +79,34 @@ def flag(option: str) -> str:
     return f"--{option.replace('_', '-')}"
 
 
-def related(stored: Sequence[Settings], wanted: Settings) -> list[Settings]:
-    """Return the settings that a selection reuses.
+def related(
+    stored: Sequence[Settings], wanted: Settings, current: Mapping[str, Collection[str]] = {}
+) -> list[Settings]:
+    """Return the settings that a selection reuses. ``current`` has the parts of the course's assignments, by ID.
 
     These are its own, or else those of the smallest selection that contains it, or else all that overlap it.
     """
-    if own := [one for one in stored if wanted.assignment and one.assignment == wanted.assignment]:
+    if own := _of_assignment(stored, wanted, current):
         return own
     parts = set(wanted.parts)
     stored = [one for one in stored if not (one.assignment and wanted.assignment)]
     wider = sorted((s for s in stored if parts.issubset(s.parts)), key=lambda s: len(s.parts))
     return wider[:1] or [one for one in stored if parts.intersection(one.parts)]
+
+
+def _of_assignment(
+    stored: Sequence[Settings], wanted: Settings, current: Mapping[str, Collection[str]]
+) -> list[Settings]:
+    """Return an assignment's settings. They follow its parts if it is renamed, even to another assignment's ID."""
+    stored = [one for one in stored if one.assignment and wanted.assignment]
+    same_id = [one for one in stored if one.assignment == wanted.assignment]
+    same_parts = [one for one in stored if set(one.parts) & set(wanted.parts)]
+    assigned = {part for parts in current.values() for part in parts}
+    return (
+        [one for one in same_parts if one in same_id]
+        or [one for one in same_parts if set(one.parts).isdisjoint(current.get(one.assignment, ()))]
+        or [one for one in same_id if assigned.isdisjoint(one.parts)]
+    )
 
 
 def kept_penalties(
