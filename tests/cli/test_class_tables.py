@@ -174,6 +174,10 @@ def test_canvas_feedback_has_the_format_of_the_upload_whose_name_it_gets(tmp_pat
         ("Points (out of 20)", "20"),
         ("Lab 0 (20 pts)", "20"),
         ("Score/20", "20"),
+        ("Lab 0 Points Grade <Numeric Max Points: 20>", "20"),
+        ("Points (max. 20)", "20"),
+        ("Points (max 3 attempts)", "10"),
+        ("Lab 0 (Spring/2027)", "10"),
         ("Lab 0 (5501)", "10"),
     ],
 )

@@ -71,7 +71,8 @@ _DESCRIPTION = re.compile(
 )
 """What Brightspace and Blackboard append to an assignment's title."""
 _MAXIMUM = re.compile(
-    r"(?:\bMaxPoints:|\bTotal Pts: ?(?:up to )?|\bout of |[(\[]max(?:imum)?[.:]? ?|(?<!\d)/ ?)(\d+(?:[.,]\d+)*)"
+    r"(?:\bMax[ _]?Points: ?|\bTotal Pts: ?(?:up to )?|\bout of |(?<!\d)/ ?(?=[\d.,]{1,3}\)?$)"
+    r"|[(\[]max(?:imum)?[.:]? ?(?=[\d.,]+ ?(?:points|pts)?[)\]]))(\d+(?:[.,]\d+)*)"
     r"|[(\[](\d+(?:[.,]\d+)*) ?(?:points|pts)\b",
     re.IGNORECASE,
 )
