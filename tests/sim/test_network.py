@@ -19,6 +19,7 @@ from distlab.faults import (
     Noise,
     Nth,
     Partition,
+    Redeliver,
 )
 from distlab.sim import ProgramError
 from tests.sim.puppets import Note, Puppet, deliveries, dropped, numbers, play, seen
@@ -198,6 +199,18 @@ def test_what_a_clog_held_reaches_the_next_incarnation() -> None:
         ],
     )
     assert seen(sim, "b") == [Note(1)]
+
+
+@pytest.mark.parametrize(
+    ("sent_at", "skip", "arrives"),
+    [(0, 0, [1]), (5 * MS, 1, [2]), (5 * MS + 1, 0, [3]), (0, 3, [])],
+)
+def test_a_lost_message_can_be_redelivered_across_a_cut(sent_at, skip, arrives) -> None:
+    again = Fault(At(20 * MS), Redeliver("a", "b", "Note", sent_at, skip))
+    cut = Fault(At(0), Cut("a", "b", 50 * MS))
+    sim = play((5 * MS, "a", say(1, 2)), (6 * MS, "a", say(3)), faults=[cut, again])
+    assert numbers(sim) == arrives
+    assert (again in sim.injector.applied) == bool(arrives)
 
 
 def test_a_message_to_a_node_that_is_down_is_dropped() -> None:

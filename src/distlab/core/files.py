@@ -170,6 +170,10 @@ class Files:
         safe = len(file.durable)
         return safe if file.unsafe_from is None else min(file.unsafe_from, safe)
 
+    def has_durable(self, data: bytes) -> bool:
+        """Return whether a file would contain these bytes after a power failure."""
+        return any(data in file.durable for file in self._durable_names.values())
+
     def used(self) -> int:
         """Return the total size of all files in bytes."""
         return sum(len(file.visible) for file in self._names.values())

@@ -84,6 +84,20 @@ class Clog(Action, frozen=True):
     duration: int
 
 
+class Redeliver(Action, frozen=True):
+    """An earlier datagram arrives now, whether it was lost or delivered before, and even if its link is blocked.
+
+    It is the first message of the class ``message`` that ``source`` sent to ``to`` at or after the time ``sent_at``, or
+    a later one if ``skip`` is set. If there is no such message, nothing happens.
+    """
+
+    source: str
+    to: str
+    message: str
+    sent_at: int
+    skip: int = 0
+
+
 # -- a node ---------------------------------------------------------------------------------------------------------
 
 
@@ -225,6 +239,7 @@ AnyAction = (
     | Partition
     | Cut
     | Clog
+    | Redeliver
     | Crash
     | Pause
     | Twin

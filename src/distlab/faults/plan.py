@@ -55,6 +55,7 @@ _LEAST = {
     "factor": 1,
     "bit": 0,
     "file": 0,
+    "skip": 0,
 }
 """The minimum valid value of each numeric field of an action."""
 

@@ -37,6 +37,7 @@ from distlab.faults import (
     Partition,
     Pause,
     Plan,
+    Redeliver,
     Release,
     Rot,
     SlowDisk,
@@ -77,6 +78,8 @@ class Injector:
         self.over_at = max([self.over_at, plan.heal_at or 0, *steps])
         for fault in plan.faults:
             check_names(fault, sim.cluster)
+            if isinstance(fault.do, Redeliver):
+                sim.network.keep_history()
             match fault.when:
                 case At(0) if isinstance(fault.do, (Hold, Draw)):
                     self._step(fault, fault.do)  # must apply before any node starts
@@ -95,6 +98,10 @@ class Injector:
         if plan.heal_at is not None:
             self.heal_at = plan.heal_at
             sim.at(plan.heal_at, self._heal, None)
+
+    def add_first(self, time: int, action: AnyAction) -> None:
+        """Schedule a fault before all other events of a future microsecond, as if the first plan had contained it."""
+        self._sim.put(time, 0, self._strike, Fault(At(time), action))
 
     def _set_watch(self) -> None:
         """Enable :meth:`_watch` only while a fault is waiting for an effect, because watching is slow."""
@@ -163,9 +170,15 @@ class Injector:
         if isinstance(action, STEPS):
             self._step(fault, action)
             return
+        parcel = self._sim.network.earlier(action) if isinstance(action, Redeliver) else None
+        if isinstance(action, Redeliver) and parcel is None:
+            return
         self.applied.append(Fault(fault.when, action))
         self._sim.struck(action, getattr(action, "node", ""))
-        self._apply(action)
+        if parcel is None:
+            self._apply(action)
+        else:
+            self._sim.network.redeliver(parcel)
 
     def _step(self, fault: Fault, action: AnyAction) -> None:
         """Execute an action that controls the order of events. It is not a fault, so the trace does not show it."""

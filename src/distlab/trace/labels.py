@@ -301,11 +301,13 @@ def known_fault(action: Any, message: str = "a message") -> str:
     lasts = _for_duration(known)
     link = f"from {known.get('source')} to {known.get('to')}"
     by = lasting(abs(known.get("by") or 0))
+    sent_at = f"{known.get('sent_at', 0) / 1000:.1f} ms"
     groups = " | ".join(", ".join(group) for group in known.get("groups", ()))
     sentences = {
         "Partition": f"The network is partitioned into {groups}{lasts}",
         "Cut": f"The link {link} is cut{lasts}",
         "Clog": f"Messages {link} are delayed{lasts}",
+        "Redeliver": f"The {known.get('message')} {link}, sent at {sent_at}, arrives now",
         "Crash": f"{node} crashes",
         "Pause": f"{node} is paused{lasts}",
         "Twin": f"A second process of {node} starts, and the first keeps running{lasts}",

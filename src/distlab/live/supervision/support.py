@@ -7,7 +7,19 @@ from typing import Final
 
 from distlab.core.cluster import Cluster
 from distlab.core.job import Job
-from distlab.faults import STEPS, Clog, Crash, Cut, Noise, Nth, Partition, Plan, Survival, Twin
+from distlab.faults import (
+    STEPS,
+    Clog,
+    Crash,
+    Cut,
+    Noise,
+    Nth,
+    Partition,
+    Plan,
+    Redeliver,
+    Survival,
+    Twin,
+)
 
 _MAX_NODES_PER_PROCESS: Final = 6
 """The fork server passes at most eight descriptors to a process, and two of them are not channels."""
@@ -29,7 +41,7 @@ def unsupported(plan: Plan) -> list[str]:
     ================  ===============================================================================
     """
     plan.check()
-    steps = [fault for fault in plan.faults if isinstance(fault.do, STEPS)]
+    steps = [fault for fault in plan.faults if isinstance(fault.do, (*STEPS, Redeliver))]
     if steps:
         return [
             f"{type(steps[0].do).__name__}: only the simulator can choose every message and timer one by one"
