@@ -43,6 +43,7 @@ FOR_USERS = (
 FOR_LAB_AUTHORS = (
     "distlab.core.errors",
     "distlab.grade.sheets",
+    "distlab.grade.connectivity",
     "distlab.grade.costs",
     "distlab.grade.draw",
     "distlab.grade.experiments",

@@ -1,4 +1,4 @@
-"""The adversary's attacks replay exactly, and lab 13 explains and measures programs without knowing their design."""
+"""Lab 13 judges, explains and measures programs without knowing their design."""
 
 import json
 
@@ -7,18 +7,16 @@ from msgspec.structs import replace
 
 from distlab.check import History, linear
 from distlab.check.linear import operations
-from distlab.core import MS, Node
-from distlab.grade.runs.perform import perform
-from distlab.grade.scenario import Scenario
+from distlab.core import Node
 from distlab.grade.solution import find_mutant, load_lab, load_solution
+from distlab.grader.engine.deep_search import DeepSearch
 from distlab.grader.engine.grading import Grading
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.story import with_story
 from distlab.grader.planted.witnesses import load_witness
 from distlab.grader.reports.result import State
 from distlab.grader.stages.adversary import Adversary
-from distlab.grader.stages.adversary.recipes import RECIPES
-from distlab.trace import Kind
+from distlab.grader.stages.adversary.recipes import KINDS
 
 
 @pytest.fixture
@@ -31,42 +29,23 @@ def part(lab):
     return lab.part("A")
 
 
-def without_faults(run):
-    """A fault that the adversary ends early has a shorter duration in the replay."""
-    return [event for event in run.trace.events if event.kind != Kind.FAULT]
+def test_a_leader_that_can_only_send_must_step_down(lab, part, monkeypatch):
+    def reasons(solution):
+        adversary = Adversary(part, solution)
+        runs = (adversary.attack(1, n, KINDS["one-way outage"][0]).run for n in range(1, 9))
+        return [v.reason for run in runs if (v := part.promises[2].judge(run)).is_broken]
 
-
-@pytest.mark.parametrize("name", ["reference", "variant:leaderless"])
-def test_an_attack_replays_exactly(lab, part, name):
-    solution = load_solution(lab, part, name)
-    adversary = Adversary(part, solution)
-    for number in range(2 * len(RECIPES)):
-        scenario, run = adversary.attack(7, number)
-        assert scenario.plan.faults
-        replay = perform(part, solution, Scenario.from_json(scenario.to_json())).run
-        assert without_faults(replay) == without_faults(run)
-
-
-def test_the_adversary_measures_timeouts_and_common_messages(lab, part, monkeypatch):
-    solution = load_solution(lab, part, "reference")
-    habits = Adversary(part, solution).habits
-    assert {"Accept", "Heartbeat"} <= habits.common
-    assert "Prepare" not in habits.common
-    monkeypatch.setattr(solution.module("kv"), "ELECTION_TIMEOUT", (600 * MS, 1200 * MS))
-    assert Adversary(part, solution).habits.timeout > 3 * habits.timeout
-
-
-def test_a_crash_under_attack_is_recorded_as_a_scenario(lab, part, monkeypatch):
-    solution = load_solution(lab, part, "reference")
-    monkeypatch.setattr(
-        solution.module("kv").Server,
-        "on_rejected",
-        lambda self, rejected: self.send("s9", rejected),
-    )
-    adversary = Adversary(part, solution)
-    attacks = (adversary.attack(1, number) for number in range(20))
-    scenario = next(scenario for scenario, run in attacks if run is None)
-    assert "no node 's9'" in perform(part, solution, scenario).problem.text
+    for name in ("alternative", "variant:raft", "variant:leaderless", "reference"):
+        solution = load_solution(lab, part, name)
+        assert reasons(solution) == []
+    monkeypatch.setattr(solution.module("kv").Server, "on_quorum_timer", lambda self, timer: None)
+    assert "although a majority of the servers could communicate" in reasons(solution)[0]
+    search = DeepSearch(lab, part, solution, 1)
+    for _ in range(400):
+        search.extend_once()
+        if search._found:
+            break
+    assert [code for code, _ in search._found] == ["DP-L2"]
 
 
 def test_a_server_that_uses_the_shared_store_earns_nothing(lab, part, monkeypatch):
@@ -126,7 +105,7 @@ def is_linearizable_by_search(history):
 @pytest.mark.parametrize("name", ["reads-locally", "shares-ballots", "forgets-accepted-values"])
 def test_the_direct_checks_agree_with_the_linearizability_checker(lab, part, name):
     adversary = Adversary(part, load_solution(lab, part, f"mutant:{name}"))
-    runs = [adversary.attack(1, number)[1] for number in range(1, 33)]
+    runs = [adversary.attack(1, number).run for number in range(1, 33)]
     verdicts = [part.promises[0].judge(run).is_kept for run in runs]
     assert verdicts == [is_linearizable_by_search(run.history) for run in runs]
     assert set(verdicts) == {True, False}

@@ -8,6 +8,7 @@ from itertools import combinations, pairwise
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.core.codec import encode
+from distlab.grade.connectivity import is_connected
 from distlab.grade.facts import for_each, ms
 from distlab.grade.lab import Run, Situation
 from distlab.grade.narrator import counted, listed
@@ -16,7 +17,7 @@ from distlab.grade.uptime import after
 from distlab.trace import Kind
 from grading.lab10_leaderless.dynamo.cluster import SETTLING_TIME, config_of
 from grading.lab10_leaderless.dynamo.facts import described, facts, has_siblings, stored
-from grading.lab10_leaderless.network.facts import consulted, is_connected
+from grading.lab10_leaderless.network.facts import consulted
 from labs.lab10_leaderless.version_protocol import Read, Write
 
 MOST_LOSS = 0.1

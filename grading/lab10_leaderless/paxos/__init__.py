@@ -7,7 +7,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
 from grading.lab10_leaderless.paxos import judges
 from grading.lab10_leaderless.paxos.cluster import cluster
-from grading.lab10_leaderless.paxos.generate import generate
+from grading.lab10_leaderless.paxos.generate import TARGET, generate
 from grading.lab10_leaderless.paxos.schedules import SCHEDULES
 from grading.lab10_leaderless.quorums.judges import REPLICA_RESTARTED
 
@@ -22,6 +22,7 @@ PART = Part(
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),
     runs=60,
+    adversary=TARGET,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

@@ -6,13 +6,33 @@ from random import Random
 
 from distlab.core import MS
 from distlab.grade import draw
-from distlab.grade.scenario import Scenario
+from distlab.grade.lab import Target
+from distlab.grade.scenario import Call, Scenario
 from grading.lab10_leaderless.network.cluster import addresses
 from grading.lab10_leaderless.paxos.cluster import config_of
 from grading.lab10_leaderless.paxos.schedules import cas, read, write
+from grading.lab10_leaderless.quorums.cluster import SLACK
 
 END = 500
 """The time in milliseconds by which all calls but the final reads have begun."""
+
+
+def _update(at: int, node: str, number: int) -> Call:
+    """Return a write or a compare-and-set, which also shows the previous value."""
+    if number % 2:
+        return Call(at, node, "Write", {"key": "x", "value": f"v{number}"})
+    return Call(at, node, "Cas", {"key": "x", "old": f"v{number - 1}", "new": f"v{number}"})
+
+
+TARGET = Target(
+    role="replica",
+    shapes=({"nodes": 3},) * 2 + ({"nodes": 4},) + ({"nodes": 5},) * 2,
+    update=_update,
+    read=lambda at, node, _: Call(at, node, "Read", {"key": "x"}),
+    patience=config_of({}).timeout + 2 * SLACK,
+    mix={"reigns": 6, "lockstep": 8, "race": 6, "brief loss": 2, "shuffle": 1, "outage": 1},
+    attacks=72,
+)
 
 
 def generate(random: Random) -> Scenario:

@@ -16,13 +16,13 @@ END = 2000
 
 TARGET = Target(
     role="server",
-    shapes=({"servers": 3},) * 3 + ({"servers": 5},),
+    shapes=({"servers": 3},) * 2 + ({"servers": 5},) * 3,
     update=lambda at, server, number: Call(
         at, CLIENT, "Append", {"key": "x", "value": f"v{number}", "server": server}
     ),
     read=lambda at, server, _: Call(at, CLIENT, "Get", {"key": "x", "server": server}),
     patience=DEADLINE + MS,
-    attacks=330,
+    attacks=480,
 )
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import SECOND
-from distlab.faults import At, Crash, Fault, Partition
+from distlab.grade.connectivity import majority_periods, outages, stalled_since
 from distlab.grade.facts import ms
 from distlab.grade.lab import Run, Situation
 from distlab.grade.stability import is_fault_free, quiet_from
@@ -83,33 +83,11 @@ def finishes_after_faults(run: Run) -> Verdict:
     return next(late, kept())
 
 
-def _outage(run: Run) -> tuple[int, int] | None:
-    """Return the period in which a minority is out, if the run has no other faults."""
-    faults, noise = run.scenario.plan.faults, run.scenario.noise
-    servers = len(run.cluster.with_role("server"))
-    out: set[str] = set()
-    start, end = 0, run.well_from
-    for fault in faults:
-        match fault:
-            case Fault(At(time), Crash(node, None)):
-                out.add(node)
-            case Fault(At(time), Partition((minority, _), duration)):
-                out.update(minority)
-                end = min(end, time + duration)
-            case _:
-                return None
-        start = max(start, time)
-    is_clean = not (noise.loss or noise.straggle)
-    return (start, end) if is_clean and 0 < len(out) <= servers // 2 else None
-
-
 def finishes_without_a_minority(run: Run) -> Verdict:
-    start, end = _outage(run) or (0, 0)
+    condition = "its call, although a majority of the servers could communicate"
     for entry in run.history:
-        since = max(start, entry.began)
-        condition = "its call, although a majority of the servers could communicate"
-        if since + DEADLINE < end and not (verdict := _finishes(run, entry, since, condition)):
-            return verdict
+        if (since := stalled_since(run, entry, "server", DEADLINE)) is not None:
+            return _finishes(run, entry, since, condition)
     return kept()
 
 
@@ -128,5 +106,5 @@ def sends_few_messages(run: Run) -> Verdict:
 
 MINORITY_OUT = Situation(
     "a minority of the servers was out for longer than the deadline",
-    lambda run: (outage := _outage(run)) is not None and outage[1] - outage[0] > DEADLINE,
+    lambda run: bool(outages(run)) and any(majority_periods(run, "server", CLIENT, DEADLINE)),
 )

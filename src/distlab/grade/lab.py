@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
 from random import Random
-from types import ModuleType
+from types import MappingProxyType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from msgspec import Struct
@@ -209,6 +209,14 @@ class Target(Struct, frozen=True, kw_only=True):
     """The time for which a run continues after its last call, if operations are still waiting."""
     attacks: int
     """The default number of attacks. The first two thirds are the same with every seed."""
+    mix: Mapping[str, int] = MappingProxyType(
+        {"reigns": 28, "lockstep": 3, "race": 6, "brief loss": 2, "outage": 1}
+    )
+    """The weight of each kind of attack (:data:`distlab.grader.stages.adversary.recipes.KINDS`)."""
+    others: Callable[[int, Address, Scenario, Random], Call | None] | None = None
+    """A function that may return a call of another kind, such as a membership change, for the leader of an attack."""
+    ending_at: Callable[[Scenario, int], Scenario] | None = None
+    """A function that makes a scenario end at the given time, so that judges can see probes before it heals."""
 
 
 class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):

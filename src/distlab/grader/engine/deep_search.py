@@ -8,6 +8,8 @@ Coverage is measured in the *contexts* of :mod:`~distlab.grader.stages.one_more_
 what it does in response, and the events that it handles next. The search prefers the contexts that it has tried least
 often, and it returns to runs that reached a new one. The sequence of runs depends only on the program and the seed;
 the time limit decides where the sequence ends.
+
+If the part has an adversary, its attacks get most of the simulated events, and they include one-way outages.
 """
 
 from __future__ import annotations
@@ -36,9 +38,11 @@ from distlab.grader.failures.explain import Explainer, Found, as_break
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.reports.result import Break, PartResult, Problem, PromiseResult, State
 from distlab.grader.reports.sources import Source, label
+from distlab.grader.stages.adversary import Adversary
+from distlab.grader.stages.adversary.recipes import recipe_of
 from distlab.grader.stages.one_more_fault import POINTS, OneMoreFault, Point, with_added_faults
 from distlab.grader.stages.redelivery import allows_redelivery, redeliveries
-from distlab.sim import stream
+from distlab.sim import Simulation, stream
 from distlab.trace import NOTICED, Kind
 
 ADDED_FAULTS = (3, 5)
@@ -46,6 +50,9 @@ ADDED_FAULTS = (3, 5)
 
 MAX_CORPUS = 2_000
 """The number of promising scenarios that are kept. A new one replaces a random one."""
+
+ATTACK_SHARE = 0.75
+"""The share of the simulated events that goes to the adversary, if the part has one."""
 
 MAX_FINDINGS = 5
 """The search of a part ends after this many different findings."""
@@ -95,6 +102,11 @@ class DeepSearch:
         """For each context that a run has reached: how often a fault was added there."""
         self._found: dict[tuple[str, str], Found] = {}
         self._runs = 0
+        self._adversary = Adversary(part, solution)
+        self._attack_seed = stream(seed, "deep attacks", shard).getrandbits(32)
+        self._attacks = 0
+        self._events = Counter[bool]()
+        """The number of events so far in attacks (True), and in other runs (False)."""
 
     def run(self, seconds: float) -> SearchResult:
         """Search for this much CPU time, then minimize and save the findings."""
@@ -142,7 +154,28 @@ class DeepSearch:
             return finding_as_result(part, found.promise, explainer.smaller(found), self._runs)
 
     def extend_once(self, before_run: Callable[[Scenario], bool] = lambda scenario: True) -> None:
-        """Choose a scenario, and add faults to it one run at a time, while ``before_run`` returns true."""
+        """Run an attack, or choose a scenario and add faults to it one run at a time while ``before_run`` is true."""
+        before = Simulation.total_processed
+        is_attack = (
+            self._part.adversary is not None
+            and self._events[True] <= ATTACK_SHARE * self._events.total()
+        )
+        (self._attack if is_attack else self._extend)(before_run)
+        self._events[is_attack] += Simulation.total_processed - before + 1
+
+    @uncollected()
+    def _attack(self, before_run: Callable[[Scenario], bool]) -> None:
+        assert self._part.adversary is not None
+        self._attacks += 1
+        recipe = recipe_of({"one-way outage": 1, **self._part.adversary.mix}, self._attacks)
+        trial = self._adversary.attack(self._attack_seed, self._attacks, recipe)
+        self._runs += 1
+        self._report_progress()
+        if not trial.passes(self._part.promises) and before_run(trial.scenario):
+            performance = perform(self._part, self._solution, trial.scenario)
+            self._judge(trial.label, trial.scenario, performance)
+
+    def _extend(self, before_run: Callable[[Scenario], bool]) -> None:
         candidate: _Candidate | None = self._choose()
         depth = self._random.randint(*ADDED_FAULTS)
         while candidate is not None and candidate.added <= depth and before_run(candidate.scenario):
@@ -168,7 +201,8 @@ class DeepSearch:
         run = performance.run
         if candidate.added and performance.problem is None and _outlasts_healing(performance):
             return None
-        if not self._judge(candidate, performance) or run is None:
+        name = f"{candidate.origin}, and {candidate.added} more faults"
+        if not self._judge(name, candidate.scenario, performance) or run is None:
             return None
         points = self._points(performance, run)
         new = [point.context for point in points if point.context not in self._tried]
@@ -206,12 +240,11 @@ class DeepSearch:
         else:
             self._corpus[self._random.randrange(MAX_CORPUS)] = candidate
 
-    def _judge(self, candidate: _Candidate, performance: Performance) -> bool:
+    def _judge(self, name: str, scenario: Scenario, performance: Performance) -> bool:
         """Record any crash or violation in the run. Return whether the run satisfies every promise."""
-        name = f"{candidate.origin}, and {candidate.added} more faults"
 
         def record_crash(problem: Problem) -> None:
-            crash = Found(Break(problem.text, name, problem=problem), candidate.scenario)
+            crash = Found(Break(problem.text, name, problem=problem), scenario)
             self._found.setdefault(("", _without_numbers(problem.text)), crash)
 
         if performance.problem is not None:
@@ -223,13 +256,13 @@ class DeepSearch:
             try:
                 verdict = judge(promise, performance)
             except HarnessBug as error:  # the program may have given the judge invalid data
-                again = partial(self._judge_again, promise, candidate.scenario)
+                again = partial(self._judge_again, promise, scenario)
                 if (problem := blamed(error.__cause__ or error, self._solution, again)) is None:
                     raise
                 record_crash(problem)
                 return False
             if verdict.is_broken:
-                found = Found(as_break(verdict, name), candidate.scenario, promise)
+                found = Found(as_break(verdict, name), scenario, promise)
                 self._found.setdefault((promise.code, _without_numbers(verdict.reason)), found)
                 return False
         return True

@@ -23,8 +23,8 @@ import msgspec
 
 from distlab.core.errors import ScenarioError
 from distlab.core.values import MS
-from distlab.faults import QUIET, At, Fault, Partition
-from distlab.grade.scenario import Scenario
+from distlab.faults import QUIET, AnyAction, At, Fault, Partition, Redeliver
+from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import without_chunks
 
 StillBroken = Callable[[Scenario], bool]
@@ -71,7 +71,18 @@ def minimise(
             if left or not present:
                 yield from _without_nodes(candidate, present - left)
 
+    def current() -> Scenario:
+        return best
+
     best = scenario
+    if any(isinstance(fault.do, Redeliver) for fault in scenario.plan.faults):
+        # A recorded attack has hundreds of faults, so sweep it once without starting over after each success.
+        budget *= 2
+        for group in _groups(scenario, current):
+            calls = tuple(call for call in best.calls if call not in group)
+            faults = tuple(fault for fault in best.plan.faults if fault not in group)
+            if accept(candidate := msgspec.structs.replace(best, calls=calls).with_faults(faults)):
+                best = candidate
     passes = [_quieter, _fewer_faults, _fewer_calls, smaller, _earlier, _rounder]
     improved = True
     while improved and tries < budget:
@@ -81,6 +92,18 @@ def minimise(
             while (found := next(filter(accept, candidates(best)), None)) is not None:
                 best, improved = found, True
     return best
+
+
+def _groups(scenario: Scenario, best: Callable[[], Scenario]) -> Iterator[Sequence[Call | Fault]]:
+    """Yield steps to remove together, latest first: each call with its request, and then ever fewer faults."""
+    for call in reversed(scenario.calls):
+        requests = (f for f in scenario.plan.faults if isinstance(f.do, Redeliver))
+        yield [call, *(f for f in requests if getattr(f.do, "sent_at", None) == call.at)]
+    size = len(scenario.plan.faults) // 4
+    while size:
+        faults = best().plan.faults
+        yield from (faults[max(0, end - size) : end] for end in range(len(faults), 0, -size))
+        size //= 2
 
 
 def _without_nodes(scenario: Scenario, removed: set[str]) -> Iterator[Scenario]:
@@ -143,11 +166,18 @@ def _times(scenario: Scenario) -> Sequence[int]:
 
 
 def _shifted(scenario: Scenario, since: int, by: int) -> Scenario:
+    def shifted(action: AnyAction) -> AnyAction:
+        if isinstance(action, Redeliver) and action.sent_at >= since:
+            return msgspec.structs.replace(action, sent_at=action.sent_at - by)
+        return action
+
     calls = tuple(
         msgspec.structs.replace(c, at=c.at - by) if c.at >= since else c for c in scenario.calls
     )
     faults = tuple(
-        Fault(At(f.when.time - by), f.do) if isinstance(f.when, At) and f.when.time >= since else f
+        Fault(At(f.when.time - by), shifted(f.do))
+        if isinstance(f.when, At) and f.when.time >= since
+        else f
         for f in scenario.plan.faults
     )
     return msgspec.structs.replace(scenario, calls=calls).with_faults(faults)

@@ -1,4 +1,4 @@
-"""The single steps of which the adversary's recipes consist."""
+"""The single steps of which the adversary's races consist."""
 
 from __future__ import annotations
 
@@ -6,19 +6,11 @@ from collections.abc import Sequence
 
 from distlab.core.values import MS, Address
 from distlab.faults import (
-    AnyAction,
-    Clog,
-    Crash,
     Cut,
-    Delay,
-    Drop,
-    Duplicate,
     Partition,
     Pause,
-    Survival,
 )
 from distlab.grader.stages.adversary.attack import Attack
-from distlab.trace import Kind
 
 
 def servers_except(attack: Attack, *servers: str) -> list[Address]:
@@ -28,13 +20,7 @@ def servers_except(attack: Attack, *servers: str) -> list[Address]:
 
 
 def split(attack: Attack, duration: int, *groups: Sequence[str]) -> None:
-    attack.strike(Partition(tuple(tuple(sorted(group)) for group in groups), duration))
-
-
-def restart(attack: Attack, server: str, after: int = 200) -> None:
-    attack.strike(
-        Crash(server, after, attack.random.choice([Survival.NOTHING] * 3 + [Survival.SOME]))
-    )
+    attack.inject(Partition(tuple(tuple(sorted(group)) for group in groups), duration))
 
 
 def update(attack: Attack) -> None:
@@ -49,7 +35,7 @@ def burst(attack: Attack) -> None:
         attack.call(server)
 
 
-def burst_after_news(attack: Attack) -> None:
+def burst_after_rare_message(attack: Attack) -> None:
     """Wait for a rare message, which probably belongs to an election, and make a burst just after it."""
     attack.wait_for_send(attack.timeouts(1, 1.5))
     attack.sleep(attack.random.choice([0, 5, 10, 15, 20]) * MS)
@@ -60,20 +46,6 @@ def burst_after_news(attack: Attack) -> None:
 def read_everywhere(attack: Attack) -> None:
     for server in servers_except(attack):
         attack.call(server, is_read=True)
-
-
-def disturb_a_class(attack: Attack) -> None:
-    """Lose, delay or repeat the next messages of one class, on some of the links."""
-    random = attack.random
-    sends = filter(attack.is_between_servers, attack.events(Kind.SEND))
-    names = sorted({type(send.what).__name__ for send in sends})
-    name, late = random.choice(names or [""]), attack.timeouts(0.5, 3)
-    actions: list[AnyAction] = [Drop(), Delay(late), Delay(late), Duplicate(late)]
-    action = random.choice(actions)
-    for source in attack.servers if name else ():
-        for to in servers_except(attack, source):
-            for _ in range(random.choice([0, 1, 2])):
-                attack.strike_message(source, to, name, action)
 
 
 def remove_the_busiest(attack: Attack) -> None:
@@ -88,36 +60,13 @@ def remove_the_busiest(attack: Attack) -> None:
     elif kind == "pause":
         attack.call(busiest)
         attack.sleep(random.randrange(12 * MS))
-        attack.strike(Pause(busiest, duration))
+        attack.inject(Pause(busiest, duration))
     else:
         if kind == "gap":
             for other in others:
-                attack.strike(Cut(busiest, other, 9 * MS))
+                attack.inject(Cut(busiest, other, 9 * MS))
             attack.call(busiest)
             attack.sleep(9 * MS)
         attack.call(busiest)
         attack.sleep(random.randrange(3 * MS, 12 * MS))
-        restart(attack, busiest, duration)
-
-
-def restart_a_sender(attack: Attack, senders: Sequence[str] = ()) -> None:
-    """Restart a server just after it has sent a message, and keep its receiver from reminding it for a moment."""
-    is_rare = attack.random.random() < 0.8
-    send = attack.wait_for_send(attack.timeouts(1, 1.5), senders, is_rare=is_rare)
-    if send is None:
-        burst(attack)
-        send = attack.wait_for_send(attack.timeouts(0.2, 0.3), senders, is_rare=False)
-    if send is not None:
-        restart(attack, send.node)
-        if attack.random.random() < 0.7:
-            attack.strike(Clog(send.peer, send.node, attack.random.choice([20, 40, 80]) * MS))
-        attack.sleep(attack.random.choice([0, 5, 10]) * MS)
-        burst(attack)
-
-
-def cut_all_power(attack: Attack) -> None:
-    """Cut the power of all servers. The busiest one restarts last."""
-    busiest = attack.busiest()
-    for server in attack.servers:
-        after = attack.timeouts(1.5, 3) if server == busiest else MS
-        attack.strike(Crash(server, after, Survival.NOTHING))
+        attack.restart(busiest, duration)

@@ -1,0 +1,71 @@
+"""The *lockstep* search: two rivals take turns with the one server that their majorities share.
+
+All links are cut. In each turn, the adversary carries one rival's new messages to its majority, and the replies back.
+Both rivals therefore pass through the same phases together, and the shared server must tell them apart, often across a
+restart.
+"""
+
+from __future__ import annotations
+
+from distlab.core.values import MS, Address
+from distlab.grader.stages.adversary.attack import Attack, Request
+from distlab.grader.stages.adversary.control import Control
+from distlab.grader.stages.adversary.tactics import update
+
+ROUNDS = 6
+
+
+def lockstep(attack: Attack) -> None:
+    random = attack.random
+    if random.random() < 0.5:
+        update(attack)
+        attack.sleep(attack.timeouts(0, 0.3))
+    control = Control(attack)
+    shared, *others = control.others()
+    if random.random() < 0.5:
+        shared, others = attack.busiest(), control.others(attack.busiest())
+    sides = [_Side(control, shared, half) for half in (others[::2], others[1::2])]
+    control.connect(*([server] for server in attack.servers))
+    if attack.profile.of_leader:
+        control.restart(shared)
+        attack.sleep(attack.timeouts(0, 1))
+        for side in sides:
+            side.await_timeout()
+    restarts, swaps = random.choice([0, 0.3, 1]), random.choice([0, 0.3])
+    for _ in range(ROUNDS):
+        if random.random() < swaps:
+            sides.reverse()
+        for side in sides:
+            side.take_turn()
+            if random.random() < restarts:
+                control.restart(shared)
+    if random.random() < 0.7 and attack.clients():
+        attack.sleep(2 * MS)
+        attack.heals = False
+
+
+class _Side:
+    """A rival, with the servers that complete its majority."""
+
+    def __init__(self, control: Control, shared: Address, members: list[Address]) -> None:
+        self._control, self._attack = control, control.attack
+        self._rival, self._peers = members[0], [shared, *members[1:]]
+        self._first = len(self._attack.sent)
+        """The index of the first message that has not been carried."""
+        self._offer: Request | None = None
+
+    def await_timeout(self) -> None:
+        attack, common = self._attack, self._attack.profile.common
+        new = attack.sent[self._first :]
+        if not any(sent.source == self._rival and sent.name not in common for sent in new):
+            attack.wait_for_send(2 * attack.profile.timeout, [self._rival])
+
+    def take_turn(self) -> None:
+        attack = self._attack
+        if self._offer is None or self._offer.value in attack.acknowledged:
+            self._offer = attack.call(self._rival)
+        self._control.let_through([self._offer])
+        attack.sleep(4 * MS)
+        self._first = self._control.carry(self._first, [self._rival], self._peers)
+        attack.sleep(7 * MS)  # long enough for two syncs
+        self._control.carry(self._first, self._peers, [self._rival])
