@@ -7,7 +7,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
 from distlab.grade.situations import UNSYNCED_LOST, struck
 from distlab.grade.unit_tests import unit_test
-from grading.lab2_log.quorum import cluster, generate, unit_tests
+from grading.lab2_log.quorum import attacks, cluster, generate, unit_tests
 from grading.lab2_log.quorum.judges import cost, liveness, safety, situations
 from grading.lab2_log.quorum.judges.safety import follows, judged
 from grading.lab2_log.quorum.schedules import clusters
@@ -39,7 +39,7 @@ def _vote(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ())
         "restarts.",
         points,
         "one-vote",
-        judge=judged("RF-S6", follows("term", "vote")),
+        judge=judged("RF-S6", follows("term", "vote", "newer term")),
         needs=needs,
         unit_tests=unit_tests,
     )
@@ -52,7 +52,7 @@ def _complete(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] =
         "must have that entry in its log.",
         points,
         "leader-completeness",
-        judge=judged("RF-S4", follows("up to date", "complete")),
+        judge=judged("RF-S4", follows("up to date", "complete", "voter's log", "commit")),
         needs=needs,
         unit_tests=unit_tests,
     )
@@ -64,7 +64,7 @@ def _states(points: int, *needs: Situation) -> Promise:
         "State machine safety: all servers must apply the same committed commands in the same order.",
         points,
         "same-state",
-        judge=judged("RF-S5", follows("one commit"), safety.same_state),
+        judge=judged("RF-S5", follows("one commit"), safety.same_state, follows("snapshot")),
         needs=needs,
     )
 
@@ -75,7 +75,7 @@ def _linear(points: int, *needs: Situation) -> Promise:
         "Linearizability: reads must see all completed writes, and each write must take effect once.",
         points,
         "one-machine",
-        judge=judged("RF-S7", safety.linear),
+        judge=judged("RF-S7", safety.linear, follows("reply")),
         needs=needs,
     )
 
@@ -86,7 +86,7 @@ def _names(points: int, *needs: Situation) -> Promise:
         "A server must not lose or change acknowledged log entries when it crashes.",
         points,
         "one-name",
-        judge=judged("RF-S8", follows("one name")),
+        judge=judged("RF-S8", follows("one name", "acknowledged entries", "membership")),
         needs=needs,
     )
 
@@ -98,7 +98,9 @@ def _in_time(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = 
         "within ten election timeouts (3 s).",
         points,
         "in-time",
-        judge=judged("RF-L1", liveness.answered_in_time),
+        judge=judged(
+            "RF-L1", liveness.answered_in_time, liveness.answered_during_faults, liveness.recovers
+        ),
         needs=needs,
         unit_tests=unit_tests,
     )
@@ -111,7 +113,7 @@ def _caught_up(points: int, *needs: Situation) -> Promise:
         "after the last crash or network fault ends.",
         points,
         "catching-up",
-        judge=judged("RF-L3", liveness.has_caught_up),
+        judge=judged("RF-L3", liveness.has_caught_up, follows("backtracking", "no-op")),
         needs=needs,
     )
 
@@ -128,9 +130,10 @@ PART_D1 = Part(
     modules=("election", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d1,
+    adversary=attacks.TARGET_D1,
     schedules=clusters.PART_D1,
     faults=ALL_FAULTS,
-    runs=60,
+    runs=36,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -139,7 +142,7 @@ PART_D1 = Part(
             "period), and it must have votes from a majority.",
             8,
             "one-leader",
-            judge=judged("RF-S1", follows("one leader")),
+            judge=judged("RF-S1", follows("one leader", "majority of votes")),
             needs=(CHANGED, COLLIDED),
         ),
         _vote(6, VOTER_BACK),
@@ -160,7 +163,7 @@ PART_D1 = Part(
             "A leader that can reach a majority must stay leader, even if a follower crashes or is cut off.",
             4,
             "a-leader-stays",
-            judge=judged("RF-L4", liveness.leader_stays),
+            judge=judged("RF-L4", liveness.leader_stays, follows("pre-vote")),
             needs=(STEADY,),
             unit_tests=(
                 unit_test(
@@ -180,9 +183,10 @@ PART_D2 = Part(
     modules=("replication", "machine", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d2,
+    adversary=attacks.TARGET_D2,
     schedules=clusters.PART_D2,
     faults=ALL_FAULTS,
-    runs=50,
+    runs=36,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -191,7 +195,7 @@ PART_D2 = Part(
             "logs must be identical up to that entry.",
             6,
             "log-matching",
-            judge=judged("RF-S3", follows("one name")),
+            judge=judged("RF-S3", follows("one name", "match", "acknowledged entries")),
             needs=(CUT,),
         ),
         _complete(
@@ -256,9 +260,10 @@ PART_D3 = Part(
     modules=("persistence", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d3,
+    adversary=attacks.TARGET_D3,
     schedules=clusters.PART_D3,
     faults=ALL_FAULTS,
-    runs=50,
+    runs=36,
     smaller=generate.SMALLER,
     promises=(
         _vote(
@@ -284,9 +289,10 @@ PART_D4 = Part(
     modules=("snapshots", "reads", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d4,
+    adversary=attacks.TARGET_D4,
     schedules=clusters.PART_D4,
     faults=ALL_FAULTS,
-    runs=50,
+    runs=36,
     smaller=generate.SMALLER,
     promises=(
         _linear(4, READ, DIVIDED),
@@ -326,9 +332,10 @@ PART_D5 = Part(
     modules=("members", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d5,
+    adversary=attacks.TARGET_D5,
     schedules=clusters.PART_D5,
     faults=ALL_FAULTS,
-    runs=50,
+    runs=36,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -352,7 +359,7 @@ PART_D5 = Part(
             "list must reflect it. A leader that is removed must step down.",
             2,
             "in-force",
-            judge=judged("RF-M2", liveness.in_force),
+            judge=judged("RF-M2", liveness.in_force, follows("membership")),
             needs=(MOVED, DEPARTED),
         ),
         Promise(
@@ -361,7 +368,7 @@ PART_D5 = Part(
             "period), and it must have votes from a majority.",
             1,
             "one-leader",
-            judge=judged("RF-S1", follows("one leader")),
+            judge=judged("RF-S1", follows("one leader", "majority of votes")),
             needs=(MOVED, CHANGED),
         ),
         _linear(1, MOVED, CHANGED),

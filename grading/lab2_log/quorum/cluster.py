@@ -4,7 +4,8 @@ A scenario's ``shape`` may set ``servers`` (their number), ``members`` (the numb
 members; by default, all servers), ``clients``, ``snapshot_after`` and ``batch``. Two more keys are for the
 judges. ``well_from`` is the time from which a majority is up and connected, in a scenario whose faults never
 heal. ``steady`` is the time after which no election is justified. If ``play`` names a scripted test, mock peers
-replace all servers but one (see fakes/scripted_peers.py).
+replace all servers but one (see fakes/scripted_peers.py). With ``pinned``, client n begins each command at server n.
+With ``optional_changes``, membership changes become reads unless the solution includes part D5.
 
 Written values are unique, so each read identifies the write that it saw. This makes the linearizability check
 fast.
@@ -15,7 +16,7 @@ from __future__ import annotations
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from distlab.core import MS, Address
+from distlab.core import MS, Address, Operation
 from distlab.core.cluster import Cluster, Member
 from distlab.core.errors import ScenarioError
 from distlab.grade.lab import Stage
@@ -23,7 +24,8 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.schedules import renamed_schedules
 from distlab.grade.solution import Solution
 from distlab.sim import Simulation
-from grading.lab2_log.quorum.fakes.load_client import Burst, Pacer
+from distlab.trace import Trace
+from grading.lab2_log.quorum.fakes.load_client import Burst, Pacer, PinnedClient
 from grading.lab2_log.quorum.fakes.scripted_peers import STUDENT, Script, peer_class
 from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP, IN_TIME
 from grading.lab2_log.quorum.schedules.scripts import SCRIPTS
@@ -94,7 +96,9 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
         cast |= {name: Member(peer_class(script), None, "puppet") for name in peers}
     for name in clients(shape):
         asks = tuple(map(Address, shape.get("servers_of", {}).get(name, addresses)))
-        cast[name] = Member(Pacer, ClientConfig(asks), "client")
+        first = int(name[1:]) - 1 if shape.get("pinned") else 0
+        client = PinnedClient if shape.get("pinned") else Pacer
+        cast[name] = Member(client, ClientConfig(asks[first:] + asks[:first]), "client")
     well = shape.get("well_from", scenario.plan.heal_at or 0)
     last = max((call.at for call in scenario.calls), default=0)
     until = max(well, last) + IN_TIME + CAUGHT_UP + 100 * MS
@@ -112,7 +116,14 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
         settle=settle,
         roles=holders,
         notes=notes,
+        fill_in=_without_changes
+        if "optional_changes" in shape and not _has_members(solution)
+        else None,
     )
+
+
+def _without_changes(trace: Trace, operation: Operation) -> Operation:
+    return Get("l1") if isinstance(operation, AddServer | RemoveServer) else operation
 
 
 def holders(simulation: Simulation, role: str) -> list[Address]:

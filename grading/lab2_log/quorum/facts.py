@@ -26,6 +26,7 @@ from labs.lab2_log.quorum import (
     ServerConfig,
     VoteReply,
 )
+from labs.lab2_log.store import execute
 
 _OWN_TERM = (RequestVote, VoteReply, AppendEntries, AppendReply, InstallSnapshot, PreVoteReply)
 
@@ -347,6 +348,16 @@ class Facts:
             bound = self._bounds.get(event.node)
             if bound is not None and bound[0] < event.what.term:
                 del self._bounds[event.node]
+
+
+def replayed(log: list[Entry]) -> dict[str, str]:
+    """Return the key-value state that results from applying ``log``, skipping duplicate commands."""
+    items: dict[str, str] = {}
+    commands = [entry.command for entry in log if entry.command is not None]
+    for n, one in enumerate(commands):
+        if not any(c.session == one.session and c.seq >= one.seq for c in reversed(commands[:n])):
+            execute(items, one.operation)
+    return items
 
 
 def _content(entry: Entry) -> str:

@@ -176,7 +176,20 @@ def draw_d2(random: Random) -> Scenario:
         shape, [two_sides, two_sides, partition, one_way_cut, clog, pause, crash, slow_node]
     )
     calls = draw_calls(random, shape, int(logarithmic(random, 4, 40)), HORIZON)
-    return Scenario(calls, draw_plan(random, around), draw_noise(random, around), shape)
+    scenario = Scenario(calls, draw_plan(random, around), draw_noise(random, around), shape)
+    return draw_light_load(random) if random.random() < 0.1 else scenario
+
+
+def draw_light_load(random: Random) -> Scenario:
+    """Return a fault-free scenario with single writes and then a second of silence, for RF-L2 and RF-C3."""
+    times = [(1_100 + 100 * n + random.randrange(50)) * MS for n in range(random.randint(2, 6))]
+    calls = (put(600 * MS, "r1", "v"), *(put(at, "r1", f"v{n}") for n, at in enumerate(times)))
+    quiet = times[-1] + 200 * MS
+    shape = {"servers": random.choice([3, 5]), "pace": {"alone": 40 * MS}}
+    shape |= {"idle": (quiet, quiet + SECOND, 45), "until": quiet + SECOND}
+    return Scenario(
+        calls, noise=Noise(seed=random.getrandbits(30), delay=(5 * MS, 5 * MS)), shape=shape
+    )
 
 
 def draw_d3(random: Random) -> Scenario:

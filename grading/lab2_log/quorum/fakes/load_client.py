@@ -1,10 +1,10 @@
-"""A client that expands one operation into many evenly spaced writes, which keeps load scenarios short."""
+"""The grader's clients: one turns an operation into many writes, and one always asks the same server first."""
 
 from __future__ import annotations
 
 from distlab.core import Ok, Operation, Ticket, Timer
 from labs.lab2_log.kv_client import KvClient
-from labs.lab2_log.quorum import Put
+from labs.lab2_log.quorum import AddServer, Change, Get, Put, RemoveServer
 
 
 class Burst(Operation, frozen=True):
@@ -37,3 +37,13 @@ class Pacer(KvClient):
             self.set_timer(Next(burst, due.ticket, number + 1), burst.gap)
         else:
             self.finish(due.ticket, Ok())
+
+
+class PinnedClient(Pacer):
+    """Sends each new command to the first of its servers, so that the adversary can choose who receives it."""
+
+    def submit_operation(
+        self, operation: Change | Get | AddServer | RemoveServer, ticket: Ticket
+    ) -> None:
+        self.leader_guess = 0
+        super().submit_operation(operation, ticket)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (
@@ -31,7 +32,7 @@ def reads_cost_nothing(run: Run) -> Verdict:
 
 def quiet_when_idle(run: Run) -> Verdict:
     """Check RF-C3: a mostly idle leader must not exceed the scenario's limit of messages per follower."""
-    quiet = run.scenario.shape.get("idle")
+    quiet = stated(run, "idle")
     if quiet is None:
         return kept()
     start, end, most = quiet

@@ -5,9 +5,11 @@ from __future__ import annotations
 from distlab.check import Entry as Call
 from distlab.check import Verdict, broken, kept, unknown
 from distlab.core import MS, Address
+from distlab.grade.connectivity import stalled_since
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from distlab.grade.stability import has_settled, healed_at
+from distlab.trace import Kind
 from grading.lab2_log.quorum.facts import facts
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (
@@ -55,6 +57,36 @@ def answered_in_time(run: Run) -> Verdict:
                 if call.ended is None
                 else f"{call.outcome!r} at {call.ended / 1000:.0f} ms",
             )
+    return kept()
+
+
+def answered_during_faults(run: Run) -> Verdict:
+    """Check RF-L1 while a minority is down or cut off, in runs with fixed members and a client that asks them all."""
+    shape = run.scenario.shape
+    if shape.keys() & {"play", "servers_of", "members"} or run.history.of_type(RemoveServer):
+        return kept()
+    for call in run.history:
+        if (since := stalled_since(run, call, "server", IN_TIME)) is not None:
+            return broken(
+                f"The client command {call.operation!r} did not complete within ten election timeouts, "
+                "although a majority of the servers could communicate.",
+                call.call,
+                expected=f"a reply by {(since + IN_TIME) / 1000:.0f} ms",
+                got="no reply by then",
+            )
+    return kept()
+
+
+def recovers(run: Run) -> Verdict:
+    """Check RF-L1: a server must not stop itself after a restart, unless its disk has failed."""
+    if run.tally.keys().isdisjoint(("failsync", "failread", "filldisk", "rot")):
+        for event in run.trace.of(Kind.STOP):
+            if event.incarnation and event.node in run.cluster.with_role("server"):
+                reason = (
+                    f"Server {event.node} stopped itself after a restart: {event.what}. It must recover from a "
+                    "power failure at any moment."
+                )
+                return broken(reason, event.id, expected="a running server", got="a stopped server")
     return kept()
 
 
@@ -163,7 +195,7 @@ def throughput(run: Run) -> Verdict:
     On an idle cluster without loss, a single command must complete in a few round trips, without waiting for a
     heartbeat.
     """
-    pace = run.scenario.shape.get("pace")
+    pace = stated(run, "pace")
     if pace is None:
         return kept()
     if (most := pace.get("alone")) is not None:

@@ -13,8 +13,9 @@ from distlab.check.linear import CAS, LIST, linearizable
 from distlab.core import Ok
 from distlab.grade.lab import Judge, Run, all_of
 from distlab.trace import Kind
-from grading.lab2_log.quorum.facts import Facts, facts
+from grading.lab2_log.quorum.facts import Facts, facts, replayed
 from grading.lab2_log.quorum.fakes.scripted_peers import value_words
+from grading.lab2_log.quorum.rules import violations
 from labs.lab2_log.quorum import (
     Append,
     Cas,
@@ -23,7 +24,6 @@ from labs.lab2_log.quorum import (
     Put,
     Status,
 )
-from labs.lab2_log.store import execute
 
 
 def judged(code: str, *judges: Judge) -> Judge:
@@ -47,14 +47,19 @@ def judged(code: str, *judges: Judge) -> Judge:
 
 
 def follows(*rules: str) -> Judge:
-    """Return a judge that fails if the run violated any of the named rules (see ``Facts.wrong``)."""
+    """Return a judge that fails if the run violated any of the named rules of ``Facts.wrong`` or ``violations``."""
 
     def judge(run: Run) -> Verdict:
-        wrong = facts(run).wrong
+        wrong = facts(run).wrong | violations(run)
         for rule in rules:
             if rule in wrong:
                 found = wrong[rule]
-                return broken(found.reason, *found.events, expected=found.expected, got=found.got)
+                return broken(
+                    found.reason,
+                    *filter(None, found.events),
+                    expected=found.expected,
+                    got=found.got,
+                )
         return kept()
 
     return judge
@@ -124,16 +129,6 @@ def committed_log(found: Facts, status: Status) -> list[Entry] | None:
             return None
         log.append(found.placed[index, named].entry)
     return log
-
-
-def replayed(log: list[Entry]) -> dict[str, str]:
-    """Return the key-value state that results from applying ``log``, skipping duplicate commands."""
-    items: dict[str, str] = {}
-    commands = [entry.command for entry in log if entry.command is not None]
-    for n, one in enumerate(commands):
-        if not any(c.session == one.session and c.seq >= one.seq for c in reversed(commands[:n])):
-            execute(items, one.operation)
-    return items
 
 
 def linear(run: Run) -> Verdict:

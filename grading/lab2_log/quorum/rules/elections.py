@@ -1,0 +1,129 @@
+"""The rules for terms, pre-votes and votes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from distlab.grade.narrator import listed
+from distlab.trace import Event
+from grading.lab2_log.quorum.facts import Wrong
+from grading.lab2_log.quorum.rules.knowledge import Knowledge, own_term
+from grading.lab2_log.quorum.rules.logs import is_majority
+from labs.lab2_log.quorum import (
+    AppendEntries,
+    AppendReply,
+    InstallSnapshot,
+    PreVote,
+    PreVoteReply,
+    RequestVote,
+    VoteReply,
+)
+
+
+def _check_term(server: Knowledge, event: Event) -> Iterator[Wrong]:
+    term, name = own_term(event.what), server.name
+    if term < server.term and server.term_from:
+        reason = (
+            f"Server {name} received a message of term {server.term}, but stayed in term {term}. It must adopt a "
+            "newer term immediately."
+        )
+        yield Wrong(
+            "newer term",
+            reason,
+            (server.term_from, event.id),
+            f"term {server.term}",
+            f"term {term}",
+        )
+    # Pre-votes may have made it a candidate for a term just before it crashed.
+    elif (
+        term > server.highest_term
+        and not server.pre_votes[term]
+        and not server.logs.has_changes
+        and len(server.logs.initial) > 1
+    ):
+        reason = (
+            f"Server {name} moved to term {term}, although no other server had reached that term or granted a "
+            "pre-vote for it."
+        )
+        yield Wrong("pre-vote", reason, (event.id,), f"term {server.highest_term}", f"term {term}")
+
+
+def _check_campaign(server: Knowledge, event: Event) -> Iterator[Wrong]:
+    yield from _check_term(server, event)
+    ask, name, logs = event.what, server.name, server.logs
+    log = logs.ending_with(ask.last_term, ask.last_index)
+    if log is not None and not any(name in members for members in logs.memberships(log)):
+        reason = f"Server {name} asked for votes, although its log has never listed it as a member."
+        yield Wrong("membership", reason, (event.id,), "no election", type(ask).__name__)
+    if isinstance(ask, PreVote):
+        if server.contact is not None and server.has_recent_leader(event.time, ask.term - 1):
+            reason = (
+                f"Server {name} asked for pre-votes before the minimum election timeout had passed since its "
+                "leader's last message."
+            )
+            yield Wrong(
+                "pre-vote", reason, (server.contact.id, event.id), "no PreVote", "a PreVote"
+            )
+        return
+    voters, members = (
+        {name, *server.pre_votes[ask.term]},
+        logs.members_at(ask.last_term, ask.last_index),
+    )
+    if members is not None and not is_majority(voters, members):
+        reason = (
+            f"Server {name} started an election for term {ask.term} without pre-votes for that term from a "
+            "majority."
+        )
+        yield Wrong("pre-vote", reason, (event.id,), *_tally(voters, members))
+
+
+def _check_vote(server: Knowledge, event: Event) -> Iterator[Wrong]:
+    yield from _check_term(server, event)
+    vote, name = event.what, server.name
+    is_pre_vote = isinstance(vote, PreVoteReply)
+    if not vote.granted or (not is_pre_vote and vote.term in server.voted_in):
+        return
+    key = (PreVote, event.peer, vote.asked) if is_pre_vote else (RequestVote, event.peer, vote.term)
+    (own, shown_by), (claim, asked_in) = server.least_log_end(), server.claims.get(key, (None, 0))
+    if claim is not None and claim < own:
+        what = "granted a pre-vote to" if is_pre_vote else "voted for"
+        yield Wrong(
+            "pre-vote" if is_pre_vote else "voter's log",
+            f"Server {name} {what} {event.peer}, whose log is less up to date than its own.",
+            (shown_by, asked_in, event.id),
+            f"a denial, because the voter's log reaches entry {own[1]} of term {own[0]}",
+            f"a grant for a log that ends with entry {claim[1]} of term {claim[0]}",
+        )
+    if is_pre_vote and server.contact and server.has_recent_leader(event.time, vote.term):
+        reason = (
+            f"Server {name} granted a pre-vote, although it had a message from its leader within the minimum "
+            "election timeout."
+        )
+        yield Wrong("pre-vote", reason, (server.contact.id, event.id), "a denial", "a grant")
+
+
+def _check_leader(server: Knowledge, event: Event) -> Iterator[Wrong]:
+    yield from _check_term(server, event)
+    term, name, logs = event.what.term, server.name, server.logs
+    if term != server.led_term and (candidacy := logs.facts.candidates.get((name, term))):
+        voters, members = {name, *server.votes[term]}, logs.members_at(*candidacy[:2])
+        if members is not None and not is_majority(voters, members):
+            reason = f"Server {name} became leader of term {term} without votes in that term from a majority."
+            yield Wrong(
+                "majority of votes", reason, (candidacy[2], event.id), *_tally(voters, members)
+            )
+
+
+def _tally(voters: set[str], members: frozenset[str]) -> tuple[str, str]:
+    return f"a majority of {listed(sorted(members))}", f"only {listed(sorted(voters))}"
+
+
+CHECKS = {
+    PreVote: _check_campaign,
+    RequestVote: _check_campaign,
+    PreVoteReply: _check_vote,
+    VoteReply: _check_vote,
+    AppendEntries: _check_leader,
+    InstallSnapshot: _check_leader,
+    AppendReply: _check_term,
+}

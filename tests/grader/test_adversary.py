@@ -1,0 +1,95 @@
+"""The adversary measures a program, and records attacks that replay exactly and can be minimized."""
+
+import pytest
+
+from distlab.core import MS
+from distlab.faults import Redeliver
+from distlab.grade.runs.perform import perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import load_lab, load_solution
+from distlab.grader.failures.minimise import minimise
+from distlab.grader.stages.adversary import Adversary
+from distlab.grader.stages.adversary.recipes import KINDS, recipe_of
+
+
+def loaded(number, code, name="reference"):
+    lab = load_lab(number)
+    return lab.part(code), load_solution(lab, lab.part(code), name)
+
+
+def first_failure(part, solution, kind, attacks):
+    adversary = Adversary(part, solution)
+    trials = (adversary.attack(1, n, KINDS[kind][0]) for n in range(1, attacks + 1))
+    return next((trial for trial in trials if not trial.passes(part.promises)), None)
+
+
+@pytest.mark.parametrize(
+    "program",
+    [("13", "A"), ("13", "A", "variant:leaderless"), ("2", "D4"), ("2", "D5"), ("10", "F")],
+    ids="".join,
+)
+@pytest.mark.parametrize("kind", KINDS)
+def test_an_attack_replays_exactly(program, kind):
+    part, solution = loaded(*program)
+    adversary = Adversary(part, solution)
+    for number in range(1, 7):
+        trial = adversary.attack(7, number, recipe_of({kind: 1}, number))
+        assert trial.scenario.plan.faults
+        assert trial.passes(part.promises)
+        events = trial.run.trace.events
+        replay = perform(part, solution, Scenario.from_json(trial.scenario.to_json())).run
+        assert replay.trace.events[: len(events)] == events
+
+
+def test_each_kind_gets_its_share_of_every_round_of_attacks():
+    recipes = [recipe_of({"reigns": 3, "race": 2}, number) for number in range(1, 16)]
+    assert [recipe in KINDS["reigns"] for recipe in recipes] == [True, False, True, False, True] * 3
+    assert tuple(recipe for recipe in recipes if recipe in KINDS["race"]) == KINDS["race"]
+
+
+def test_the_profile_has_the_timeout_and_the_roles_of_messages(monkeypatch):
+    part, solution = loaded("13", "A")
+    profile = Adversary(part, solution).profile
+    assert profile.of_leader == {"Accept", "Heartbeat"}
+    assert profile.common >= {"Accepted", *profile.of_leader}
+    assert "Prepare" not in profile.common
+    assert (profile.replies, profile.stores_values) == ({"Reply"}, True)
+    monkeypatch.setattr(solution.module("kv"), "ELECTION_TIMEOUT", (600 * MS, 1200 * MS))
+    assert Adversary(part, solution).profile.timeout > 3 * profile.timeout
+
+
+def test_a_crash_under_attack_is_recorded_as_a_scenario(monkeypatch):
+    part, solution = loaded("13", "A")
+    server = solution.module("kv").Server
+    monkeypatch.setattr(server, "on_rejected", lambda self, rejected: self.send("s9", rejected))
+    trial = first_failure(part, solution, "reigns", 20)
+    assert trial.run is None
+    assert "no node 's9'" in perform(part, solution, trial.scenario).problem.text
+
+
+@pytest.mark.parametrize(
+    ("kind", "program"),
+    [
+        ("reigns", ("13", "A", "mutant:takes-the-lowest-ballot")),
+        ("reigns", ("2", "D2", "mutant:counts-old-terms")),
+        ("lockstep", ("10", "F", "mutant:saves-only-when-it-accepts")),
+        ("shuffle", ("2", "D1", "mutant:votes-in-memory")),
+        ("brief loss", ("13", "A", "mutant:never-resends-proposals")),
+        ("outage", ("2", "D4", "mutant:reads-wait-for-all")),
+        ("one-way outage", ("2", "D1", "mutant:never-checks")),
+    ],
+)
+def test_each_kind_of_attack_finds_a_bug_without_a_schedule(kind, program):
+    part, solution = loaded(*program)
+    replay = perform(part, solution, first_failure(part, solution, kind, 40).scenario).run
+    assert any(promise.judge(replay).is_broken for promise in part.promises)
+
+
+def test_a_failure_of_reigns_shrinks_to_a_few_faults():
+    part, solution = loaded("13", "A", "mutant:counts-duplicate-votes")
+    scenario = first_failure(part, solution, "reigns", 40).scenario
+    small = minimise(
+        scenario, lambda s: part.promises[0].judge(perform(part, solution, s).run).is_broken
+    )
+    assert sum(isinstance(fault.do, Redeliver) for fault in scenario.plan.faults) > 20
+    assert len(small.plan.faults) <= 15
