@@ -96,13 +96,24 @@ class AnyDesign(ProtocolNarrator):
         return chain
 
     def _round(self, send: Event, reply: Event) -> Iterator[Event]:
-        """Yield the answers that came before ``reply`` to this message and its copies, each with its causes."""
+        """Yield the answers that came before ``reply`` to this message and its copies, each with its causes.
+
+        If the message is a retransmission, also yield the other servers' answers to the original.
+        """
+        earlier: dict[str, list[Event]] = {}
         for answer in self.find(Kind.DELIVER, node=send.node, until=reply.id):
             chain = self._chain(answer)[:4]
             asked = chain[-1]
             is_copy = (asked.cause, type(asked.what)) == (send.cause, type(send.what))
-            if len(chain) == 4 and asked.kind == Kind.SEND and is_copy:
+            if len(chain) < 4 or asked.kind != Kind.SEND:
+                continue
+            if is_copy:
+                earlier[answer.peer] = []
                 yield from chain
+            elif asked.what == send.what and asked.id < send.id:
+                earlier.setdefault(answer.peer, chain)
+        for chain in earlier.values():
+            yield from chain
 
     def _rarest_round(self, reply: Event, chain: list[Event]) -> list[Event]:
         """Return the replying server's latest round of its rarest other message, which is often an election."""
