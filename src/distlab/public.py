@@ -43,7 +43,6 @@ FOR_USERS = (
 FOR_LAB_AUTHORS = (
     "distlab.core.errors",
     "distlab.grade.sheets",
-    "distlab.grade.connectivity",
     "distlab.grade.costs",
     "distlab.grade.draw",
     "distlab.grade.experiments",
@@ -62,6 +61,7 @@ FOR_LAB_AUTHORS = (
     "distlab.grade.playground.guest_loop",
     "distlab.grade.playground.http_server",
     "distlab.grade.playground.ports",
+    "distlab.grade.runs.connectivity",
     "distlab.grade.runs.earlier_labs",
     "distlab.grade.runs.recorded",
     "distlab.grade.runs.trusted",

@@ -8,10 +8,10 @@ from itertools import combinations, pairwise
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.core.codec import encode
-from distlab.grade.connectivity import is_connected
 from distlab.grade.facts import for_each, ms
 from distlab.grade.lab import Run, Situation
 from distlab.grade.narrator import counted, listed
+from distlab.grade.runs.connectivity import is_connected
 from distlab.grade.stability import is_fault_free
 from distlab.grade.uptime import after
 from distlab.trace import Kind

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from distlab.grade.connectivity import is_connected
 from distlab.grade.narrator import ProtocolNarrator, listed
+from distlab.grade.runs.connectivity import is_connected
 
 
 class LeaderlessNarrator(ProtocolNarrator):

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from distlab.check import Entry, Verdict, kept, never
 from distlab.check.streams import converged
 from distlab.core import MS
-from distlab.grade.connectivity import is_connected
 from distlab.grade.facts import for_each, ms
 from distlab.grade.lab import Run, Situation
+from distlab.grade.runs.connectivity import is_connected
 from distlab.grade.situations import struck
 from distlab.grade.stability import quiet_from
 

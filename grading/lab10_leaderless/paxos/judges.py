@@ -8,10 +8,10 @@ from msgspec.structs import replace
 
 from distlab.check import Entry, Verdict, broken, kept, linear, never
 from distlab.core import Info
-from distlab.grade.connectivity import is_connected
 from distlab.grade.facts import for_each, ms
 from distlab.grade.lab import Run, Situation
 from distlab.grade.narrator import listed
+from distlab.grade.runs.connectivity import is_connected
 from distlab.grade.uptime import after
 from distlab.trace import Event, Kind
 from grading.lab10_leaderless.paxos.cluster import config_of

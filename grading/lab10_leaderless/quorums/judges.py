@@ -9,10 +9,10 @@ from msgspec.structs import replace
 from distlab.check import Entry, Verdict, broken, kept, linear, never
 from distlab.core import MS, Ok
 from distlab.faults import Clog, Delay, Drop
-from distlab.grade.connectivity import is_connected
 from distlab.grade.facts import for_each, ms
 from distlab.grade.lab import Run, Situation
 from distlab.grade.narrator import counted, listed
+from distlab.grade.runs.connectivity import is_connected
 from distlab.grade.situations import died
 from distlab.grade.uptime import after
 from distlab.trace import Kind

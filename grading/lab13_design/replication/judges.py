@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import SECOND
-from distlab.grade.connectivity import majority_periods, outages, stalled_since
 from distlab.grade.facts import ms
 from distlab.grade.lab import Run, Situation
+from distlab.grade.runs.connectivity import majority_periods, outages, stalled_since
 from distlab.grade.stability import is_fault_free, quiet_from
 from distlab.trace import Kind
 from grading.lab13_design.replication.cluster import CLIENT, DEADLINE

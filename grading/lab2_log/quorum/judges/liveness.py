@@ -5,9 +5,9 @@ from __future__ import annotations
 from distlab.check import Entry as Call
 from distlab.check import Verdict, broken, kept, unknown
 from distlab.core import MS, Address
-from distlab.grade.connectivity import stalled_since
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
+from distlab.grade.runs.connectivity import stalled_since
 from distlab.grade.stability import has_settled, healed_at
 from distlab.trace import Kind
 from grading.lab2_log.quorum.facts import facts

@@ -23,9 +23,9 @@ from distlab import __version__
 from distlab.course.assignments.loading import load_lab
 from distlab.course.assignments.model import Assignment
 from distlab.course.classroom.own_tests import Bonus
+from distlab.course.classroom.regrading.terms import Identity, Terms
 from distlab.course.classroom.seeds import Seeds
 from distlab.course.classroom.submissions import Submission
-from distlab.course.classroom.terms import Identity, Terms
 from distlab.course.classroom.timestamps.model import Timestamp
 from distlab.course.classroom.work import Graded, GradingFailed, Work, carry_out, decoded
 from distlab.grade.project.layout import lab_names, root

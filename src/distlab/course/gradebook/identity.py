@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from distlab.course.classroom.course import Plan, Record
 from distlab.course.classroom.matching import CHECK
 from distlab.course.classroom.names import agree
+from distlab.course.classroom.regrading.terms import Identity
 from distlab.course.classroom.submissions import ARCHIVES, Submission
-from distlab.course.classroom.terms import Identity
 from distlab.grade.project.layout import lab_of
 
 _LASTING = {"canvas", "sid", "email", "login", "github", "brightspace", "unmatched"}

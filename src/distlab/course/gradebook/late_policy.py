@@ -15,8 +15,8 @@ from distlab.course.classroom.file_names import readable
 from distlab.course.classroom.lateness import Lateness, lateness, states, unread_columns
 from distlab.course.classroom.matching import Evidence, Match, Matcher
 from distlab.course.classroom.regrading.settings import Penalty
+from distlab.course.classroom.regrading.terms import LateRow, Terms
 from distlab.course.classroom.rosters import Listed
-from distlab.course.classroom.terms import LateRow, Terms
 from distlab.course.classroom.timestamps.model import CANVAS, Timestamp, days_after, in_zone_of
 from distlab.course.classroom.timestamps.moodle import SOURCE as MOODLE
 from distlab.course.errors import UsageError

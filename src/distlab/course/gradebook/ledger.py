@@ -16,7 +16,7 @@ from distlab.course.assignments.deadlines import describe_due
 from distlab.course.classroom.course import Record
 from distlab.course.classroom.lateness import Lateness
 from distlab.course.classroom.regrading.settings import PERSONAL, flag
-from distlab.course.classroom.terms import LateRow, Terms
+from distlab.course.classroom.regrading.terms import LateRow, Terms
 from distlab.course.errors import UsageError
 from distlab.course.gradebook.assignment import late_policy, rules_of
 from distlab.course.gradebook.job import ClassJob

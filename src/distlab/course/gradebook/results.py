@@ -24,9 +24,9 @@ from distlab.course.classroom.course import Adjustment, Plan, Record, Summary, s
 from distlab.course.classroom.difficulties import Difficulty, difficulties, spreads
 from distlab.course.classroom.merging import apart, merged, news, second_gradings, with_origins
 from distlab.course.classroom.points.scoring import Scoring
+from distlab.course.classroom.regrading.terms import Terms
 from distlab.course.classroom.rosters import NOTHING
 from distlab.course.classroom.submissions import Submission
-from distlab.course.classroom.terms import Terms
 from distlab.course.errors import UsageError
 from distlab.course.files import write
 from distlab.course.gradebook.feedback import gradescope_results

@@ -202,7 +202,7 @@ class Attack(Observer):
     def _heal(self) -> None:
         """End all faults, make a last update and a last read, and wait for all replies."""
         if not self.clients() and self._simulation.open_calls > len(self.servers):
-            # So many proposers would compete for thousands of events. A power failure ends their operations.
+            # The proposers of these operations would compete for thousands of events. A restart ends them.
             for server in self.servers:
                 self.restart(server)
         self.traps = 0
