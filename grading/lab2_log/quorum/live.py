@@ -64,7 +64,7 @@ def stage(solution: Solution) -> LiveStage:
         rounds=rounds,
         progress=Terms(rounds),
         judge=judged_by(PROMISES, JUDGED),
-        shape={"snapshot_after": SNAPSHOT_AFTER},
+        shape={"snapshot_after": SNAPSHOT_AFTER, "live": True},
     )
 
 

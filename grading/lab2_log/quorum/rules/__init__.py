@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from distlab.faults import STEPS
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
 from distlab.grade.stability import is_fault_free
@@ -30,16 +31,21 @@ CHECKS: dict[type, list[Any]] = {
 
 @once_per_run
 def violations(run: Run) -> dict[str, Wrong]:
-    """Return the first violation of each rule, by the rule's name.
-
-    Scripted tests have their own checks, and a run without faults is judged only by its results. The checks also rely
-    on unique leaders and entries, which other rules demand.
-    """
+    """Return the first violation of each rule, by the rule's name."""
     first: dict[str, Wrong] = {}
-    if "play" not in run.scenario.shape and not is_fault_free(run):
+    if _is_checked(run):
         for wrong in _violations(run):
             first.setdefault(wrong.rule, wrong)
     return first
+
+
+def _is_checked(run: Run) -> bool:
+    """Scripted tests have their own checks, and a run without faults is judged only by its results.
+
+    The rules also need the exact order of events, which only the simulator records, and timers that do not fire early.
+    """
+    chooses_steps = any(isinstance(fault.do, STEPS) for fault in run.scenario.plan.faults)
+    return not (run.scenario.shape.keys() & {"play", "live"} or chooses_steps or is_fault_free(run))
 
 
 def _violations(run: Run) -> Iterator[Wrong]:
