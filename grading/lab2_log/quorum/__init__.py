@@ -7,7 +7,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
 from distlab.grade.situations import UNSYNCED_LOST, struck
 from distlab.grade.unit_tests import unit_test
-from grading.lab2_log.quorum import attacks, cluster, generate, unit_tests
+from grading.lab2_log.quorum import cluster, generate, unit_tests
 from grading.lab2_log.quorum.judges import cost, liveness, safety, situations
 from grading.lab2_log.quorum.judges.safety import follows, judged
 from grading.lab2_log.quorum.schedules import clusters
@@ -130,7 +130,7 @@ PART_D1 = Part(
     modules=("election", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d1,
-    adversary=attacks.TARGET_D1,
+    adversary=generate.TARGET_D1,
     schedules=clusters.PART_D1,
     faults=ALL_FAULTS,
     runs=36,
@@ -183,7 +183,7 @@ PART_D2 = Part(
     modules=("replication", "machine", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d2,
-    adversary=attacks.TARGET_D2,
+    adversary=generate.TARGET_D2,
     schedules=clusters.PART_D2,
     faults=ALL_FAULTS,
     runs=36,
@@ -260,7 +260,7 @@ PART_D3 = Part(
     modules=("persistence", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d3,
-    adversary=attacks.TARGET_D3,
+    adversary=generate.TARGET_D3,
     schedules=clusters.PART_D3,
     faults=ALL_FAULTS,
     runs=36,
@@ -289,7 +289,7 @@ PART_D4 = Part(
     modules=("snapshots", "reads", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d4,
-    adversary=attacks.TARGET_D4,
+    adversary=generate.TARGET_D4,
     schedules=clusters.PART_D4,
     faults=ALL_FAULTS,
     runs=36,
@@ -332,7 +332,7 @@ PART_D5 = Part(
     modules=("members", "raft", "raft_state"),
     cluster=cluster.stage,
     generate=generate.draw_d5,
-    adversary=attacks.TARGET_D5,
+    adversary=generate.TARGET_D5,
     schedules=clusters.PART_D5,
     faults=ALL_FAULTS,
     runs=36,

@@ -15,7 +15,7 @@ from distlab.grade.lab import Judge, Run, all_of
 from distlab.trace import Kind
 from grading.lab2_log.quorum.facts import Facts, facts, replayed
 from grading.lab2_log.quorum.fakes.scripted_peers import value_words
-from grading.lab2_log.quorum.rules import violations
+from grading.lab2_log.quorum.judges.rules import violations
 from labs.lab2_log.quorum import (
     Append,
     Cas,

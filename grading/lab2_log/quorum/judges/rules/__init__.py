@@ -16,9 +16,9 @@ from distlab.grade.lab import Run
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab2_log.quorum.facts import Wrong, facts
-from grading.lab2_log.quorum.rules import elections, replication, replies
-from grading.lab2_log.quorum.rules.knowledge import Knowledge
-from grading.lab2_log.quorum.rules.logs import Logs
+from grading.lab2_log.quorum.judges.rules import elections, replication, replies
+from grading.lab2_log.quorum.judges.rules.knowledge import Knowledge
+from grading.lab2_log.quorum.judges.rules.logs import Logs
 from labs.lab2_log.quorum import Status
 
 CHECKS: dict[type, list[Any]] = {

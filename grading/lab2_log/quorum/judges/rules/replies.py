@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from distlab.grade.narrator import listed
 from distlab.trace import Event
 from grading.lab2_log.quorum.facts import Wrong
-from grading.lab2_log.quorum.rules.knowledge import Knowledge
+from grading.lab2_log.quorum.judges.rules.knowledge import Knowledge
 from labs.lab2_log.quorum import Get, Reply
 
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from distlab.grade.narrator import listed
 from distlab.trace import Event
 from grading.lab2_log.quorum.facts import Wrong
-from grading.lab2_log.quorum.rules.knowledge import Knowledge, own_term
-from grading.lab2_log.quorum.rules.logs import is_majority
+from grading.lab2_log.quorum.judges.rules.knowledge import Knowledge, own_term
+from grading.lab2_log.quorum.judges.rules.logs import is_majority
 from labs.lab2_log.quorum import (
     AppendEntries,
     AppendReply,
@@ -22,7 +22,7 @@ from labs.lab2_log.quorum import (
 
 def _check_term(server: Knowledge, event: Event) -> Iterator[Wrong]:
     term, name = own_term(event.what), server.name
-    if term < server.term and server.term_from:
+    if term < server.term and server.term_from and server.answered_by(event):
         reason = (
             f"Server {name} received a message of term {server.term}, but stayed in term {term}. It must adopt a "
             "newer term immediately."
@@ -56,14 +56,6 @@ def _check_campaign(server: Knowledge, event: Event) -> Iterator[Wrong]:
         reason = f"Server {name} asked for votes, although its log has never listed it as a member."
         yield Wrong("membership", reason, (event.id,), "no election", type(ask).__name__)
     if isinstance(ask, PreVote):
-        if server.contact is not None and server.has_recent_leader(event.time, ask.term - 1):
-            reason = (
-                f"Server {name} asked for pre-votes before the minimum election timeout had passed since its "
-                "leader's last message."
-            )
-            yield Wrong(
-                "pre-vote", reason, (server.contact.id, event.id), "no PreVote", "a PreVote"
-            )
         return
     voters, members = (
         {name, *server.pre_votes[ask.term]},
@@ -94,7 +86,12 @@ def _check_vote(server: Knowledge, event: Event) -> Iterator[Wrong]:
             f"a denial, because the voter's log reaches entry {own[1]} of term {own[0]}",
             f"a grant for a log that ends with entry {claim[1]} of term {claim[0]}",
         )
-    if is_pre_vote and server.contact and server.has_recent_leader(event.time, vote.term):
+    if (
+        is_pre_vote
+        and server.contact
+        and server.answered_by(event)
+        and server.has_recent_leader(event.time, vote.term)
+    ):
         reason = (
             f"Server {name} granted a pre-vote, although it had a message from its leader within the minimum "
             "election timeout."

@@ -9,7 +9,7 @@ from itertools import takewhile
 
 from distlab.core import MS
 from distlab.trace import Event
-from grading.lab2_log.quorum.rules.logs import Log, Logs, is_majority, last_of, last_sent
+from grading.lab2_log.quorum.judges.rules.logs import Log, Logs, is_majority, last_of, last_sent
 from labs.lab2_log.quorum import (
     AddServer,
     AppendEntries,
@@ -69,7 +69,15 @@ class Knowledge:
         """A lower bound on the end of the log in memory, and the ID of the event that showed it."""
         self.contact: Event | None = None
         """The latest message from a leader whose term was not outdated."""
-        self.unanswered = defaultdict[str, list[Event]](list)
+        self._last_delivery: Event | None = None
+
+    def answered_by(self, send: Event) -> Event | None:
+        """Return the delivery whose handler sent this message, or None if a timer did.
+
+        A timer may send a message that was prepared earlier, so that message need not reflect recent deliveries.
+        """
+        last = self._last_delivery
+        return last if last is not None and last.id == send.cause else None
 
     def least_log_end(self) -> tuple[tuple[int, int], int]:
         """Return a lower bound on the term and index of the last entry, and the ID of the event that shows it."""
@@ -125,7 +133,7 @@ class Knowledge:
 
     def note_received(self, event: Event) -> None:
         message, peer = event.what, event.peer
-        self.last_event = event.id
+        self.last_event, self._last_delivery = event.id, event
         if isinstance(message, Request):
             if isinstance(operation := message.command.operation, AddServer | RemoveServer):
                 self.changes.add(operation)
@@ -154,7 +162,6 @@ class Knowledge:
 
     def _note_request_of_leader(self, event: Event) -> None:
         message = event.what
-        self.unanswered[event.peer].append(event)
         term, log = message.term, self.logs.of_leader.get(message.term)
         if term < self.term:
             return
@@ -180,20 +187,21 @@ class Knowledge:
         if (term := own_term(message)) > self.sent_term:
             self.sent_term, self.highest_term = term, max(self.highest_term, term)
             self.term = max(self.term, term)
+        # A later leader may have changed the log since this message was prepared.
+        leader_term = self.contact.what.term if self.contact else 0
         match message:
             case AppendEntries() | InstallSnapshot():
                 if term != self.led_term:
                     self.led_term, log = term, self.logs.of_leader[term]
                     self.has_unknown_log |= log is None
                     self.may_have.update((each, n) for n, each in enumerate(log or (), 1))
-                if (end := last_sent(message)) > self.log_end:
+                if (end := last_sent(message)) > self.log_end and term > leader_term:
                     self.log_end, self.log_end_from = end, event.id
             case AppendReply(_, success, index):
-                self.unanswered[event.peer].clear()
                 log = (self.logs.of_leader.get(term) or ())[:index] if success else ()
-                if self.acknowledged[: len(log)] != log:
+                if self.acknowledged[: len(log)] != log and term >= leader_term:
                     self.acknowledged, self.acknowledged_in = log, event.id
-            case PreVote(_, index, last_term) | RequestVote(_, index, last_term):
+            case RequestVote(_, index, last_term) if term > leader_term:
                 self.log_end, self.log_end_from = (last_term, index), event.id
             case VoteReply(_, True):
                 self.voted_in.add(term)
