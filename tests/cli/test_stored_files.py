@@ -2,6 +2,7 @@
 
 import csv
 import json
+import lzma
 import shutil
 from pathlib import Path
 
@@ -132,10 +133,19 @@ def test_a_class_keeps_its_stored_seed_and_penalty(project):
     assert [row["seed"] for row in rows] == ["7"] * 3
 
 
-@pytest.mark.parametrize(("name", "promise"), [("513a6a", "DP-S1"), ("d53edf", "RF-S4")])
-def test_a_counterexample_of_a_consensus_protocol_still_fails(project, name, promise, capsys):
+@pytest.mark.parametrize(
+    ("name", "promise", "options"),
+    [("513a6a", "DP-S1", ["--solution", "own"]), ("d53edf", "RF-S4", [])],
+)
+def test_a_counterexample_of_a_consensus_protocol_still_fails(
+    project, name, promise, options, capsys
+):
+    """Today's mutants of 13A have other timing, so the program of that release takes a student's place."""
     unpack("abee0590", "search/", project)
-    assert run(["replay", "--id", name]) == FAILED
+    program = lzma.decompress((ROOT / "tests/stored/abee0590-shares-ballots.py.xz").read_bytes())
+    shutil.copytree(ROOT / "labs/lab13_design", project / "labs/lab13_design")
+    (project / "labs/lab13_design/kv.py").write_bytes(program)
+    assert run(["replay", "--id", name, *options]) == FAILED
     assert f"still broken: {name} breaks {promise}" in capsys.readouterr().out
 
 

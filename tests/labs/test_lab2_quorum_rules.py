@@ -32,7 +32,7 @@ def test_a_rule_catches_its_bug(rule, name):
     load_solution(lab, lab.part("D1"), "reference")
     part = lab.part(find_mutant(lab, f"mutant:{name}", None).part)
     adversary = Adversary(part, load_solution(lab, part, f"mutant:{name}"))
-    from grading.lab2_log.quorum.rules import violations
+    from grading.lab2_log.quorum.judges.rules import violations
 
     runs = (adversary.attack(1, number).run for number in range(1, 200))
     assert any(rule in violations(run) for run in runs if run is not None)
