@@ -10,6 +10,7 @@ from distlab.core.values import MS, Address
 from distlab.faults import Crash, Cut, Partition, Pause, Survival
 from distlab.grader.stages.adversary.attack import UNTIL_ENDED, Attack, Request
 from distlab.grader.stages.adversary.observer import Sent
+from distlab.grader.stages.adversary.tactics import servers_except
 
 
 class Control:
@@ -25,10 +26,8 @@ class Control:
         self._periods = [0]
         """For each period between two changes of the links, the index of its first message in ``attack.sent``."""
 
-    def others(self, *servers: Address | None) -> list[Address]:
-        """Return the remaining servers in random order."""
-        others = [server for server in self.attack.servers if server not in servers]
-        return self.attack.random.sample(others, len(others))
+    def others(self, *servers: Address) -> list[Address]:
+        return servers_except(self.attack, *servers)
 
     def connect(self, *groups: Sequence[Address]) -> None:
         """Let the servers of each group run and communicate, and isolate every other server."""
