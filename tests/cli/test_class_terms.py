@@ -190,7 +190,8 @@ def test_a_student_keeps_one_record_under_another_assignments_number(project):
 def test_results_of_the_third_release_keep_their_grades(options):
     """Commit abee0590 wrote the fixture, with a class list, --penalty 25, and 3 and 1 late days for ada and bob."""
     with tarfile.open(PROJECT / "tests/course/class_of_third_release.tar.xz") as archive:
-        archive.extractall("out", filter="data")
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall("out")
     assert grades() == {"ada": 5, "bob": 15}
     for batch, words, late in ((["bob"], options, {"bob": 1}), (NAMES[:2], "", None)):
         assert "changed no earlier grade" in grade(batch, words, late)
