@@ -256,6 +256,8 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     adversary: Target | None = None
     has_free_design: bool = False
     """Whether students design the protocol. Reports then neither name a function nor compare with known bugs."""
+    stress_runs: int = 0
+    """The default number of random scenarios that run with many more faults (:mod:`distlab.grader.stages.stress`)."""
 
     @property
     def points(self) -> int:

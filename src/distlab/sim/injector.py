@@ -62,6 +62,7 @@ class Injector:
         self._under_way: dict[int, Callable[[], None]] = {}
         """Maps the number of each active fault to the function that ends it."""
         self._lasting = 0
+        self._chooser: Callable[[Process, str, str], Fault | None] | None = None
         self.applied: list[Fault] = []
         self.heal_at: int | None = None
         self.over_at = 0
@@ -103,9 +104,14 @@ class Injector:
         """Schedule a fault before all other events of a future microsecond, as if the first plan had contained it."""
         self._sim.put(time, 0, self._strike, Fault(At(time), action))
 
+    def choose_with(self, chooser: Callable[[Process, str, str], Fault | None]) -> None:
+        """Until the plan heals, show ``chooser`` each effect that a ``Doing`` can name, and apply its fault at once."""
+        self._chooser = chooser
+        self._set_watch()
+
     def _set_watch(self) -> None:
         """Enable :meth:`_watch` only while a fault is waiting for an effect, because watching is slow."""
-        self._sim.watch = self._watch if self._waiting else None
+        self._sim.watch = self._watch if self._waiting or self._chooser else None
 
     def _watch(self, process: Process, verb: str, what: str) -> None:
         """Trigger the faults planned for just before this effect. Raise ``Halt`` if one of them ends ``process``."""
@@ -123,6 +129,9 @@ class Injector:
                 self._set_watch()
                 with self._sim.aside():
                     self._strike(Fault(doing, action))
+        if self._chooser is not None and (chosen := self._chooser(process, verb, what)):
+            with self._sim.aside():
+                self._strike(chosen)
         if not process.alive:
             raise Halt(f"crashed before it could {verb}")
 
@@ -315,6 +324,7 @@ class Injector:
         sim = self._sim
         sim.remark(Kind.HEAL, "", None)
         self._waiting.clear()
+        self._chooser = None
         self._set_watch()
         for number in list(self._under_way):
             self._end(number)

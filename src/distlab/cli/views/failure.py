@@ -181,6 +181,7 @@ class FailureScreen:
                 Source.FIXED_RUN,
                 Source.HYPOTHESIS,
                 Source.ADVERSARY,
+                Source.STRESS_RUN,
             ):
                 text += ", which this run was testing or could no longer keep"
             lines += [styled(x, "dim") for x in wrapped(text, width, " " * 10)[:2]]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import linecache
 import traceback
+from collections.abc import Callable
 from pathlib import Path
 from types import CodeType, TracebackType
 from typing import Any
@@ -76,8 +77,12 @@ def perform(
     *,
     record: frozenset[str] | None = None,
     limit: float = RUN_LIMIT,
+    prepare: Callable[[Simulation], None] | None = None,
 ) -> Performance:
-    """Run the scenario. An error in student code is returned as ``problem``, and an error in distlab is raised."""
+    """Run the scenario. An error in student code is returned as ``problem``, and an error in distlab is raised.
+
+    ``prepare`` receives the simulation before it starts.
+    """
     assert part.cluster is not None
     simulation = None
     try:
@@ -88,6 +93,8 @@ def perform(
             )
             if record is EVERYTHING:
                 simulation.locate = solution.locator()
+            if prepare is not None:
+                prepare(simulation)
             simulation.run(stage.until, settle=stage.settle)
             run = as_run(simulation, stage, scenario, simulation.probes())
             done = _performance(run, None if solution.is_sandboxed else _silent(run), simulation)

@@ -24,6 +24,7 @@ from zlib import crc32
 
 import msgspec
 
+from distlab.core.cluster import Cluster
 from distlab.core.values import MS, SECOND, Address
 from distlab.faults import (
     AnyAction,
@@ -150,7 +151,10 @@ class OneMoreFault:
 
     def targets(self, run: Run) -> set[Address]:
         """Return the addresses of the nodes that run the student's code."""
-        return _nodes(run, self._programs) or _nodes(run, self._callers)
+        return self.targets_in(run.cluster)
+
+    def targets_in(self, cluster: Cluster) -> set[Address]:
+        return _nodes(cluster, self._programs) or _nodes(cluster, self._callers)
 
     def scenarios(self, share: float = 1) -> Iterator[tuple[str, Scenario]]:
         """Yield (label, scenario) pairs until the fraction ``share`` of :data:`ENOUGH_EVENTS` is used up."""
@@ -254,12 +258,10 @@ def _kind(action: AnyAction) -> str:
     return type(action).__name__
 
 
-def _nodes(run: Run, modules: frozenset[str]) -> set[Address]:
+def _nodes(cluster: Cluster, modules: frozenset[str]) -> set[Address]:
     """Return the nodes whose class, or one of its base classes, is defined in one of these modules."""
     return {
-        address
-        for address, member in run.cluster.members.items()
-        if _is_of(member.program, modules)
+        address for address, member in cluster.members.items() if _is_of(member.program, modules)
     }
 
 
