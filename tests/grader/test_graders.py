@@ -92,6 +92,7 @@ def test_no_mutant_depends_on_the_seed_to_be_caught(lab: str, results) -> None:
     assert {(bug, how) for bug, how in found if how.startswith("run ")} <= always
     for kill in kills:
         source, number = read_label(kill.caught_by.get(kill.expected, ""))
+        assert source is not Source.STRESS_RUN, kill.mutant
         if source is Source.ADVERSARY:
             part = load_lab(lab).part(kill.part)
             assert int(number) <= attack_budget(part, part.runs)[0], kill.mutant

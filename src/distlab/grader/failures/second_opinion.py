@@ -7,6 +7,7 @@ solutions cannot be loaded in one process, so the reference runs in a forked cop
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import closing
 
 from distlab.core.errors import HarnessBug
 from distlab.grade.lab import Lab, Part, Promise
@@ -66,3 +67,9 @@ class SecondOpinion:
             return not is_broken, performance.events
 
         return judged
+
+
+def reference_passes(lab: Lab, part: Part, scenario: Scenario) -> bool:
+    """Return whether the reference satisfies all promises of the part in this scenario."""
+    with closing(SecondOpinion(lab, part)) as reference:
+        return reference.passes(scenario)

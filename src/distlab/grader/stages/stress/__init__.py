@@ -10,15 +10,13 @@ So many faults could exceed what a handout allows. A failure therefore counts on
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
-from contextlib import closing
+from collections.abc import Callable, Mapping
 from functools import partial
 
 from msgspec.structs import replace
 
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
-from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.reports.sources import Source, label, read_label
 from distlab.grader.stages.one_more_fault import OneMoreFault
 from distlab.grader.stages.stage import SearchStage, Subject, Test, Trial
@@ -29,8 +27,8 @@ from distlab.sim import stream
 class StressRuns(SearchStage):
     """Runs ``Part.stress_runs`` scenarios, in proportion to the number of random runs."""
 
-    def __init__(self, subject: Subject) -> None:
-        self._subject = subject
+    def __init__(self, subject: Subject, reference_passes: Callable[[Scenario], bool]) -> None:
+        self._subject, self._reference_passes = subject, reference_passes
         self._count = math.ceil(subject.part.stress_runs * subject.share)
         self._targets = OneMoreFault.of(subject.lab, subject.part).targets_in
 
@@ -60,7 +58,3 @@ class StressRuns(SearchStage):
             run=replace(done.run, scenario=scenario) if done.run and not done.problem else None,
             is_fair=partial(self._reference_passes, scenario),
         )
-
-    def _reference_passes(self, scenario: Scenario) -> bool:
-        with closing(SecondOpinion(self._subject.lab, self._subject.part)) as reference:
-            return reference.passes(scenario)
