@@ -86,13 +86,12 @@ def test_every_known_bug_is_caught_by_the_promise_it_breaks(lab: str, results) -
 @pytest.mark.parametrize("lab", LABS)
 def test_no_mutant_depends_on_the_seed_to_be_caught(lab: str, results) -> None:
     """If this test fails, delete the mutant's witness, record it again, and run `make skeleton`."""
-    always = {(one.bug, f"run {one.run[1]}") for one in listed(load_lab(lab)) if one.run}
+    saved = {one.bug for one in listed(load_lab(lab)) if one.scenario}
     kills = [result for result in results(lab) if isinstance(result, Kill)]
-    found = {(kill.mutant, kill.caught_by.get(kill.expected, "")) for kill in kills}
-    assert {(bug, how) for bug, how in found if how.startswith("run ")} <= always
     for kill in kills:
         source, number = read_label(kill.caught_by.get(kill.expected, ""))
-        assert source is not Source.STRESS_RUN, kill.mutant
+        if source in (Source.RANDOM_RUN, Source.STRESS_RUN):
+            assert kill.mutant in saved
         if source is Source.ADVERSARY:
             part = load_lab(lab).part(kill.part)
             assert int(number) <= attack_budget(part, part.runs)[0], kill.mutant

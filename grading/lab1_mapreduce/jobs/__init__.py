@@ -65,7 +65,7 @@ PARTS = (
         modules=("partition", "records", "runs", "map_side", "reduce_side", "my_app"),
         generate=generate.functional_core,
         schedules=core.SCHEDULES,
-        runs=50,
+        runs=110,
         promises=(
             _same_bytes(
                 10,
@@ -161,7 +161,8 @@ PARTS = (
         generate=generate.message_faults,
         schedules=network.SCHEDULES,
         faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-        runs=85,
+        runs=70,
+        stress_runs=25,
         promises=(
             _one_output_of_each(5, needs=(MESSAGE_LOST, MESSAGE_REPEATED, seen.PIECES)),
             _same_bytes(2, needs=(MESSAGE_REPEATED, seen.PIECES)),
@@ -220,7 +221,8 @@ PARTS = (
         generate=generate.worker_faults,
         schedules=deaths.SCHEDULES,
         faults=ALL_FAULTS,
-        runs=100,
+        runs=110,
+        stress_runs=50,
         promises=(
             _same_bytes(6, needs=(seen.DIED, seen.TWICE)),
             Promise(
@@ -334,7 +336,8 @@ PARTS = (
         generate=generate.master_faults,
         schedules=hard.SCHEDULES,
         faults=frozenset((FaultKind.REDELIVERY,)),
-        runs=100,
+        runs=130,
+        stress_runs=20,
         promises=(
             Promise(
                 "MR-S8",

@@ -23,7 +23,7 @@ from labs.lab1_mapreduce import protocol as p
 from labs.lab1_mapreduce.attempts import MapAttempt, ReduceAttempt
 from labs.lab1_mapreduce.sequential import run_sequentially
 
-_FAULTS = ("killed", *(error.__name__ for error in EnvironmentFault.__subclasses__()))
+FAULT_ERRORS = ("killed", *(error.__name__ for error in EnvironmentFault.__subclasses__()))
 """The prefixes of the error messages of background jobs that failed because of an injected fault, not a record."""
 
 
@@ -99,7 +99,7 @@ def _killed_twice_at_a_record(run: Run) -> set[str]:
     for event in run.trace.of(Kind.JOB_END):
         match event.what:
             case MapAttempt(order), Failed(error, int(record)) if (
-                order.careful and record != p.NO_RECORD and error.startswith(_FAULTS)
+                order.careful and record != p.NO_RECORD and error.startswith(FAULT_ERRORS)
             ):
                 killed[order.attempt.job, order.attempt.task, record] += 1
     return {job for (job, _, _), times in killed.items() if times > 1}

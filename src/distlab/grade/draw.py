@@ -14,6 +14,7 @@ from collections.abc import Callable, Sequence
 from random import Random
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from distlab.core.values import MS
 from distlab.faults import (
@@ -22,6 +23,7 @@ from distlab.faults import (
     Clog,
     Crash,
     Cut,
+    Doing,
     FailSync,
     Fault,
     JumpClock,
@@ -72,6 +74,27 @@ def draw_plan(random: Random, swarm: Swarm) -> Plan:
     times = sorted(random.randrange(horizon) // MS * MS for _ in range(count))
     faults = tuple(Fault(At(time), random.choice(kinds)(random, swarm)) for time in times)
     return Plan(faults, heal_at=swarm.horizon)
+
+
+def streak(
+    random: Random,
+    swarm: Swarm,
+    steps: Sequence[tuple[str, str]],
+    lengths: Sequence[int] = (1, 1, 2, 3),
+    watched: Sequence[str] = (),
+) -> list[Fault]:
+    """Return faults of one kind that strike one target at consecutive occurrences of one of the protocol's ``steps``.
+
+    A step is the ``verb`` and the ``what`` of a :class:`~distlab.faults.plan.Doing`. It is the target's own step, or
+    that of one of the ``watched`` nodes. Faults at random times seldom hit a short step, and almost never hit it again
+    during the recovery.
+    """
+    target, kind = random.choice(list(swarm.targets)), random.choice(list(swarm.kinds))
+    node = random.choice(list(watched)) if watched else target
+    (verb, what), first = random.choice(list(steps)), random.choice([1, 1, 1, 2, 3, 5])
+    at_target = replace(swarm, targets=[target])
+    numbers = range(first, first + random.choice(list(lengths)))
+    return [Fault(Doing(node, verb, what, n), kind(random, at_target)) for n in numbers]
 
 
 def draw_noise(random: Random, swarm: Swarm) -> Noise:

@@ -11,7 +11,7 @@ from distlab.core import MS, Failed
 from distlab.grade.lab import Run, all_of
 from distlab.grade.narrator import counted
 from distlab.trace import Kind
-from grading.lab1_mapreduce.jobs.facts import executions, jobs, was_killed
+from grading.lab1_mapreduce.jobs.facts import FAULT_ERRORS, executions, jobs, was_killed
 from labs.lab1_mapreduce.attempts import ReduceAttempt
 from labs.lab1_mapreduce.protocol import MasterConfig, RunJob
 
@@ -28,7 +28,7 @@ def ends_in_time(run: Run) -> Verdict:
     deadline = max(run.well_from, *(call.at for call in run.scenario.calls), 0) + BOUND
     for job in jobs(run):
         kills, most = _kills_of_a_reduce_task(run, job.spec.name), _max_failures(run)
-        if len(kills) > 2 * most:
+        if len(kills) > 2 * most and not _has_restarted(run, "master-"):
             return broken(
                 f"A reduce task of job {job.spec.name!r} failed {len(kills)} times, because the master "
                 f"kept retrying it. The master must abort a job once one of its tasks has failed {most} "
@@ -37,7 +37,7 @@ def ends_in_time(run: Run) -> Verdict:
                 expected=f"an abort after {most} failures",
                 got=f"{len(kills)} failures",
             )
-        if job.entry.is_failed and len(kills) < most:
+        if job.entry.is_failed and _most_failures(run, job.spec.name) < most:
             failed = [e.id for e in run.trace.of(Kind.JOB_END) if isinstance(e.what[1], Failed)]
             return broken(
                 f"The master aborted job {job.spec.name!r}, although it could have completed the job "
@@ -67,6 +67,28 @@ def _kills_of_a_reduce_task(run: Run, job: str) -> list[int]:
             case ReduceAttempt(attempt) if attempt.job == job and was_killed(event):
                 found[attempt.master, attempt.task].append(event.id)
     return max(found.values(), key=len, default=[])
+
+
+def _most_failures(run: Run, job: str) -> int:
+    """Return the highest number of failures of one task that count toward ``max_failures``.
+
+    These are the attempts that a fault ended, and the three that a poison record may cost before it is skipped.
+    """
+    by_faults, by_records = Counter[tuple[str, int]](), Counter[tuple[str, int]]()
+    for event in run.trace.of(Kind.JOB_END):
+        work, outcome = event.what
+        attempt = work.attempt if isinstance(work, ReduceAttempt) else work.order.attempt
+        if attempt.job == job and isinstance(outcome, Failed):
+            (by_faults if outcome.error.startswith(FAULT_ERRORS) else by_records)[
+                attempt.phase, attempt.task
+            ] += 1
+    return max((count + min(3, by_records[task]) for task, count in by_faults.items()), default=0)
+
+
+def _has_restarted(run: Run, role: str) -> bool:
+    return any(
+        event.incarnation and event.node.startswith(role) for event in run.trace.of(Kind.START)
+    )
 
 
 def _max_failures(run: Run) -> int:

@@ -8,6 +8,7 @@ from itertools import product
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS
 from distlab.faults import Delay, Pause
+from distlab.grade.facts import EXTRA_FAULT
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
 from grading.lab1_mapreduce.jobs.facts import (
@@ -181,10 +182,11 @@ def no_record_counts_twice(run: Run) -> Verdict:
 def once_without_deaths(run: Run) -> Verdict:
     """Check that each task is executed only once when no node fails, despite message faults (MR-C2)."""
     killed = {event.cause for event in run.trace.of(Kind.JOB_END) if was_killed(event)}
+    may_fail_over = EXTRA_FAULT in run.scenario.shape  # the client may then try a second master
     for phase in ("map", "reduce"):
-        first: dict[tuple[str, int], Event] = {}
+        first: dict[tuple[str, int, str], Event] = {}
         for event, attempt in executions(run, phase):
-            task = (attempt.job, attempt.task)
+            task = (attempt.job, attempt.task, attempt.master if may_fail_over else "")
             if event.id in killed:
                 continue
             if task in first:

@@ -148,6 +148,7 @@ def known_failures(lab: Lab) -> list[KnownFailure]:
             mutant.name,
             mutant.story,
             _random_run(witness),
+            witness.scenario.to_json().decode() if _random_run(witness) else "",
         )
         for mutant, witness in told
         if witness is not None

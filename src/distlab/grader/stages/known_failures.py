@@ -27,6 +27,8 @@ class KnownFailure(Struct, frozen=True, omit_defaults=True):
     story: str
     run: tuple[str, int] | None = None
     """The part and number of the seed-1 random run that exposes the mutant, if no schedule does."""
+    scenario: str = ""
+    """With ``run``: that run's minimized scenario as JSON, which outlasts changes to the part's generator."""
 
 
 def file_of(lab: Lab) -> Path:
