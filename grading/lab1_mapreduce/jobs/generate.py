@@ -10,14 +10,12 @@ from msgspec.structs import replace
 
 from distlab.core import MS, SECOND
 from distlab.faults import (
-    AnyAction,
     At,
     Crash,
     Doing,
     Fault,
     KillJob,
     Noise,
-    Partition,
     Pause,
     Plan,
     SlowNode,
@@ -136,8 +134,8 @@ def worker_faults(random: Random) -> Scenario:
         draw.pause,
         draw.twin,
         draw.kill_job,
-        _isolate,
-        _isolate,
+        draw.isolate,
+        draw.isolate,
     ]
     kinds = [*at_steps, draw.partition, draw.one_way_cut, draw.clog]
     scenario = _with_faults(
@@ -309,12 +307,6 @@ def _with_long_tasks(
     return replace(noise, delay=(3 * MS, 4 * MS))
 
 
-def _isolate(random: Random, swarm: draw.Swarm) -> AnyAction:
-    node = random.choice(list(swarm.targets))
-    others = tuple(other for other in swarm.nodes if other != node)
-    return Partition(((node,), others), draw.outage(random, swarm))
-
-
 def _with_zombie(random: Random, scenario: Scenario) -> Scenario:
     """Make a worker lose its lease during an attempt, and go on, often slowly, while another repeats the task."""
     shape = scenario.shape | {"workers": max(2, scenario.shape["workers"])}
@@ -334,7 +326,7 @@ def _with_zombie(random: Random, scenario: Scenario) -> Scenario:
         ("store", "out/"),
     ]
     when = Doing(node, *random.choice(steps))
-    actions = [random.choice([_isolate, _isolate, draw.pause, draw.twin])(random, swarm)]
+    actions = [random.choice([draw.isolate, draw.isolate, draw.pause, draw.twin])(random, swarm)]
     if random.random() < 0.6:
         factor = random.choice([60, 200]) * MS // scenario.noise.job_step[1]
         actions.append(SlowNode(node, HORIZON, cost=random.choice([1, 10]) * MS, factor=factor))

@@ -145,6 +145,13 @@ def partition(random: Random, swarm: Swarm) -> AnyAction:
     return Partition((tuple(left), tuple(right)), outage(random, swarm))
 
 
+def isolate(random: Random, swarm: Swarm) -> AnyAction:
+    """Return a partition that separates one target, which must be an address, from all other nodes."""
+    node = random.choice(list(swarm.targets))
+    others = tuple(other for other in swarm.nodes if other != node)
+    return Partition(((node,), others), outage(random, swarm))
+
+
 def one_way_cut(random: Random, swarm: Swarm) -> AnyAction:
     source, to = random.sample(list(swarm.nodes), 2)
     return Cut(source, to, outage(random, swarm))
