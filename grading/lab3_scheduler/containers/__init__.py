@@ -50,7 +50,8 @@ PART_A = Part(
     generate=generate.draw_a,
     schedules=lifecycle.SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=50,
+    runs=80,
+    stress_runs=50,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -242,7 +243,8 @@ PART_E1 = Part(
     generate=generate.draw_e,
     schedules=FAILOVER,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=50,
+    runs=70,
+    stress_runs=35,
     smaller=generate.SMALLER,
     promises=(
         Promise(

@@ -5,22 +5,24 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
-import msgspec
+from msgspec.structs import replace
 
-from distlab.core import MS
-from distlab.faults import Plan
+from distlab.core import MS, Address
+from distlab.faults import At, Crash, Fault, KillJob, Plan
 from distlab.grade.draw import (
     Swarm,
     clog,
     crash,
     draw_noise,
     draw_plan,
+    isolate,
     jump_clock,
     kill_job,
     logarithmic,
     one_way_cut,
     partition,
     pause,
+    streak,
 )
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
@@ -33,11 +35,14 @@ from grading.lab3_scheduler.containers.cluster import (
     masters,
     run_app,
     task,
+    tasks,
 )
-from labs.lab3_scheduler.scheduling import ANY
+from labs.lab3_scheduler.scheduling import ANY, BAD_RESOURCES, UNKNOWN_LABEL, UNKNOWN_QUEUE
 
 HORIZON = 400 * MS
-"""All faults end by this time."""
+"""All faults end by this time, except in scenarios with a long or permanent one."""
+LONG = 1_500 * MS
+NODE_STEPS = (("send", "RegisterNode"), ("send", "NodeHeartbeat"), ("send", "Started"), ("job", ""))
 
 
 # -- Scenario generation -----------------------------------------------------------------------------------------
@@ -55,48 +60,168 @@ def draw_a(random: Random) -> Scenario:
         ],
         "masters": random.choice([1, 1, 2]),
     }
+    is_large = random.random() < 0.1
+    if is_large:
+        shape["nodes"] = [[65536, 64, ""]]
     names = [name for name, _, _ in machines(shape)]
     around = Swarm(
         nodes=["rm", *names, *masters(shape)],
         targets=[*names, "@busy"],
-        kinds=[crash, crash_soon, pause, pause_any, partition, one_way_cut, clog, kill_job, clock],
+        kinds=[
+            crash,
+            crash_soon,
+            pause,
+            pause_any,
+            partition,
+            isolate_any,
+            one_way_cut,
+            clog,
+            kill_job,
+            clock,
+        ],
         horizon=HORIZON,
         most=8,
         outage=(5 * MS, 350 * MS),
         losses=(0.0, 0.0, 0.02, 0.1, 0.25),
         delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 20 * MS)),
     )
-    calls = [draw_app(random, shape, f"app-{n + 1}") for n in range(random.choice([1, 1, 2, 2, 3]))]
+    calls = draw_calls(random, shape)
+    if is_large:
+        calls = [run_app(tasks(random.randint(30, 70), random.choice([20, 100])))]
+    noise = replace(draw_noise(random, around), straggle_by=random.choice([150, 300]) * MS)
+    scenario = Scenario(tuple(calls), draw_plan(random, around), noise, shape)
+    return random.choice([scenario, *[with_focused_faults(random, scenario, around)] * 2])
+
+
+def draw_calls(random: Random, shape: dict[str, Any]) -> list[Call]:
+    """Return calls that submit and kill applications. Some are invalid, which ``shape`` then says, or share a name."""
+    names = [f"app-{n + 1}" for n in range(random.choice([1, 1, 2, 2, 3]))]
+    kind = random.random()
+    calls = [draw_app(random, shape, names[0] if kind < 0.15 else name) for name in names]
+    if kind > 0.85:
+        code, queue, wanted = random.choice(
+            [
+                (UNKNOWN_QUEUE, "nowhere", tasks(2)),
+                (UNKNOWN_LABEL, "plain", tasks(2, label=GPU)),
+                (BAD_RESOURCES, "default", tasks(2, size=random.choice([(0, 0), (-1, 1)]))),
+            ]
+        )
+        calls.append(
+            run_app(wanted, name="invalid", queue=queue, master=random.choice(masters(shape)))
+        )
+        shape["refused"] = {"invalid": code}
+    share = random.choice([0, 0.15, 0.8]) if kind >= 0.15 else 0
     for call in list(calls):
-        if random.random() < 0.15:
-            at = call.at + int(logarithmic(random, 1, 200)) * MS
+        for _ in range(random.choice([1, 1, 2]) if random.random() < share else 0):
+            at = call.at + (logarithmic(random, 1, 200) - 1) * MS + 1
             calls.append(kill_app(call.arguments["spec"]["name"], at, call.client))
-    noise = msgspec.structs.replace(draw_noise(random, around), straggle_by=150 * MS)
-    return Scenario(tuple(calls), draw_plan(random, around), noise, shape)
+    if random.random() < 0.05:
+        calls.append(kill_app("unknown", START))
+    return calls
+
+
+def with_focused_faults(random: Random, scenario: Scenario, around: Swarm) -> Scenario:
+    """Replace the faults by ones of a single pattern, which faults at random times seldom form."""
+    nodes = [name for name, _, _ in machines(scenario.shape)]
+    noise, at = replace(scenario.noise, loss=0.0), At(logarithmic(random, 1, 200) * MS)
+    longer = replace(around, targets=nodes, outage=(130 * MS, 350 * MS))
+    pattern = random.choice(["for good", "long", "kills", "steps", "steps", "silence", "silence"])
+    if pattern == "for good":
+        plan = Plan((Fault(at, Crash(random.choice(nodes))),))
+    elif pattern == "long":
+        plan = Plan.of(
+            (at, isolate_any(random, replace(around, outage=(LONG, LONG)))), heal_at=LONG
+        )
+    elif pattern == "kills":
+        gap, node = random.choice([10, 30, 50]) * MS, random.choice(nodes)
+        plan = Plan.of(
+            *((At(time), KillJob(node)) for time in range(gap, HORIZON, gap)), heal_at=HORIZON
+        )
+    elif pattern == "steps":
+        swarm = replace(
+            random.choice([longer, replace(around, targets=nodes)]),
+            kinds=[crash, crash_soon, pause, isolate],
+        )
+        plan = Plan(tuple(streak(random, swarm, NODE_STEPS)), HORIZON)
+    else:
+        plan = Plan.of(
+            (at, random.choice([isolate, isolate, pause])(random, longer)), heal_at=HORIZON
+        )
+    return replace(scenario, plan=plan, noise=noise)
 
 
 def draw_e(random: Random) -> Scenario:
     """Return a random scenario for part 3E1, which adds RM crashes, pauses and partitions to a scenario of part 3A."""
     before = draw_a(random)
     shape = {**before.shape, "rms": random.choice([1, 2, 2])}
-    names = [name for name, _, _ in machines(shape)]
+    others = [*(name for name, _, _ in machines(shape)), *masters(shape)]
     around = Swarm(
-        nodes=[*managers(shape), *names, *masters(shape)],
+        nodes=[*managers(shape), *others],
         targets=[*managers(shape), "@leader", "@leader"],
         kinds=[rm_crash, rm_crash, pause, partition, one_way_cut, clog],
         horizon=HORIZON,
         most=5,
         outage=(5 * MS, 350 * MS),
     )
-    faults = (*draw_plan(random, around).faults, *before.plan.faults[:4])
-    plan = Plan(faults, heal_at=HORIZON)
-    return msgspec.structs.replace(before, plan=plan, shape=shape)
+    if random.random() < 0.3:
+        faults = (*draw_plan(random, around).faults, *before.plan.faults[:4])
+        return replace(before, plan=Plan(faults, heal_at=HORIZON), shape=shape)
+    return with_failovers(random, replace(before, shape=shape), around, others)
+
+
+def with_failovers(
+    random: Random, scenario: Scenario, around: Swarm, others: list[Address]
+) -> Scenario:
+    """Make the active RM fail one to three times while long tasks run. Another process often fails with it."""
+    faults, time = [], logarithmic(random, 20, 150) * MS
+    for _ in range(random.choice([1, 1, 2, 3])):
+        faults.append(
+            Fault(
+                At(time),
+                random.choice([rm_crash, rm_crash, pause])(
+                    random, replace(around, targets=["@leader"])
+                ),
+            )
+        )
+        node = random.choice(others)
+        swarm = replace(
+            around,
+            targets=[node],
+            outage=random.choice([(200 * MS, 500 * MS)] * 3 + [(LONG, LONG)]),
+        )
+        if random.random() < 0.7:
+            kind = random.choice([isolate, pause, *[crash] * node.startswith("node")])
+            faults.append(Fault(At(time), kind(random, swarm)))
+        time += random.randrange(250 * MS, 500 * MS)
+    ends = [
+        fault.when.time + getattr(fault.do, "duration", 0)
+        for fault in faults
+        if isinstance(fault.when, At)
+    ]
+    plan, noise = Plan(tuple(faults), max(time, *ends)), replace(scenario.noise, loss=0.0)
+    if len(managers(scenario.shape)) > 1 and random.random() < 0.3:
+        first, second = (
+            At(random.randrange(20 * MS, 150 * MS)),
+            At(random.randrange(500 * MS, 700 * MS)),
+        )
+        crashes = [Fault(first, Crash("rm", random.choice([None, 300 * MS])))]
+        plan = Plan((*crashes, *[Fault(second, Crash("rm-2"))] * (crashes[0].do != Crash("rm"))))
+    lasts = max(time, 800 * MS) // MS + random.choice([0, 0, 1200])
+    long_task = run_app(
+        tasks(1, lasts, (256, 1)), name="long", master=random.choice(masters(scenario.shape))
+    )
+    return replace(
+        scenario,
+        calls=(*scenario.calls, long_task)[: random.choice([None] * 3 + [-1])],
+        plan=plan,
+        noise=noise,
+    )
 
 
 def rm_crash(random: Random, swarm: Swarm) -> Any:
     """Return an RM crash that is followed by either a quick restart or a much later one."""
     outage = random.choice([(1 * MS, 30 * MS), (50 * MS, 350 * MS)])
-    return crash(random, msgspec.structs.replace(swarm, outage=outage))
+    return crash(random, replace(swarm, outage=outage))
 
 
 def draw_app(random: Random, shape: dict[str, Any], name: str) -> Call:
@@ -105,7 +230,7 @@ def draw_app(random: Random, shape: dict[str, Any], name: str) -> Call:
     kinds = [draw_kind(random, shape) for _ in range(random.choice([1, 1, 2, 3]))]
     for n in range(int(logarithmic(random, 1, 16))):
         size, label, prefers, priority = random.choice(kinds)
-        steps = int(logarithmic(random, 4, 80))
+        steps = int(logarithmic(random, 4, random.choice([80, 80, 300])))
         wanted.append(
             task(f"t{n + 1}", steps, size, label=label, prefers=prefers, priority=priority)
         )
@@ -127,16 +252,20 @@ def draw_kind(random: Random, shape: dict[str, Any]) -> tuple[tuple[int, int], s
 
 def pause_any(random: Random, swarm: Swarm) -> Any:
     """Return a fault that pauses any one process, which may also be an RM or an AM."""
-    return pause(random, msgspec.structs.replace(swarm, targets=swarm.nodes))
+    return pause(random, replace(swarm, targets=swarm.nodes))
+
+
+def isolate_any(random: Random, swarm: Swarm) -> Any:
+    return isolate(random, replace(swarm, targets=swarm.nodes))
 
 
 def crash_soon(random: Random, swarm: Swarm) -> Any:
     """Return a node crash after which the node restarts before the RM declares it dead."""
-    return crash(random, msgspec.structs.replace(swarm, outage=(1 * MS, 60 * MS)))
+    return crash(random, replace(swarm, outage=(1 * MS, 60 * MS)))
 
 
 def clock(random: Random, swarm: Swarm) -> Any:
-    return jump_clock(random, msgspec.structs.replace(swarm, targets=swarm.nodes))
+    return jump_clock(random, replace(swarm, targets=swarm.nodes))
 
 
 # -- Lower bounds for shrinking a failing scenario ---------------------------------------------------------------

@@ -37,7 +37,7 @@ PART_B = Part(
     cluster=CLUSTER,
     generate=generate.draw,
     schedules=SCHEDULES,
-    runs=100,
+    runs=180,
     smaller=generate.SMALLER,
     promises=(
         Promise(

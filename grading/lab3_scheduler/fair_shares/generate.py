@@ -19,7 +19,7 @@ def draw(random: Random) -> Scenario:
     """Return a random scenario in which nodes and applications join and leave, and containers are requested and
     released.
     """
-    scale = random.choice([1, 1, 7, 1024])
+    scale = random.choice([1, 1, 7, 1024, 1024])
     labels = random.choice([[""], [""], ["", "gpu"]])
     queues = draw_queues(random, labels, scale)
     parents = {q.get("parent", "") for q in queues}
@@ -35,17 +35,26 @@ def draw(random: Random) -> Scenario:
         calls.append(Call(clock, who, operation, arguments))
 
     def register(node: str) -> None:
-        memory = random.choice([6, 9, 18, 30, 45]) * scale
+        memory = (
+            random.choice([6, 9, 18, 30, 45, 45, 400]) * scale
+            if random.random() < 0.95
+            else random.choice([0, -1])
+        )
         call(
             node,
             "Register",
             memory=memory,
-            vcores=random.choice([6, 9, 15, 20, 40]),
+            vcores=random.choice(
+                [6, 9, 15, 20, 40, 40, 300] if random.random() < 0.95 else [0, -1]
+            ),
             rack=random.choice(["r1", "r2"]),
             label=random.choice(labels),
         )
 
     def want(app: str) -> None:
+        if random.random() < 0.25 and (asks := revised(random, calls, app)):
+            call(app, "Want", asks=asks)
+            return
         call(
             app,
             "Want",
@@ -71,7 +80,7 @@ def draw(random: Random) -> Scenario:
             call(random.choice(apps), "Free", nth=random.randrange(8))
         elif kind < 0.91:
             register(random.choice(nodes))
-        elif kind < 0.93:
+        elif kind < 0.935:
             call(random.choice(nodes), "Leave")
         elif kind < 0.95:
             app = random.choice(apps)
@@ -91,12 +100,27 @@ def draw(random: Random) -> Scenario:
     return Scenario(tuple(calls), noise=noise, shape={"queues": queues})
 
 
+def revised(random: Random, calls: list[Call], app: str) -> list[dict[str, Any]]:
+    """Return one of the application's earlier lists of asks, with other counts, or an empty list if it has none."""
+    earlier = [
+        call.arguments["asks"] for call in calls if call.operation == "Want" and call.client == app
+    ]
+    asks = random.choice(earlier[-2:] or [[]])
+    return [
+        one | {"count": max(0, one["count"] + random.choice([-100, -1, -1, 0, 1, 2]))}
+        for one in asks
+    ]
+
+
 def draw_ask(
     random: Random, scale: int, labels: list[str], nodes: list[str], count: int = 0
 ) -> dict[str, Any]:
     memory, vcores = random.choice(SHAPES[:8] if random.random() < 0.7 else SHAPES)
-    if random.random() < 0.02:
-        memory, vcores = random.choice([(0, 0), (-1, 1), (1, -1), (500, 1), (1, 500)])
+    is_odd = random.random() < 0.08
+    if is_odd:
+        memory, vcores = random.choice(
+            [(0, 0), (-1, 1), (1, -1), (500, 1), (1, 500), (20, 1), (40, 18), (1, 30)]
+        )
     drawn = ask(memory * scale, vcores, count or random.choice([0, 1, 2, 5, 20]))
     if random.random() < 0.4:
         drawn["priority"] = random.randrange(3)
@@ -105,7 +129,7 @@ def draw_ask(
         drawn["relax"] = random.random() < 0.4
     if random.random() < 0.3:
         drawn["preemptible"] = True
-    if random.random() < (0.5 if len(labels) > 1 else 0.02):
+    if random.random() < (0.5 if len(labels) > 1 or is_odd else 0.02):
         drawn["label"] = random.choice([*labels, *labels, "moon"])
     return drawn
 

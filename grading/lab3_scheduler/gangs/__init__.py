@@ -33,7 +33,7 @@ PART_D = Part(
     cluster=CLUSTER,
     generate=draw,
     schedules=SCHEDULES,
-    runs=80,
+    runs=130,
     smaller=SMALLER,
     promises=(
         Promise(

@@ -10,6 +10,7 @@ from distlab.faults import Noise
 from distlab.grade.draw import logarithmic
 from distlab.grade.scenario import Call, Scenario
 from grading.lab3_scheduler.fair_shares.cluster import ask
+from grading.lab3_scheduler.fair_shares.generate import revised
 from grading.lab3_scheduler.preemption.generate import MONITOR
 from grading.lab3_scheduler.preemption.schedules import pre
 
@@ -47,19 +48,26 @@ def draw(random: Random) -> Scenario:
         if kind < 0.65:
             memory, vcores = random.choice([(1, 1), (2, 2), (1, 4), (4, 1)])
             return [pre(memory * scale, vcores, random.choice([1, 3, 9]))]
-        if kind < 0.8:
+        if kind < 0.75:
             return [
                 ask(
                     (wide - random.choice([0, 0, 1, 3])) * scale, wide - random.choice([0, 0, 1, 3])
                 )
             ]
-        name = f"g{len(calls)}"
+        name = f"g{len(calls)}" if random.random() < 0.5 else "g"
+        is_preemptible = random.random() < 0.25
         members = [
             (random.choice([1, 2, wide // 2, wide - 1]), random.choice([1, 2, wide // 2, wide - 1]))
             for _ in range(random.choice([1, 2]))
         ]
         return [
-            ask(memory * scale, vcores, random.choice([1, 1, 2]), gang=name)
+            ask(
+                memory * scale,
+                vcores,
+                random.choice([1, 1, 2]),
+                gang=name,
+                preemptible=is_preemptible,
+            )
             for memory, vcores in members
         ]
 
@@ -68,6 +76,8 @@ def draw(random: Random) -> Scenario:
             regretted = random.choice(asked)
             asks = [{**one, "count": 0} for one in regretted.arguments["asks"]]
             calls.append(Call(clock, regretted.client, "Want", {"asks": asks}))
+        if random.random() < 0.3 and (asks := revised(random, calls, app := random.choice(apps))):
+            calls.append(Call(clock, app, "Want", {"asks": asks}))
         for _ in range(random.choice([0, 1, 1, 2])):
             calls.append(Call(clock, random.choice(apps), "Want", {"asks": draw_asks()}))
         for _ in range(random.choice([0, 1, 2, 4])):
@@ -76,6 +86,9 @@ def draw(random: Random) -> Scenario:
             )
         if random.random() < 0.03:
             calls.append(Call(clock + MS, random.choice(nodes), "Leave"))
+        if random.random() < 0.04:
+            size = {"memory": 2 * wide * scale, "vcores": 2 * wide}
+            calls.append(Call(clock + MS, f"n{len(calls)}x", "Register", size))
         if random.random() < 0.02:
             calls.append(Call(clock + MS, random.choice(apps), "Quit"))
         calls.append(Call(clock + 4 * MS, MONITOR, "Look"))

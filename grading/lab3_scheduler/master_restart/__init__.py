@@ -27,7 +27,8 @@ PART_E2 = Part(
     generate=generate.draw,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=40,
+    runs=100,
+    stress_runs=50,
     smaller=generate.SMALLER,
     promises=(
         Promise(

@@ -34,7 +34,8 @@ PART_F = Part(
     generate=generate.draw,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=50,
+    runs=60,
+    stress_runs=50,
     smaller=generate.SMALLER,
     promises=(
         Promise(

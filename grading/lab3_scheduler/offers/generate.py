@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from distlab.core import MS
-from distlab.faults import Noise, Plan
+from distlab.faults import At, Fault, Noise, Plan
 from distlab.grade.draw import (
     Swarm,
     clog,
@@ -20,6 +20,8 @@ from distlab.grade.draw import (
     one_way_cut,
     partition,
     pause,
+    power_failure,
+    streak,
 )
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
@@ -51,12 +53,19 @@ def draw(random: Random) -> Scenario:
         shape["on"] = "requests"
         noise = Noise(seed=random.getrandbits(30), delay=random.choice([(MS, MS), (MS, 5 * MS)]))
         return Scenario(tuple(calls), Plan(), noise, shape)
-    if random.random() < 0.25:
+    is_crowded = random.random() < 0.3
+    if is_crowded:
+        calls = draw_crowd(random, shape)
+    if random.random() < (0.6 if is_crowded else 0.25):
         shape["guarantees"] = {
             str(name): [1024 * n, n]
-            for name in frameworks(shape)[-2:]
+            for name in frameworks(shape)[-random.choice([1, 2, 5]) :]
             for n in [random.choice([1, 1, 2])]
         }
+    if random.random() < 0.3:
+        shape["refuse"] = random.choice([20, 300])
+    if is_crowded:
+        return Scenario(tuple(calls), Plan(), Noise(seed=random.getrandbits(30)), shape)
     names = [str(name) for name, _, _ in machines(shape)]
     around = Swarm(
         nodes=["master", *names, *frameworks(shape)],
@@ -68,7 +77,35 @@ def draw(random: Random) -> Scenario:
         losses=(0.0, 0.0, 0.02, 0.1, 0.25),
         delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 15 * MS)),
     )
-    return Scenario(tuple(calls), draw_plan(random, around), draw_noise(random, around), shape)
+    plan = draw_plan(random, around)
+    if random.random() < 0.5:
+        swarm = msgspec.structs.replace(around, kinds=[power_failure])
+        steps = [("send", ""), ("job", ""), ("sync", "")]
+        times = (random.randrange(20 * MS, 150 * MS) for _ in range(random.choice([1, 2, 3])))
+        faults = [Fault(At(time), power_failure(random, swarm)) for time in times]
+        plan = Plan((*faults, *streak(random, swarm, steps)), HORIZON)
+    return Scenario(tuple(calls), plan, draw_noise(random, around), shape)
+
+
+def draw_crowd(random: Random, shape: dict[str, Any]) -> list[Call]:
+    """Return jobs that keep the machines busy for a long time, with few long tasks or with many short ones."""
+    shape["frameworks"] = max(2, min(3, shape["frameworks"]))
+    shape["nodes"] = [[4096, 4, label] for _, _, label in shape["nodes"][:2]]
+    calls = []
+    for number, name in enumerate(frameworks(shape)):
+        label = random.choice(shape["nodes"])[2]
+        styles = [(random.choice([1, 3, 4, 8]), 800, SMALL), (40, 60, SMALL)]
+        if number:
+            styles = [
+                styles[0],
+                (1, 20, LARGE),
+                (1, 20, (2048, 2)),
+                (random.choice([1, 2]), 20, SMALL),
+            ]
+        count, steps, size = random.choice(styles)
+        wanted = [task(f"t{n + 1}", steps + 7 * (n % 4), size, label=label) for n in range(count)]
+        calls.append(run_job(wanted, name, START + number * random.choice([0, 60, 150]) * MS))
+    return calls
 
 
 def draw_job(random: Random, shape: dict[str, Any], name: str) -> Call:

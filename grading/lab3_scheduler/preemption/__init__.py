@@ -28,7 +28,7 @@ PART_C = Part(
     cluster=cluster_with("reclaim_manager", "ReclaimManager"),
     generate=draw,
     schedules=SCHEDULES,
-    runs=80,
+    runs=100,
     smaller=SMALLER,
     promises=(
         Promise(

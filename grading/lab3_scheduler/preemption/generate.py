@@ -13,6 +13,7 @@ from distlab.faults import Noise
 from distlab.grade.draw import logarithmic
 from distlab.grade.scenario import Call, Scenario
 from grading.lab3_scheduler.fair_shares.cluster import ask, queue, size
+from grading.lab3_scheduler.fair_shares.generate import revised
 from grading.lab3_scheduler.preemption.judges import CYCLE
 
 MONITOR = "monitor"
@@ -39,16 +40,22 @@ def draw(random: Random) -> Scenario:
     names = random.choice([["red", "blue"], ["red", "blue", "green"]])
     nodes = [f"n{i}" for i in range(1, random.randrange(2, 5))]
     apps = [f"a{i}" for i in range(1, random.randrange(3, 7))]
+    wide = random.choice([1, 1, 1, 4])  # with 4, dozens of containers are claimed at once
     queues = [queue("root", "")]
     for name in names:
-        least = size(random.choice([0, 3, 6, 10]) * scale, random.choice([0, 3, 6, 10]))
+        least = size(
+            random.choice([0, 3, 6, 10]) * wide * scale, random.choice([0, 3, 6, 10]) * wide
+        )
         queues.append(queue(name, min=least))
     calls = [
         Call(
             0,
             name,
             "Register",
-            {"memory": random.choice([6, 10, 16]) * scale, "vcores": random.choice([6, 10, 16])},
+            {
+                "memory": random.choice([6, 10, 16]) * wide * scale,
+                "vcores": random.choice([6, 10, 16]) * wide,
+            },
         )
         for name in nodes
     ]
@@ -58,6 +65,8 @@ def draw(random: Random) -> Scenario:
     def draw_ask() -> dict[str, Any]:
         memory, vcores = random.choice([(1, 1), (2, 1), (1, 2), (3, 3), (4, 1), (5, 5), (2, 6)])
         many = random.choice([1, 1, 2, 4, 12])
+        if wide > 1 and random.random() < 0.7:
+            memory, vcores, many = 1, 1, random.choice([30, 70])
         return ask(memory * scale, vcores, many, preemptible=random.random() < 0.7)
 
     for _ in range(int(logarithmic(random, 2, 9))):
@@ -67,7 +76,9 @@ def draw(random: Random) -> Scenario:
                     clock, app, "Want", {"asks": [draw_ask() for _ in range(random.choice([1, 2]))]}
                 )
             )
-        some = random.randrange(1, 6)
+        if random.random() < 0.4 and (asks := revised(random, calls, app := random.choice(apps))):
+            calls.append(Call(clock + MS, app, "Want", {"asks": asks}))
+        some = random.choice([1, 1, 2, 3, 5])
         calls += cycles(clock + 2 * MS, some, nodes)
         for _ in range(random.randrange(3)):
             at = clock + random.randrange(1, some * CYCLE // MS) * MS

@@ -77,6 +77,11 @@ def _owner(run: Run, name: str) -> Entry:
     return next((entry for entry in entries if entry.client == admitted), entries[0])
 
 
+def _admitted(run: Run) -> list[p.AppSpec]:
+    """Return the applications that own their names."""
+    return [spec for entry, spec in facts(run).entries if entry is _owner(run, spec.name)]
+
+
 def _kill_is_answered(run: Run, kill: Entry) -> Verdict:
     """Check that ``KillApp`` fails for an application that was not submitted, and succeeds for a running one."""
     assert isinstance(kill.operation, p.KillApp)
@@ -205,7 +210,7 @@ def no_surplus(run: Run) -> Verdict:
     container.
     """
     found = facts(run)
-    for _, spec in found.entries:
+    for spec in _admitted(run):
         mine = [
             (container, event)
             for container, (event, lease) in found.grants.items()
@@ -242,8 +247,7 @@ def late_binding(run: Run) -> Verdict:
     """Check SC-C2: among tasks with the same size, label and priority, a task that prefers the lease's node starts
     first.
     """
-    found = facts(run)
-    for _, spec in found.entries:
+    for spec in _admitted(run):
         never = {task.name: task for task in spec.tasks}
         seen: set[int] = set()
         for event in run.trace.of(Kind.SEND):
