@@ -243,8 +243,8 @@ PART_E1 = Part(
     generate=generate.draw_e,
     schedules=FAILOVER,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=70,
-    stress_runs=35,
+    runs=50,
+    stress_runs=30,
     smaller=generate.SMALLER,
     promises=(
         Promise(

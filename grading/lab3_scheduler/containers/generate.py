@@ -110,9 +110,12 @@ def draw_calls(random: Random, shape: dict[str, Any]) -> list[Call]:
             run_app(wanted, name="invalid", queue=queue, master=random.choice(masters(shape)))
         )
         shape["refused"] = {"invalid": code}
-    share = random.choice([0, 0.15, 0.8]) if kind >= 0.15 else 0
-    for call in list(calls):
-        for _ in range(random.choice([1, 1, 2]) if random.random() < share else 0):
+    share = random.choice([0, 0.3, 0.6]) if kind >= 0.15 else 0
+    for call in [call for call in calls if random.random() < share]:
+        if random.random() < 0.6:  # its containers end only if the RM has them killed
+            for one in call.arguments["spec"]["tasks"]:
+                one["steps"] = 700
+        for _ in range(random.choice([1, 1, 2])):
             at = call.at + (logarithmic(random, 1, 200) - 1) * MS + 1
             calls.append(kill_app(call.arguments["spec"]["name"], at, call.client))
     if random.random() < 0.05:
@@ -173,7 +176,7 @@ def with_failovers(
     random: Random, scenario: Scenario, around: Swarm, others: list[Address]
 ) -> Scenario:
     """Make the active RM fail one to three times while long tasks run. Another process often fails with it."""
-    faults, time = [], logarithmic(random, 20, 150) * MS
+    faults, time = [], logarithmic(random, 10, 150) * MS
     for _ in range(random.choice([1, 1, 2, 3])):
         faults.append(
             Fault(
@@ -204,18 +207,17 @@ def with_failovers(
             At(random.randrange(20 * MS, 150 * MS)),
             At(random.randrange(500 * MS, 700 * MS)),
         )
-        crashes = [Fault(first, Crash("rm", random.choice([None, 300 * MS])))]
+        crashes = [Fault(first, Crash("rm", random.choice([None, 300 * MS, 300 * MS])))]
         plan = Plan((*crashes, *[Fault(second, Crash("rm-2"))] * (crashes[0].do != Crash("rm"))))
-    lasts = max(time, 800 * MS) // MS + random.choice([0, 0, 1200])
+    late = draw_app(random, scenario.shape, random.choice(["late", "late", "app-1"]))
+    last_fault = max(fault.when.time for fault in plan.faults if isinstance(fault.when, At))
+    calls = [*scenario.calls, replace(late, at=last_fault + random.choice([1, 50, 200]) * MS)]
+    lasts = max(time, 800 * MS) // MS + random.choice([0, 0, 0, 1200])
     long_task = run_app(
         tasks(1, lasts, (256, 1)), name="long", master=random.choice(masters(scenario.shape))
     )
-    return replace(
-        scenario,
-        calls=(*scenario.calls, long_task)[: random.choice([None] * 3 + [-1])],
-        plan=plan,
-        noise=noise,
-    )
+    calls += [long_task] * (random.random() < 0.6)
+    return replace(scenario, calls=tuple(calls), plan=plan, noise=noise)
 
 
 def rm_crash(random: Random, swarm: Swarm) -> Any:

@@ -36,7 +36,7 @@ AM_STEPS = (
     ("send", "Look"),
     ("send", ""),
     ("store", DECISION),
-    ("store", result_key("")),
+    *[("store", result_key(""))] * 2,
 )
 
 
@@ -48,7 +48,7 @@ def draw(random: Random) -> Scenario:
     longest = random.choice([20, 250, 250])
     wanted = [
         task(f"t{n + 1}", logarithmic(random, 10, longest))
-        for n in range(random.choice([logarithmic(random, 1, 8)] * 5 + [20]))
+        for n in range(random.choice([logarithmic(random, 1, 8)] * 3 + [20]))
     ]
     calls = [run_tasks(wanted)]
     often = random.choice([0, 0, 1, 2, 5])

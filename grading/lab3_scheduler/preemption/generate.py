@@ -40,7 +40,7 @@ def draw(random: Random) -> Scenario:
     names = random.choice([["red", "blue"], ["red", "blue", "green"]])
     nodes = [f"n{i}" for i in range(1, random.randrange(2, 5))]
     apps = [f"a{i}" for i in range(1, random.randrange(3, 7))]
-    wide = random.choice([1, 1, 1, 4])  # with 4, dozens of containers are claimed at once
+    wide = random.choice([1] * 6 + [3])  # with 3, dozens of containers are claimed at once
     queues = [queue("root", "")]
     for name in names:
         least = size(
@@ -66,7 +66,7 @@ def draw(random: Random) -> Scenario:
         memory, vcores = random.choice([(1, 1), (2, 1), (1, 2), (3, 3), (4, 1), (5, 5), (2, 6)])
         many = random.choice([1, 1, 2, 4, 12])
         if wide > 1 and random.random() < 0.7:
-            memory, vcores, many = 1, 1, random.choice([30, 70])
+            memory, vcores, many = 1, 1, random.choice([20, 40])
         return ask(memory * scale, vcores, many, preemptible=random.random() < 0.7)
 
     for _ in range(int(logarithmic(random, 2, 9))):
@@ -83,7 +83,7 @@ def draw(random: Random) -> Scenario:
         for _ in range(random.randrange(3)):
             at = clock + random.randrange(1, some * CYCLE // MS) * MS
             calls.append(Call(at, random.choice(apps), "Free", {"nth": random.randrange(6)}))
-        if random.random() < 0.15:
+        if random.random() < 0.3:
             at = clock + random.randrange(1, some * CYCLE // MS) * MS
             calls.append(
                 random.choice(

@@ -22,6 +22,17 @@ Our solutions sent the order in their first reply, in 150 random runs each.
 """
 
 
+def _is_last_word(run: Run, answer: Event, app: str) -> bool:
+    """Return whether the RM of this ``NodeAnswer`` never replied to a new request of the application afterward."""
+    replies = [
+        e
+        for e in run.trace.sent(p.Allocated)
+        if (e.what.app, e.what.epoch) == (app, answer.what.epoch)
+    ]
+    earlier = {e.what.number for e in replies if e.id < answer.id}
+    return all(e.what.number in earlier for e in replies)
+
+
 def work_goes_on(run: Run) -> Verdict:
     """Check SC-S7: a container that both its node and its AM report to a new RM keeps running, and its exit is
     reported correctly.
@@ -57,6 +68,8 @@ def work_goes_on(run: Run) -> Verdict:
             before = lost.get((event.what.epoch, container))
             if any(each is not None and each.id < event.id for each in (end, given_back, before)):
                 continue
+            if not is_new and (before is not None or _is_last_word(run, event, told[1].app)):
+                continue  # the report of the loss waits for the application's next request
             return broken(
                 f"The ResourceManager ordered a node to kill {_name(container)}, although the application "
                 "still needs that container.",

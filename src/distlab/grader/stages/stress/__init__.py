@@ -1,8 +1,8 @@
 """Stress runs: a part's random scenarios, with their own calls but with many more faults.
 
 The stage knows nothing about a lab except ``Part.faults``, so it also suits designs and bugs that no schedule foresaw.
-:mod:`.plans` adds faults before a run starts. :mod:`.messages` and :mod:`.effects` choose faults during the run, and
-:mod:`.recording` turns them into an ordinary scenario. :mod:`.recipes` combines these means.
+:mod:`.plans` adds faults before a run starts. :mod:`.messages`, :mod:`.echoes` and :mod:`.effects` choose faults during
+the run, and :mod:`.recording` turns them into an ordinary scenario. :mod:`.recipes` combines these means.
 
 So many faults could exceed what a handout allows. A failure therefore counts only if the reference passes the scenario.
 """

@@ -7,7 +7,7 @@ from random import Random
 
 from msgspec.structs import replace
 
-from distlab.core.values import MS
+from distlab.core.values import MS, Address
 from distlab.faults import AnyAction, At, Crash, Fault, Survival
 from distlab.grade.draw import logarithmic
 from distlab.grade.scenario import Scenario
@@ -49,7 +49,7 @@ class RestartsBetweenCalls(Tactic):
         gaps = [(a, b) for a, b in pairwise(run.start.calls) if a.at + 3 * MS < b.at < run.end]
         for previous, call in random.sample(gaps, min(12, round(share * len(gaps)))):
             anyone = random.choice(nodes)
-            caller = previous.client if previous.client in nodes else anyone
+            caller = Address(previous.client) if previous.client in nodes else anyone
             for node in random.choice([nodes, [anyone], [caller]]):
                 run.at(call.at - 2 * MS, Crash(node, MS, Survival.NOTHING))
 

@@ -15,6 +15,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part
 from distlab.grade.scenario import Scenario
 from distlab.grader.stages.redelivery import allows_redelivery
+from distlab.grader.stages.stress.echoes import Echoes
 from distlab.grader.stages.stress.effects import NODE_FAULTS, UnluckyEffects
 from distlab.grader.stages.stress.messages import LateDuplicates, StarvedBroadcasts, UnluckyClasses
 from distlab.grader.stages.stress.plans import FinalPowerCut, RestartsBetweenCalls, with_storm
@@ -34,10 +35,11 @@ def draw_stress(
     has_messages, has_power = FaultKind.MESSAGES in faults, FaultKind.POWER in faults
     has_effects = not faults.isdisjoint(NODE_FAULTS)
     weights = {"starve": 2 * has_messages, "aim": 5 * (has_messages or has_effects), "storm": 1}
+    weights["echo"] = 2 * allows_redelivery(faults)
     (recipe,) = random.choices(list(weights), list(weights.values()))
     if recipe == "storm":
         start = with_storm(random, start)
-    elif random.random() < 0.5:
+    elif recipe != "echo" and random.random() < 0.5:
         start = _calm(start)
     if recipe == "starve":
         tactics.append(StarvedBroadcasts(random))
@@ -50,8 +52,9 @@ def draw_stress(
         tactics += random.choice([aims, aims, aims[:1], aims[-1:]])
     if has_power and random.random() < 0.3:
         tactics.append(FinalPowerCut())
-    if allows_redelivery(faults) and random.random() < 0.4:
-        tactics.append(LateDuplicates(random))
+    if allows_redelivery(faults) and (recipe == "echo" or random.random() < 0.4):
+        late = Echoes if recipe == "echo" or random.random() < 0.5 else LateDuplicates
+        tactics.insert(0, late(random))
     if not part.redelivers_across_restarts:
         start, tactics = _without_restarts_or_late_messages(random, start, tactics)
     return Recording(start, tactics, random, targets)
