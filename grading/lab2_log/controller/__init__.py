@@ -45,7 +45,7 @@ PART_E = Part(
     schedules=schedules.SCHEDULES,
     exhaustive=(model.SMALL,),
     faults=ALL_FAULTS,
-    runs=10,
+    runs=28,
     smaller=generate.SMALLER,
     promises=(
         Promise(

@@ -5,18 +5,31 @@ down.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import product
 from random import Random
 from typing import Any
 
 import msgspec
 
 from distlab.core import MS
-from distlab.faults import AnyAction, At, Crash, Fault, Partition, Pause, Plan, SlowDisk, Survival
+from distlab.faults import (
+    AnyAction,
+    At,
+    Crash,
+    Drop,
+    Fault,
+    Noise,
+    Nth,
+    Partition,
+    Pause,
+    Plan,
+    SlowDisk,
+    Survival,
+)
 from distlab.grade.draw import (
     Swarm,
     clog,
     draw_noise,
-    draw_plan,
     logarithmic,
     one_way_cut,
     outage,
@@ -26,11 +39,13 @@ from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab2_log.controller.cluster import CONTROLLERS, IN_TIME, PARTITION, brokers, client_of
 from grading.lab2_log.replication.cluster import append, drain, poll
+from grading.lab2_log.shared.drawing import apart, blackout, near, on_link
 from labs.lab2_log.brokers import ALL
 
 FIRST = 350 * MS
 """The time by which a fault-free cluster has usually elected a partition leader."""
 HORIZON = 1_400 * MS
+QUORUM_LOST = ("@active",), ("@standby:0", "@standby:1")
 
 
 def ending(heal: int) -> tuple[Call, ...]:
@@ -102,26 +117,27 @@ def slow_disk(random: Random, swarm: Swarm) -> AnyAction:
 
 
 def draw(random: Random) -> Scenario:
-    """Return a scenario with a random mix of faults. With a probability of 15%, return a fault-free one with bursts
-    instead.
-    """
-    if random.random() < 0.15:
-        return draw_calm(random)
+    """Return a scenario with a random mix of faults. In some only controllers fail, and some only have bursts."""
+    family = random.random()
+    if family > 0.84:
+        return draw_calm(random) if family > 0.92 else _with_healthy_brokers(random)
     shape: dict[str, Any] = {
         "brokers": 3,
         "min_insync": random.choice([1, 2, 2]),
         "lag": random.choice([150, 300]),
-        "unclean": random.random() < 0.2,
+        "unclean": random.random() < 0.35,
         "snapshot_after": random.choice([5, 20]),
     }
     names = brokers(shape)
-    victims = random.sample(names, random.choice([1, 2, 2, 3]))
+    victims = random.sample(names, random.choice([1, 1, 2, 3]))
+    deaf = on_link(*(("@active", name) for name in ("@leader", "@follower", *names)))
+    lagging = apart(*(((name,), [other for other in names if other != name]) for name in victims))
+    mute = on_link(("@leader", "@active"), ("@follower", "@active"))
     around = Swarm(
         nodes=[*names, *CONTROLLERS, "client", "consumer"],
         targets=names,
         kinds=[
-            power_fails(victims),
-            power_fails(victims),
+            *[power_fails(victims)] * 4,
             stands_still,
             cut_off,
             partition,
@@ -129,24 +145,68 @@ def draw(random: Random) -> Scenario:
             clog,
             slow_disk,
         ],
-        horizon=HORIZON - FIRST,
-        most=6,
-        outage=(10 * MS, 800 * MS),
-        losses=(0.0, 0.0, 0.02, 0.1),
+        horizon=HORIZON,
+        most=random.choice([3, 4, 8]),
+        outage=(random.choice([10, 100, 250]) * MS, 800 * MS),
+        losses=(0.0, 0.0, 0.02, 0.15),
         delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 20 * MS)),
     )
-    plan = later(draw_plan(random, around), FIRST)
     calls = [*traffic(random), *farewells(random, victims)]
+    moments = [call.at for call in calls]
+    more = blackout(names, CONTROLLERS), deaf, deaf, mute, lagging, lagging, apart(QUORUM_LOST)
+    plan = Plan(tuple(near(random, around, moments, *more, least=around.most // 2 + 1)), HORIZON)
     if random.random() < 0.3:
         calls += [prefer(random.randrange(600, HORIZON // MS), k) for k in CONTROLLERS]
     noise = msgspec.structs.replace(
         draw_noise(random, around), sync=random.choice([(2 * MS, 2 * MS), (1 * MS, 10 * MS)])
     )
-    if random.random() < 0.2:
+    if random.random() < 0.45:
         shape["partitions"] = 2
         calls += [elsewhere(random.randrange(FIRST // MS, HORIZON // MS), n) for n in range(4)]
     calls.sort(key=lambda call: call.at)
+    if random.random() < 0.5:
+        return _without_healing(random, Scenario(tuple(calls), plan, noise, shape))
     return Scenario((*calls, *ending(HORIZON)), plan, noise, shape)
+
+
+def _without_healing(random: Random, scenario: Scenario) -> Scenario:
+    """Keep the faults that end by themselves. Add permanent crashes, or lose every other message of one class."""
+    faults = []
+    for fault in scenario.plan.faults:
+        length = getattr(fault.do, "duration", None) or getattr(fault.do, "restart_after", None)
+        if length and isinstance(fault.when, At) and fault.when.time + length <= HORIZON + FIRST:
+            faults.append(fault)
+    roles = random.choice([[], ["@leader"], ["@leader"], ["@follower"], ["@leader", "@active"]])
+    faults += [Fault(At(random.randrange(2 * FIRST, HORIZON)), Crash(role)) for role in roles]
+    message = random.choice(
+        ["", "LeaderAndIsr", "LeaderAndIsr", "AlterPartition", "AlterPartition", "PartitionAltered"]
+    )
+    for link in product(CONTROLLERS, brokers(scenario.shape)) if message else ():
+        source, to = reversed(link) if message == "AlterPartition" else link
+        faults += [
+            Fault(Nth(source, to, n, message), Drop()) for n in range(random.randint(1, 2), 7, 2)
+        ]
+    noise = msgspec.structs.replace(scenario.noise, loss=0.0, straggle=0.0)
+    shape = {**scenario.shape, "well_from": (HORIZON + FIRST) // MS, "rest": 0}
+    return Scenario(scenario.calls, Plan(tuple(faults)), noise, shape)
+
+
+def _with_healthy_brokers(random: Random) -> Scenario:
+    """Return a short scenario in which only the active controller fails, so the ISR must stay complete."""
+    faults = []
+    for at in (800, 1_300, 1_800):
+        length = random.randint(400, 480) * MS
+        kinds: list[AnyAction] = [
+            Crash("@active", length),
+            Pause("@active", length),
+            Partition(QUORUM_LOST, length),
+        ]
+        faults.append(Fault(At(at * MS), random.choice(kinds)))
+    calls = tuple(sorted(traffic(random), key=lambda call: call.at))
+    shape = {"brokers": 3, "untouched": True, "until": 2_600}
+    return Scenario(
+        calls, Plan(tuple(faults), 2_300 * MS), Noise(seed=random.getrandbits(30)), shape
+    )
 
 
 def draw_calm(random: Random) -> Scenario:
@@ -192,16 +252,8 @@ def farewells(random: Random, victims: Sequence[str]) -> list[Call]:
     if random.random() < 0.6:
         return []
     some = random.sample(list(victims), random.randint(1, len(victims)))
-    return [shut_down(random.randrange(FIRST // MS + 200, HORIZON // MS), b) for b in some]
-
-
-def later(plan: Plan, by: int) -> Plan:
-    """Return the fault plan with all of its times delayed by ``by``."""
-    faults = tuple(
-        Fault(At(fault.when.time + by), fault.do) if isinstance(fault.when, At) else fault
-        for fault in plan.faults
-    )
-    return Plan(faults, None if plan.heal_at is None else plan.heal_at + by)
+    earliest = random.choice([FIRST // MS + 200, HORIZON // MS - 100])
+    return [shut_down(random.randrange(earliest, HORIZON // MS), b) for b in some]
 
 
 SMALLER: Smaller = {"partitions": (None,), "snapshot_after": (None,), "unclean": (None,)}

@@ -92,7 +92,7 @@ PART_G2 = Part(
     generate=generate.draw_coordinating,
     schedules=COORDINATING,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),
-    runs=12,
+    runs=45,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -101,7 +101,7 @@ PART_G2 = Part(
             "group (the period between two reassignments of partitions).",
             2,
             "one-assignment-per-generation",
-            judge=each_group(coordinators.one_owner),
+            judge=each_group(all_of(coordinators.one_owner, coordinators.logged_first)),
             needs=(FAILED_OVER,),
             unit_tests=(
                 unit_test("replies wait for the log", group_log.not_before_the_log),
@@ -237,7 +237,7 @@ PART_G3 = Part(
     schedules=CONSUMING,
     faults=FAULT_KINDS,
     redelivers_across_restarts=False,
-    runs=12,
+    runs=50,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -259,6 +259,7 @@ PART_G3 = Part(
                     members.nothing_skipped,
                     members.takes_what_it_asked_for,
                     members.commits_are_true,
+                    members.commits_its_reset,
                 )
             ),
             needs=(TAKEN_OVER,),
@@ -286,7 +287,14 @@ PART_G3 = Part(
             "must be owned by one consumer, and its existing records must be processed.",
             1,
             "recovery-and-leaving",
-            judge=each_group(all_of(members.says_farewell, liveness.polls_end, liveness.is_whole)),
+            judge=each_group(
+                all_of(
+                    members.says_farewell,
+                    liveness.polls_end,
+                    liveness.is_whole,
+                    liveness.carries_on,
+                )
+            ),
             needs=(FAILED_OVER,),
         ),
         Promise(

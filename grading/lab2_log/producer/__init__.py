@@ -55,7 +55,7 @@ PART = Part(
     schedules=SCHEDULES,
     faults=ALL_FAULTS
     - {FaultKind.CLOCK},  # no clock jumps, because producer expiry uses the wall clock
-    runs=35,
+    runs=56,
     simpler=generate.simpler,
     promises=(
         Promise(

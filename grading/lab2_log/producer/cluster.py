@@ -17,6 +17,7 @@ from distlab.grade.scenario import Call, Scenario
 from distlab.grade.solution import Solution
 from distlab.sim import Simulation
 from grading.lab2_log.producer.fakes import Lead, Registry, RegistryConfig
+from grading.lab2_log.replication.fakes import Rotate
 from labs.lab2_log.brokers import BrokerConfig, LogConfig
 from labs.lab2_log.producing import Flush, ProducerConfig, Send
 
@@ -80,7 +81,7 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
     healed = max(last, scenario.plan.heal_at or 0)
     return Stage(
         cluster=Cluster(members),
-        operations=(Send, Flush, Lead),
+        operations=(Send, Flush, Lead, Rotate),
         until=healed + told.delivery_timeout + told.linger + 1 * SECOND,
         settle=300 * MS,
         roles=roles,

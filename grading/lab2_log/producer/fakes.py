@@ -9,6 +9,7 @@ from __future__ import annotations
 from msgspec import Struct, structs
 
 from distlab.core import MS, Address, Config, Node, Ok, Operation, Ticket, Timer
+from grading.lab2_log.replication.fakes import Rotate
 from labs.lab2_log.brokers import (
     FIRST_LIFE,
     Alive,
@@ -160,6 +161,11 @@ class Registry(Node):
 
     def on_lead(self, op: Lead, ticket: Ticket) -> None:
         self.elect(op.partition, op.leader)
+        self.finish(ticket, Ok())
+
+    def on_rotate(self, op: Rotate, ticket: Ticket) -> None:
+        for name, state in self.states.items():
+            self.elect(name, op.successor(state))
         self.finish(ticket, Ok())
 
     def on_init_producer_id(self, request: InitProducerId, sender: Address) -> None:

@@ -134,6 +134,7 @@ PART_D1 = Part(
     schedules=clusters.PART_D1,
     faults=ALL_FAULTS,
     runs=36,
+    stress_runs=6,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -187,6 +188,7 @@ PART_D2 = Part(
     schedules=clusters.PART_D2,
     faults=ALL_FAULTS,
     runs=36,
+    stress_runs=6,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -264,6 +266,7 @@ PART_D3 = Part(
     schedules=clusters.PART_D3,
     faults=ALL_FAULTS,
     runs=36,
+    stress_runs=6,
     smaller=generate.SMALLER,
     promises=(
         _vote(
@@ -293,6 +296,7 @@ PART_D4 = Part(
     schedules=clusters.PART_D4,
     faults=ALL_FAULTS,
     runs=36,
+    stress_runs=6,
     smaller=generate.SMALLER,
     promises=(
         _linear(4, READ, DIVIDED),
@@ -336,6 +340,7 @@ PART_D5 = Part(
     schedules=clusters.PART_D5,
     faults=ALL_FAULTS,
     runs=36,
+    stress_runs=6,
     smaller=generate.SMALLER,
     promises=(
         Promise(

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
-from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest, all_of
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log.replication import cluster, generate
 from grading.lab2_log.replication.judges import commits, elections, waiting
@@ -42,7 +42,7 @@ PART_B = Part(
     generate=generate.draw_b,
     schedules=following.PART_B,
     faults=ALL_FAULTS,
-    runs=40,
+    runs=60,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -138,7 +138,7 @@ PART_C = Part(
     generate=generate.draw_c,
     schedules=electing.PART_C,
     faults=ALL_FAULTS,
-    runs=43,
+    runs=65,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -147,7 +147,7 @@ PART_C = Part(
             "later leader's log, at the same offsets.",
             9,
             "nothing-lost",
-            judge=commits.nothing_lost,
+            judge=all_of(commits.nothing_lost, elections.joins_with_everything),
             needs=(CHANGED, CUT),
         ),
         Promise(
@@ -204,7 +204,7 @@ PART_C = Part(
             "record.",
             6,
             "consumed",
-            judge=elections.consumed_stays,
+            judge=all_of(elections.consumed_stays, commits.high_watermark),
             needs=(CHANGED,),
             unit_tests=(
                 unit_test(

@@ -14,7 +14,7 @@ from distlab.grade.lab import Stage
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.solution import Solution
 from distlab.sim import Simulation
-from grading.lab2_log.replication.fakes import Controller, ControllerConfig, Elect
+from grading.lab2_log.replication.fakes import Controller, ControllerConfig, Elect, Rotate
 from grading.lab2_log.storage.cluster import log_config
 from grading.lab2_log.storage.fakes.clients import Client, ClientConfig
 from labs.lab2_log.brokers import ALL, Append, BrokerConfig, Drain, LookUp, Poll, Read
@@ -62,7 +62,7 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
     last = max((call.at for call in scenario.calls), default=0)
     return Stage(
         cluster=Cluster(members),
-        operations=(Append, Read, LookUp, Poll, Drain, Elect),
+        operations=(Append, Read, LookUp, Poll, Drain, Elect, Rotate),
         until=max(last, scenario.plan.heal_at or 0) + IN_TIME + 3_000 * MS,
         settle=150 * MS,
         roles=roles,

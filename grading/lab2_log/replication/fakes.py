@@ -30,6 +30,17 @@ class Elect(Operation, frozen=True):
     isr: tuple[str, ...] = ()
 
 
+class Rotate(Operation, frozen=True):
+    """An operation that starts a new epoch whose leader is ``step`` places after the current one in the ISR."""
+
+    step: int
+
+    def successor(self, state: PartitionState) -> str:
+        """Return the next leader, or an empty string if the partition has no leader."""
+        isr = state.isr
+        return isr[(isr.index(state.leader) + self.step) % len(isr)] if state.leader in isr else ""
+
+
 class ControllerConfig(Config, frozen=True):
     """The partition that the controller manages, its brokers, and the settings for failure detection."""
 
@@ -141,6 +152,9 @@ class Controller(Node):
     def on_elect(self, op: Elect, ticket: Ticket) -> None:
         self.elect(op.leader, op.isr or self.current.isr)
         self.finish(ticket, Ok(self.current.leader_epoch))
+
+    def on_rotate(self, op: Rotate, ticket: Ticket) -> None:
+        self.on_elect(Elect(op.successor(self.current)), ticket)
 
     def probe(self) -> PartitionState:
         return self.current

@@ -29,7 +29,7 @@ PART_A = Part(
     schedules=schedules.SCHEDULES,
     faults=ALL_FAULTS
     - {FaultKind.CLOCK},  # No clock faults, because retention depends on the wall clock.
-    runs=60,
+    runs=95,
     smaller=generate.SMALLER,
     promises=(
         Promise(

@@ -7,14 +7,8 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
-import msgspec
-
 from distlab.core import MS
-from distlab.faults import (
-    AnyAction,
-    FailRead,
-    FillDisk,
-)
+from distlab.faults import AnyAction, At, Crash, FailRead, Fault, FillDisk, Noise, Plan, Survival
 from distlab.grade.draw import (
     Swarm,
     crash,
@@ -27,9 +21,7 @@ from distlab.grade.draw import (
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab2_log.storage.cluster import HORIZON
-from labs.lab2_log.brokers import (
-    ALL,
-)
+from labs.lab2_log.brokers import ALL, StorageConfig
 
 
 def fill_disk(random: Random, swarm: Swarm) -> AnyAction:
@@ -44,53 +36,96 @@ LOGS: tuple[dict[str, Any], ...] = (
     {"segment_bytes": 300, "index_interval": 100},
     {"segment_bytes": 700, "index_interval": 200},
     {"segment_bytes": 5000, "index_interval": 200},
-    {"segment_bytes": 300, "index_interval": 100, "retention_bytes": 1200},
-    {"segment_bytes": 400, "index_interval": 100, "compact": True, "delete_retention": 200 * MS},
+    {"segment_bytes": 100, "index_interval": 1},
 )
+
+
+TEND = StorageConfig().tend_every
+SURVIVALS = (Survival.NOTHING, Survival.SOME, Survival.TORN, Survival.TORN, Survival.ALL)
 
 
 def draw(random: Random) -> Scenario:
     """Return a scenario with random appends, reads, disk faults and crashes, which ends with a read of the whole
     log.
     """
-    log = random.choice(LOGS)
-    calls = []
-    horizon = HORIZON
-    for n in range(int(logarithmic(random, 6, 40))):
-        at = random.randrange(5 * MS, horizon)
-        if random.random() < 0.7:
-            count = random.choice([1, 1, 2, 4])
-            arguments: dict[str, Any] = {
-                "values": [f"{n}.{i}" + "x" * random.choice([0, 20, 90]) for i in range(count)],
-                "acks": random.choice([ALL, ALL, 1, 0]),
-            }
-            if "compact" in log:
-                arguments["keys"] = [f"k{random.randrange(4)}" for _ in range(count)]
-                if random.random() < 0.2:
-                    arguments["values"][0] = ""
-            if random.random() < 0.08:
-                arguments["damage"] = random.randrange(5000)
-            calls.append(Call(at, "client", "Append", arguments))
-        elif random.random() < 0.7:
-            calls.append(Call(at, "client", "Read", {"offset": random.randrange(40)}))
+    log = _log(random)
+    calls: list[Call] = []
+    faults, start = [], 0
+    for left in reversed(range(random.randint(1, 3))):
+        # An incarnation ends after an idle round of maintenance, or under load and often during such a round.
+        if random.random() < 0.3:
+            end = start + 2 * TEND + random.randrange(40 * MS)
+            times = [start + random.randrange(TEND - 10 * MS) for _ in range(10)]
         else:
-            calls.append(Call(at, "client", "LookUp", {"timestamp": random.randrange(horizon)}))
+            end = (
+                start
+                + random.choice([1, 1, 2]) * TEND
+                + random.randrange(random.choice([6, 6, 20, 80]) * MS)
+            )
+            times = [random.randrange(start, end) for _ in range(random.choice([3, 8, 14]))]
+            times += [end - logarithmic(random, MS, 15 * MS) for _ in range(random.choice([1, 3]))]
+        calls += [_call(random, log, at, len(calls) + n) for n, at in enumerate(times)]
+        start = end + random.choice([2, 20]) * MS
+        back = start - end if left or random.random() < 0.5 else None
+        faults.append(Fault(At(end), Crash("broker", back, random.choice(SURVIVALS))))
+        for at in (end - 4 * MS, start + MS):
+            calls.append(Call(at, "client", "Read", {"offset": 0}))
+        if random.random() < 0.7:  # The reply shows the oracle what the crash has lost.
+            calls.append(Call(start + 2 * MS, "client", "Append", {"values": [f"after {end}"]}))
     calls.sort(key=lambda call: call.at)
-    heal = horizon + 20 * MS
-    calls.append(Call(heal + 60 * MS, "client", "Append", {"values": ["last"], "keys": ["last"]}))
-    calls.append(Call(heal + 90 * MS, "client", "Drain"))
     around = Swarm(
         nodes=["client", "broker"],
         targets=["broker"],
-        kinds=[crash, crash, crash, fail_sync, slow_disk, fill_disk, fail_read],
-        horizon=horizon,
-        most=6,
+        kinds=[crash, crash, fail_sync, fail_sync, slow_disk, fill_disk, fail_read],
+        horizon=min(start, HORIZON),
+        most=4,
         outage=(5 * MS, 150 * MS),
         losses=(0.0, 0.0, 0.1),
         duplicates=(0.0,),
     )
-    plan = msgspec.structs.replace(draw_plan(random, around), heal_at=heal)
-    return Scenario(tuple(calls), plan, draw_noise(random, around), {"log": log})
+    noise = (
+        draw_noise(random, around) if random.random() < 0.25 else Noise(seed=random.getrandbits(30))
+    )
+    if random.random() < 0.3:
+        faults = [*draw_plan(random, around).faults, *faults[random.randrange(len(faults) + 1) :]]
+    heal = start + (20 * MS if back else 0)
+    end = heal + random.choice([60, 160]) * MS
+    calls.append(Call(end, "client", "Append", {"values": ["last"], "keys": ["last"]}))
+    calls.append(Call(end + 30 * MS, "client", "Drain"))
+    return Scenario(tuple(calls), Plan(tuple(faults), heal), noise, {"log": log})
+
+
+def _log(random: Random) -> dict[str, Any]:
+    """Return the settings of a log that is compacted, has limits for retention, or keeps everything."""
+    log = {**random.choice(LOGS), "flush_messages": random.choice([1, 1, 1, 4, 1000])}
+    if random.random() < 0.3:
+        log["segment_age"] = random.choice([20, 100]) * MS
+    if random.random() < 0.45:
+        log |= {"compact": True, "delete_retention": random.choice([50, 200, 1000]) * MS}
+        log["segment_bytes"] = random.choice([300, 500, 800])
+    elif random.random() < 0.7:
+        log["segment_bytes"] = random.choice([100, 300])
+        log["retention_bytes"] = random.choice([None, None, 300, 1200])
+        log["retention_time"] = random.choice([None, 60 * MS, 120 * MS])
+    return log
+
+
+def _call(random: Random, log: dict[str, Any], at: int, n: int) -> Call:
+    if random.random() < 0.1:
+        return Call(at, "client", "LookUp", {"timestamp": random.randrange(at + 1)})
+    if random.random() < 0.15:
+        read = {"offset": random.randrange(2 * n + 2), "max_bytes": random.choice([1, 300, 1000])}
+        return Call(at, "client", "Read", read)
+    count = random.choice([1, 1, 2, 4])
+    values = [f"{n}.{i}" + "x" * random.choice([0, 0, 20, 20, 90, 300]) for i in range(count)]
+    arguments: dict[str, Any] = {"values": values, "acks": random.choice([ALL, ALL, 1, 1, 0])}
+    if "compact" in log:
+        arguments["keys"] = [random.choice(["", "a", "b", "c", f"k{n}", None]) for _ in values]
+        if random.random() < 0.2:
+            values[0] = ""
+    if random.random() < 0.05:
+        arguments["damage"] = random.randrange(5000)
+    return Call(at, "client", "Append", arguments)
 
 
 def load(n: int) -> Scenario:

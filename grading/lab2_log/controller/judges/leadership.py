@@ -6,6 +6,7 @@ from itertools import pairwise
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS
+from distlab.faults import FailRead, FailSync, FillDisk
 from distlab.grade.lab import Run
 from grading.lab2_log.controller.cluster import IN_TIME, PARTITION, recovers_from
 from grading.lab2_log.controller.facts import (
@@ -18,6 +19,7 @@ from grading.lab2_log.controller.facts import (
     isr_of,
     leader_of,
 )
+from grading.lab2_log.replication.facts import min_insync
 from labs.lab2_log.brokers import LeaderAndIsr, PartitionState
 from labs.lab2_log.metadata import ControllerProbe
 
@@ -48,7 +50,50 @@ def rightful(run: Run) -> Verdict:
             if verdict.is_broken:
                 return verdict
     verdict = _honest(found)
-    return _trusted(run, found) if verdict.is_kept else verdict
+    verdict = _trusted(run, found) if verdict.is_kept else verdict
+    return _stays_eligible(run, found) if verdict.is_kept else verdict
+
+
+def _stays_eligible(run: Run, found: Facts) -> Verdict:
+    """Check that a broker reports a clean shutdown, and that it joins the ELR if it leaves too small an ISR behind."""
+    has_sound_disks = not any(
+        isinstance(f.do, FailSync | FillDisk | FailRead) for f in run.scenario.plan.faults
+    )
+    for old, life in (pair for lives in found.lives.values() for pair in pairwise(lives)):
+        if (
+            has_sound_disks
+            and life.is_clean
+            and life.said
+            and old.said
+            and life.previous != old.number
+        ):
+            return broken(
+                f"Broker {life.broker} shut down cleanly, but did not tell the controller so after "
+                "restarting. The controller then treats it as crashed, and can no longer elect it.",
+                life.start.id,
+                life.said,
+                expected=f"previous={old.number} (the incarnation that shut down)",
+                got=f"previous={life.previous}",
+            )
+    for before, after in pairwise(found.versions):
+        was, state = before.state, after.state
+        if (
+            state.version > was.version + 1
+            or state.unclean != was.unclean
+            or len(state.isr) >= min_insync(run)
+        ):
+            continue
+        for name in was.isr:
+            if name not in (*state.isr, *state.elr) and len(found.lives[name]) == 1:
+                return broken(
+                    f"Broker {name} left the in-sync replicas, and too few remain to commit records. It "
+                    "still has every committed record, but the controller no longer lists it as electable.",
+                    before.event.id,
+                    after.event.id,
+                    expected=f"{name} listed as out of sync but safe to elect (ELR)",
+                    got=f"{name} not listed",
+                )
+    return kept()
 
 
 def _elected(run: Run, found: Facts, before: Said, after: Said) -> Verdict:

@@ -9,6 +9,7 @@ from grading.lab2_log.controller.cluster import IN_TIME, brokers, newest, recove
 from grading.lab2_log.controller.facts import facts, is_model, isr_of
 from grading.lab2_log.controller.judges.per_partition import partitions_of
 from grading.lab2_log.replication.facts import views
+from grading.lab2_log.shared.healing import faults_end
 from grading.lab2_log.storage.judges import outcome_text
 from labs.lab2_log.brokers import LeaderAndIsr, PartitionState
 from labs.lab2_log.quorum import AppendEntries
@@ -16,7 +17,7 @@ from labs.lab2_log.quorum import AppendEntries
 
 def is_late(run: Run) -> bool:
     """Return whether the run lasted long enough after its last fault for the liveness promises to apply."""
-    return not is_model(run) and run.time >= recovers_from(run.scenario) + IN_TIME
+    return not is_model(run) and run.time >= faults_end(run, recovers_from(run.scenario)) + IN_TIME
 
 
 def led(run: Run) -> Verdict:

@@ -339,10 +339,17 @@ class Facts:
                 if tenure.handed and tenure.handed[-1][0] >= upto:
                     self.lied.append((event, part, tenure.handed[-1][1]))
             for work in [work for work in self.works if work.life == life][-1:]:
+                sent = {
+                    position.partition: position.offset or 0
+                    for commit in self.commits
+                    if (commit.node, commit.incarnation) == life
+                    for position in commit.what.positions
+                }
                 self.lied += [
                     (event, want.partition, work.began)
                     for want in work.records
-                    if want.offset >= self.committed.get(want.partition, 0)
+                    if want.offset
+                    >= min(self.committed.get(want.partition, 0), sent.get(want.partition, 0))
                 ]
         else:
             for record in outcome.value or ():

@@ -14,10 +14,13 @@ from distlab.grade.lab import Run
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab2_log.groups.facts import Answer, Facts, facts, is_cooperative, settings
+from labs.lab2_log.group_log import Appended
 from labs.lab2_log.groups import (
     INCONSISTENT_PROTOCOL,
+    LOADING,
     NO_GENERATION,
     NONE,
+    NOT_COORDINATOR,
     REBALANCE_IN_PROGRESS,
     HeartbeatAnswer,
     Joined,
@@ -28,6 +31,7 @@ from labs.lab2_log.groups import (
     OffsetsFetched,
     Owned,
     Synced,
+    SyncGroup,
 )
 
 SLACK = 100 * MS
@@ -77,6 +81,27 @@ def one_owner(run: Run) -> Verdict:
                     expected=f"one owner, consumer {other.question.member}",
                     got=f"two owners, consumers {other.question.member} and {member}",
                 )
+    return kept()
+
+
+def logged_first(run: Run) -> Verdict:
+    """Check CG-S1: the log must have stored something between a generation's first SyncGroup and its first Synced."""
+    writes = [event.id for event in run.trace.sent(Appended)]
+    asked: dict[int, int] = {}
+    for event in run.trace.delivered(SyncGroup):
+        if event.what.assignment:
+            asked.setdefault(event.what.generation, event.id)
+    for told in facts(run).by_kind[Synced]:
+        since = asked.pop(told.answer.generation, None) if told.answer.error == NONE else None
+        if since is not None and not any(since < write < told.event.id for write in writes):
+            return broken(
+                f"Coordinator {told.life[0]} sent the assignment of generation {told.answer.generation} "
+                "before it was in the log. After a failover, that generation could get another assignment.",
+                since,
+                told.event.id,
+                expected="a reply after the log has confirmed the assignment",
+                got="a reply before that",
+            )
     return kept()
 
 
@@ -346,7 +371,7 @@ def joins_once(run: Run) -> Verdict:
     refused = {
         (told.question.member, told.question.id)
         for told in facts(run).by_kind[Joined]
-        if told.answer.error == INCONSISTENT_PROTOCOL
+        if told.answer.error in (INCONSISTENT_PROTOCOL, NOT_COORDINATOR, LOADING)
     }
     asked: dict[str, set[int]] = {}
     last: dict[str, int] = {}

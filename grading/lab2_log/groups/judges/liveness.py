@@ -13,10 +13,13 @@ from grading.lab2_log.groups.facts import Facts, ends_of, facts, is_down, settin
 from grading.lab2_log.groups.fakes import Ends
 from grading.lab2_log.groups.judges.absences import absences
 from grading.lab2_log.groups.judges.coordinators import SLACK, change_times, names
+from grading.lab2_log.shared.healing import faults_end
+from labs.lab2_log.group_log import Lead
 from labs.lab2_log.groups import (
     COOPERATIVE,
     NONE,
     STICKY,
+    CommitNow,
     Heartbeat,
     Joined,
     Poll,
@@ -37,7 +40,7 @@ def over_at(run: Run) -> int:
     for call in run.scenario.calls:
         times.append(call.at + call.arguments.get("duration", 0))
     plan = run.scenario.plan
-    times.append(healed_at(run.scenario))
+    times.append(faults_end(run, healed_at(run.scenario)))
     for event in run.trace.of(Kind.FAULT):
         action = event.what
         length = getattr(action, "duration", None) or getattr(action, "restart_after", None) or 0
@@ -111,6 +114,42 @@ def is_whole(run: Run) -> Verdict:
     return _all_read(run, found, ends)
 
 
+def carries_on(run: Run) -> Verdict:
+    """Check CG-L1: after the recovery time, commits must have finished, and owners must know the coordinator."""
+    over, found = over_at(run), facts(run)
+    if run.time < over + WHOLE_AGAIN or _programs_failed(run):
+        return kept()
+    calls = {e.client: e for e in run.history if isinstance(e.operation, Poll | CommitNow)}
+    for name, last in calls.items():
+        is_old = run.time - last.began > WHOLE_AGAIN and name in run.probes
+        if isinstance(last.operation, CommitNow) and last.ended is None and is_old:
+            return never(
+                f"The application of consumer {name} called CommitNow, but the call had not finished "
+                f"{WHOLE_AGAIN // MS} ms after the last fault. The application cannot poll until it does.",
+                last.call,
+                expected="Ok or Fail",
+                got="no outcome",
+            )
+    elected, _, coordinator = found.elections[-1]
+    heard = {
+        event.peer
+        for (life, _), events in found.requests.items()
+        for event in events
+        if life[0] == coordinator and event.id > elected
+    }
+    is_settled = all(e.time <= over for e in run.trace.sent(Lead) if e.id == elected)
+    for name in calls if is_settled else ():
+        if name not in heard and _is_running(run, name) and _share(found, name):
+            return never(
+                f"Consumer {name} still had partitions {WHOLE_AGAIN // MS} ms after the last fault, but had "
+                f"never contacted the new coordinator, {coordinator}. It must find that coordinator.",
+                elected,
+                expected=f"requests to {coordinator}",
+                got="no such request",
+            )
+    return kept()
+
+
 def _share(found: Facts, name: str) -> set[TopicPartition]:
     last = max((t.life[1] for t in found.tenures if t.life[0] == name), default=0)
     return {t.part for t in found.tenures if t.life == (name, last) and t.ended is None}
@@ -127,8 +166,12 @@ def _all_read(run: Run, found: Facts, ends: list[Ends]) -> Verdict:
     commits = settings(run, "m1").auto_commit
     for end in ends:
         due = _end_then(run, end)
+        if end.start >= max(due, 1):
+            continue  # Retention has deleted the records.
         if _is_at_work(run, found, end.partition) or not any(
-            end.partition.topic in settings(run, m).topics for m in run.probes if m.startswith("m")
+            end.partition.topic in settings(run, m).topics
+            for m in run.probes
+            if m.startswith("m") and _is_running(run, m)
         ):
             continue
         if read.get(end.partition, 0) < due:

@@ -13,6 +13,7 @@ from distlab.grade.lab import Run
 from distlab.grade.stability import is_fault_free
 from grading.lab2_log.producer.cluster import RECOVERY_TIME
 from grading.lab2_log.producer.facts import Facts, Life, Sealed, facts, outcome_words
+from grading.lab2_log.shared.healing import faults_end
 from labs.lab2_log.batches import HEADER
 from labs.lab2_log.producing import InitProducerId, Metadata, Send, record_size
 
@@ -34,7 +35,7 @@ def settled_in_time(run: Run) -> Verdict:
     """
     found = facts(run)
     patience = found.config.delivery_timeout
-    healed = run.scenario.plan.heal_at
+    healed = run.scenario.plan.heal_at and faults_end(run, run.well_from)
     if healed is None and ("well" in run.scenario.shape or not run.scenario.plan.faults):
         healed = run.scenario.shape.get("well", 0) * MS
     for entry in found.sends:

@@ -34,7 +34,35 @@ def once_and_in_sequence(run: Run) -> Verdict:
         if (verdict := _in_sequence(found, number, places)).is_broken:
             return verdict
     verdict = _one_name_each(found)
-    return verdict if verdict.is_broken else _few_under_way(found)
+    verdict = verdict if verdict.is_broken else _few_under_way(found)
+    return verdict if verdict.is_broken else _renumbered_safely(found)
+
+
+def _renumbered_safely(found: Facts) -> Verdict:
+    """Check that a batch keeps its numbers if it was sent before its predecessor succeeded."""
+    rows: dict[object, list[Sealed]] = {}
+    latest: dict[str, Sealed] = {}
+    for batch in found.batches.values():
+        if batch.origin is not None:
+            latest[batch.values[0]] = batch
+            key = batch.life, batch.partition, batch.origin.producer_id, batch.origin.epoch
+            rows.setdefault(key, []).append(batch)
+    for before, batch in (pair for row in rows.values() for pair in pairwise(row)):
+        entry, anew = found.by_value.get(before.values[0]), latest[batch.values[0]]
+        if anew is batch or latest[before.values[0]] is not before or entry is None:
+            continue
+        if entry.is_ok and entry.ended is not None and batch.sent[0].time < entry.ended:
+            return broken(
+                f"The producer renumbered the batch with record {batch.values[0]!r}, which it had sent "
+                "while an older batch was unsettled. A duplicate of that request may be in the log, so "
+                "the record could be appended twice.",
+                batch.sent[0].id,
+                entry.ret,
+                anew.sent[0].id,
+                expected="a retry with the same epoch and sequence number",
+                got="the same records with new numbers",
+            )
+    return kept()
 
 
 def _one_name_each(found: Facts) -> Verdict:

@@ -14,6 +14,7 @@ from distlab.grade.lab import Run
 from distlab.trace import Kind
 from grading.lab2_log.replication.cluster import IN_TIME, brokers
 from grading.lab2_log.replication.facts import Facts, Life, facts, min_insync
+from grading.lab2_log.shared.healing import faults_end
 from grading.lab2_log.storage.cluster import log_config
 from grading.lab2_log.storage.facts import FRAME
 from grading.lab2_log.storage.fakes import codec
@@ -249,7 +250,7 @@ def all_in_sync(run: Run) -> Verdict:
     if not isinstance(state, PartitionState):
         return kept()
     names = brokers(run.scenario.shape)
-    healed = run.well_from
+    healed = faults_end(run, run.well_from)
     if run.time < healed + IN_TIME:
         return kept()
     views = {

@@ -18,8 +18,10 @@ from grading.lab2_log.replication.cluster import PARTITION
 from grading.lab2_log.replication.facts import facts, views
 from grading.lab2_log.storage.fakes.clients import values_of
 from labs.lab2_log.brokers import (
+    ALL,
     NO_EPOCH,
     NONE,
+    AlterPartition,
     Append,
     Drain,
     EpochOffset,
@@ -61,6 +63,38 @@ def disagreement(one: Replica, other: Replica) -> int | None:
 def _at(view: Replica, offset: int) -> str:
     found = [b for b in view.batches if b.base_offset == offset]
     return f"a batch written in leader epoch {found[0].epoch}" if found else "no batch"
+
+
+def joins_with_everything(run: Run) -> Verdict:
+    """Check RL-S1 early: a follower that a leader proposes for the ISR must have what earlier leaders acknowledged."""
+    found = facts(run)
+    acknowledged = [
+        (state.leader_epoch, end, done.event.id)
+        for done, end in found.acknowledged(ALL)
+        if (state := found.known(done.life, done.at)) is not None
+    ]
+    reached: Counter[str] = Counter()
+    for event in sorted(run.trace.sent(Fetch, AlterPartition), key=lambda event: event.id):
+        request = event.what
+        if isinstance(request, Fetch):
+            reached[event.node] = max(reached[event.node], request.offset)
+            continue
+        state = found.known((event.node, event.incarnation), event.id)
+        if state is None or state.version != request.version:
+            continue
+        for member in (member for member in request.isr if member not in state.isr):
+            for epoch, end, ack in acknowledged:
+                if epoch < request.leader_epoch and ack < event.id and reached[member] < end:
+                    return broken(
+                        f"Leader {event.node} asked the controller to list follower {member} as in sync, "
+                        f"although {member} had not confirmed a record that an earlier leader acknowledged. "
+                        f"If {member} were elected, that record would be lost.",
+                        ack,
+                        event.id,
+                        expected=f"a follower that has fetched at offset {end} or higher",
+                        got=f"a follower that has fetched at offset {reached[member]}",
+                    )
+    return kept()
 
 
 def only_in_its_epoch(run: Run) -> Verdict:
