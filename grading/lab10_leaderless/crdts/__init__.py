@@ -20,7 +20,7 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.REDELIVERY, FaultKind.POWER)),
-    runs=20,
+    runs=90,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

@@ -16,18 +16,22 @@ END = 700
 
 def generate(random: Random) -> Scenario:
     nodes, calls = addresses(random.choice([2, 3, 4])), []
-    for at in sorted(random.randrange(END) for _ in range(random.randint(3, 16))):
-        node, element = random.choice(nodes), random.choice("abc")
+    elements = ["", "a", "b", "ab", "r1"][: random.randint(1, 5)]
+    amounts = random.choice([range(-9, 10), range(-1, 2), range(-(2**40), 2**40, 2**33 + 1)])
+    moments = [random.randrange(END - 20) for _ in range(random.randint(2, 6))]
+    count = random.randint(3, 30)
+    for at in sorted(random.choice(moments) + random.randrange(20) for _ in range(count)):
+        node, element = random.choice(nodes), random.choice(elements)
         changes = [
-            increment(at, node, random.randint(-9, 9)),
+            increment(at, node, random.choice(amounts)),
             add(at, node, element),
             remove(at, node, element),
         ]
-        calls.append(random.choice(changes))
+        calls.append(random.choices(changes, (1, 2, 1))[0])
     swarm = draw.Swarm(
         nodes=nodes,
         targets=nodes,
-        kinds=(draw.crash, draw.partition, draw.one_way_cut, draw.clog),
+        kinds=(draw.crash, draw.power_failure, draw.partition, draw.one_way_cut, draw.clog),
         horizon=END * MS,
         most=6,
     )

@@ -19,7 +19,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=40,
+    runs=80,
+    stress_runs=20,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

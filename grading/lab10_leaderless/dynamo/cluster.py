@@ -2,6 +2,7 @@
 
 In a scenario's ``shape``, ``nodes`` is the number of nodes, ``n`` is the number of home replicas of a key, and
 ``timeout`` is in milliseconds. A write gets its context when it begins, from its client's latest read.
+``undisturbed`` exempts the run from the limit on the growth of messages if the grader adds faults.
 """
 
 from __future__ import annotations

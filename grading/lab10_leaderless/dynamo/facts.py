@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Collection, Iterable
 from typing import Any
 
 from distlab.check import Entry
@@ -36,20 +37,40 @@ def described(entry: Entry) -> str:
 
 
 class Facts:
-    """The writes of a run, by value. In a scenario, all written values differ."""
+    """The writes of a run, by value. A value that is written several times does not identify its write."""
 
     def __init__(self, run: Run) -> None:
         self.writes: dict[str, Entry] = {}
         self.read_before: dict[str, Entry] = {}
         self.replaces: dict[str, set[str]] = {}
         """The values that each write had seen, directly or through the values that its client had read."""
-        for entry in sorted(run.history.of_type(Write), key=lambda entry: entry.call):
+        self._all = sorted(run.history.of_type(Write), key=lambda entry: entry.call)
+        self._may_have_seen: dict[int, set[int]] = {}
+        times = Counter(entry.operation.value for entry in self._all)
+        self.repeated = {value for value in times if times[value] > 1}
+        for entry in self._all:
             write = entry.operation
             read = latest_read((e for e in run.history if e.ret < entry.call), write)
             self.writes[write.value] = entry
-            self.replaces[write.value] = self.covered(read.value.values) if read else set()
+            self.replaces[write.value] = set()
             if read:
+                seen = self.accounted_for(write.key, read.value.values, read.ret)
+                self._may_have_seen[entry.call] = seen
+            if read and write.value not in self.repeated:
+                self.replaces[write.value] = self.covered(read.value.values) - self.repeated
                 self.read_before[write.value] = read
+
+    def accounted_for(
+        self, key: str, values: Collection[str], before: int | None = None
+    ) -> set[int]:
+        """Return the calls of the writes that may be among these values, or may have been replaced by one of them."""
+        return {
+            call
+            for entry in self._all
+            if entry.operation.key == key and entry.operation.value in values
+            if before is None or entry.call < before
+            for call in (entry.call, *self._may_have_seen.get(entry.call, ()))
+        }
 
     def covered(self, values: Iterable[str]) -> set[str]:
         """Return these values and all those that they replace."""

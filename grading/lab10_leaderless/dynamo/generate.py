@@ -4,44 +4,50 @@ from __future__ import annotations
 
 from random import Random
 
+from msgspec.structs import replace
+
 from distlab.core import MS
-from distlab.grade import draw
+from distlab.faults import At, Crash, Fault, Plan, Survival
 from distlab.grade.scenario import Scenario
 from grading.lab10_leaderless.dynamo.cluster import config_of
 from grading.lab10_leaderless.dynamo.schedules import read, write
-
-END = 800
-"""The time in milliseconds by which all faults have ended."""
+from grading.lab10_leaderless.network.generate import draw_faults, draw_rounds, draw_values, healed
 
 
 def generate(random: Random) -> Scenario:
-    nodes, n = random.choice([(3, 3), (4, 2), (5, 3), (5, 3)])
-    shape = {"nodes": nodes, "n": n}
-    names, keys = config_of(shape).nodes, random.choice(["x", "x", "xy"])
-    calls = []
-    for number in range(random.randint(3, 10)):
-        at, client = random.randrange(END - 200), random.choice(["ann", "bob", "eve"])
-        key, w, r = random.choice(keys), random.randint(1, n), random.randint(1, n)
-        if random.random() < 0.8:
-            calls.append(read(at, random.choice(names), client, r, key))
-        at += random.choice([10, 30, 150])
-        calls.append(write(at, random.choice(names), client, f"v{number}", w, key))
-    swarm = draw.Swarm(
-        nodes=names,
-        targets=names,
-        kinds=(
-            draw.crash,
-            draw.partition,
-            draw.partition,
-            draw.one_way_cut,
-            draw.clog,
-            draw.pause,
-            draw.jump_clock,
-        ),
-        horizon=END * MS,
-        most=8,
-        outage=(10 * MS, 700 * MS),
-        delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 10 * MS)),
+    nodes, n = random.choice([(3, 3), (3, 3), (4, 2), (5, 3), (5, 3), (3, 1), (4, 4)])
+    timeout = random.choice([400, 600, 600, 900])
+    shape = {"nodes": nodes, "n": n, "timeout": timeout}
+    names, keys = config_of(shape).nodes, random.choice(["x", "xy", "wxyz"])
+    if random.random() < 0.08:
+        return replace(_chain(random, names, n), shape={**shape, "undisturbed": True})
+    sizes, values = random.choice([[n // 2 + 1], [*range(1, n + 1)]]), draw_values(random)
+    coordinators = random.sample(names, random.choice([1, 2, nodes, nodes]))
+    calls, readers = [], {key: ["ann"] for key in keys}
+    for at, key, is_write in draw_rounds(random, keys, 7):
+        client, size = random.choice(["ann", "bob", "eve"]), random.choice(sizes)
+        if is_write:
+            client = random.choice([client, *readers[key][-2:]])
+            calls.append(write(at, random.choice(coordinators), client, next(values), size, key))
+        else:
+            readers[key].append(client)
+            calls.append(read(at, random.choice(names), client, size, key))
+    scenario = draw_faults(
+        random, calls, names, longest=timeout + 150, is_quick=timeout < 600, may_lose_nodes=True
     )
-    ordered = tuple(sorted(calls, key=lambda call: call.at))
-    return Scenario(ordered, draw.draw_plan(random, swarm), draw.draw_noise(random, swarm), shape)
+    # A read may repair what a handoff has missed, so half of the runs end with the probes alone.
+    audited = keys if random.random() < 0.5 else ""
+    final = [read(healed(scenario), random.choice(names), "ann", n, key) for key in audited]
+    return replace(scenario, calls=(*scenario.calls, *final), shape=shape)
+
+
+def _chain(random: Random, names: tuple[str, ...], n: int) -> Scenario:
+    """Return 48 updates of one key, by few or many clients, at each node in turn. Nodes may restart between them."""
+    clients, restarts = random.choice([3, 48, 48]), random.choice([0, 0.5, 1])
+    calls, faults = [], []
+    for number in range(48):
+        at, node, client = 20 + 60 * number, names[number % len(names)], f"c{number % clients}"
+        calls += [read(at, node, client, n), write(at + 20, node, client, f"v{number}", n)]
+        if random.random() < restarts:
+            faults.append(Fault(At((at - 15) * MS), Crash(node, MS, Survival.NOTHING)))
+    return Scenario(tuple(calls), Plan(tuple(faults)))

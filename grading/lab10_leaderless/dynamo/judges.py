@@ -8,7 +8,7 @@ from itertools import combinations, pairwise
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.core.codec import encode
-from distlab.grade.facts import for_each, ms
+from distlab.grade.facts import EXTRA_FAULT, for_each, ms
 from distlab.grade.lab import Run, Situation
 from distlab.grade.narrator import counted, listed
 from distlab.grade.runs.connectivity import is_connected
@@ -17,7 +17,7 @@ from distlab.grade.uptime import after
 from distlab.trace import Kind
 from grading.lab10_leaderless.dynamo.cluster import SETTLING_TIME, config_of
 from grading.lab10_leaderless.dynamo.facts import described, facts, has_siblings, stored
-from grading.lab10_leaderless.network.facts import consulted
+from grading.lab10_leaderless.network.facts import consulted, is_starved
 from labs.lab10_leaderless.version_protocol import Read, Write
 
 MOST_LOSS = 0.1
@@ -58,6 +58,8 @@ def _wrong_values(
     known = facts(run)
     for value in values:
         write = known.writes.get(value)
+        if value in known.repeated and known.accounted_for(key, [value]):
+            continue
         if write is None or write.operation.key != key:
             yield broken(f"No client wrote {value!r} to {key!r}, but {holder} it.", *events)
         elif write.is_failed:
@@ -99,9 +101,9 @@ def _must_overlap(run: Run, write: Entry, read: Entry) -> bool:
 
 @for_each(reads)
 def reads_overlap(run: Run, read: Entry) -> Iterator[Verdict]:
-    covered = facts(run).covered(read.value.values)
+    covered = facts(run).accounted_for(read.operation.key, read.value.values, read.ret)
     for write in acknowledged(run):
-        if write.operation.value not in covered and _must_overlap(run, write, read):
+        if write.call not in covered and _must_overlap(run, write, read):
             reason = (
                 f"Although their quorums overlap, {described(read)} missed {described(write)}, "
                 "and it returned no value whose writer had seen that one."
@@ -117,6 +119,12 @@ def waits_for_quorum(run: Run, entry: Entry) -> Iterator[Verdict]:
         reason = f"Too few nodes took part in {described(entry)} before it succeeded."
         wanted = counted(quorum_of(entry), "node")
         yield broken(reason, entry.call, entry.ret, expected=wanted, got=f"only {listed(reached)}")
+    homes = config_of(run.scenario.shape).home_replicas(entry.operation.key)
+    is_early = (entry.ended or 0) - entry.began < PATIENCE and is_fault_free(run)
+    if is_early and len({*reached} & {*homes}) < quorum_of(entry):
+        reason = f"Without any fault, {described(entry)} counted a fallback node in its first {ms(PATIENCE)}."
+        wanted = f"{quorum_of(entry)} of {listed(sorted(homes))}"
+        yield broken(reason, entry.call, entry.ret, expected=wanted, got=listed(reached))
 
 
 @for_each(surviving)
@@ -124,7 +132,7 @@ def loses_nothing(run: Run, write: Entry) -> Iterator[Verdict]:
     key, value = write.operation.key, write.operation.value
     held = {node: stored(run, node, key) for node in run.probes}
     everywhere = sorted({one for values in held.values() for one in values})
-    if value not in facts(run).covered(everywhere):
+    if write.call not in facts(run).accounted_for(key, everywhere):
         reason = (
             f"Lost write: {described(write)} was acknowledged, but at the end no node's probe() reports "
             "that value, or a value whose writer had seen it."
@@ -150,7 +158,7 @@ def is_available(run: Run, entry: Entry) -> Iterator[Verdict]:
         reached = [
             str(other) for other in config.nodes if is_connected(run, node, other, start, end)
         ]
-        if len(reached) >= quorum_of(entry):
+        if len(reached) >= quorum_of(entry) and not is_starved(run, start):
             reason = (
                 f"Although it needs only {counted(quorum_of(entry), 'node')}, {described(entry)} did not "
                 f"succeed. Its coordinator could reach {listed(reached)}."
@@ -167,7 +175,8 @@ def is_available(run: Run, entry: Entry) -> Iterator[Verdict]:
 @for_each(surviving)
 def reaches_home_replicas(run: Run, write: Entry) -> Iterator[Verdict]:
     key, value = write.operation.key, write.operation.value
-    holders = [str(n) for n in run.probes if value in facts(run).covered(stored(run, n, key))]
+    held = {str(n): facts(run).accounted_for(key, stored(run, n, key)) for n in run.probes}
+    holders = [node for node, calls in held.items() if write.call in calls]
     for home in config_of(run.scenario.shape).home_replicas(key):
         if holders and home in run.probes and home not in holders:
             reason = (
@@ -194,6 +203,8 @@ def messages_stay_small(run: Run) -> Verdict:
     """Check a long chain of writes, each of which replaces the one before, so that the data does not grow."""
     known = facts(run)
     values = list(known.writes)
+    if {"undisturbed", EXTRA_FAULT} <= run.scenario.shape.keys():
+        return kept()
     if len(values) < LONG_CHAIN or any(
         old not in known.replaces[new] for old, new in pairwise(values)
     ):

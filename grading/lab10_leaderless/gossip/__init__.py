@@ -21,7 +21,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=30,
+    runs=50,
+    stress_runs=8,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

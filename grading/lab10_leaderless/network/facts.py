@@ -1,9 +1,10 @@
-"""Which nodes took part in an operation, whatever their messages are."""
+"""Which nodes took part in an operation, and how lossy a run was, whatever the messages are."""
 
 from __future__ import annotations
 
 from distlab.check import Entry
-from distlab.grade.facts import once_per_run
+from distlab.faults import Delay, Drop
+from distlab.grade.facts import EXTRA_FAULT, once_per_run
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
 
@@ -25,6 +26,13 @@ def consulted(run: Run, entry: Entry) -> set[str]:
         elif event.kind == Kind.DELIVER and event.cause in carried:
             known[event.node] = known.get(event.node, {event.node}) | carried[event.cause]
     return known[entry.client]
+
+
+def is_starved(run: Run, since: int) -> bool:
+    """Return whether the grader has added several losses or delays, which may continue after this time."""
+    plan = run.scenario.plan
+    struck = sum(isinstance(fault.do, Drop | Delay) for fault in plan.faults)
+    return EXTRA_FAULT in run.scenario.shape and struck > 2 and since < (plan.heal_at or run.time)
 
 
 @once_per_run

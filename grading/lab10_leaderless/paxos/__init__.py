@@ -22,6 +22,7 @@ PART = Part(
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),
     runs=60,
+    stress_runs=15,
     adversary=TARGET,
     record=RECORD_MESSAGES,
     promises=(

@@ -4,17 +4,15 @@ from __future__ import annotations
 
 from random import Random
 
-from distlab.core import MS
-from distlab.grade import draw
+from msgspec.structs import replace
+
 from distlab.grade.lab import Target
 from distlab.grade.scenario import Call, Scenario
+from grading.lab10_leaderless.network import generate as common
 from grading.lab10_leaderless.network.cluster import addresses
 from grading.lab10_leaderless.paxos.cluster import config_of
 from grading.lab10_leaderless.paxos.schedules import cas, read, write
 from grading.lab10_leaderless.quorums.cluster import SLACK
-
-END = 500
-"""The time in milliseconds by which all calls but the final reads have begun."""
 
 
 def _update(at: int, node: str, number: int) -> Call:
@@ -36,33 +34,30 @@ TARGET = Target(
 
 
 def generate(random: Random) -> Scenario:
-    nodes = random.choice([3, 3, 3, 4, 5])
-    names, keys = addresses(nodes), random.choice(["x", "xy", "xyz"])
-    bursts = [random.randrange(END - 20) for _ in range(random.randint(2, 8))]
-    times = [
-        random.choice(bursts) + random.choice([0, 2, 5, 20]) for _ in range(random.randint(5, 16))
-    ]
-    written: dict[str, list[str | None]] = {key: [None] for key in keys}
-    calls = []
-    for number, at in enumerate(sorted(times)):
-        node, key, value = random.choice(names), random.choice(keys), f"v{number}"
-        kind = random.choice([read, write, cas, cas])
-        if kind is read:
-            calls.append(read(at, node, key))
-            continue
-        old = random.choice(written[key][-3:])
-        calls.append(cas(at, node, old, value, key) if kind is cas else write(at, node, value, key))
-        written[key].append(value)
-    alone = END + config_of({}).timeout // MS + 100
-    calls += [read(alone, random.choice(names), key) for key in keys]
-    swarm = draw.Swarm(
-        nodes=names,
-        targets=names,
-        kinds=(draw.crash, draw.crash, draw.partition, draw.one_way_cut, draw.clog, draw.pause),
-        horizon=END * MS,
-        most=8,
-        outage=(5 * MS, 300 * MS),
-        delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 10 * MS)),
-    )
-    plan, noise = draw.draw_plan(random, swarm), draw.draw_noise(random, swarm)
-    return Scenario(tuple(calls), plan, noise, {"nodes": nodes})
+    nodes, timeout = random.choice([3, 3, 3, 3, 3, 2, 4, 5]), random.choice([1_000, 2_000, 2_000])
+    names, keys = addresses(nodes), random.choice(["x", "x", "xy", "uvwxyz"])
+    values, swaps = common.draw_values(random), random.choice([0, 0.5, 0.8])
+    written: dict[str, list[str | None]] = {}
+
+    def operation(at: int, node: str, key: str, is_write: bool) -> Call:
+        earlier = written.setdefault(key, [None])
+        is_swap = random.random() < (swaps if is_write else swaps / 3)
+        if not is_swap and not is_write:
+            return read(at, node, key)
+        old = random.choice([*earlier[-2:], earlier[-1], None, ""])
+        earlier.append(value := next(values))
+        return cas(at, node, old, value, key) if is_swap else write(at, node, value, key)
+
+    if nodes > 2 and random.random() < 0.4:
+        swaps /= 3
+        scenario = common.draw_duels(random, names, operation)
+    else:
+        rounds = common.draw_rounds(random, keys, 7)
+        calls = [operation(at, random.choice(names), key, writes) for at, key, writes in rounds]
+        scenario = common.draw_faults(
+            random, calls, names, longest=timeout + 150, has_clocks=False, is_quick=timeout < 2_000
+        )
+    alone = common.healed(scenario) + timeout + 100
+    final = [read(alone, random.choice(names), key) for key in written]
+    shape = {"nodes": nodes, "timeout": timeout}
+    return replace(scenario, calls=(*scenario.calls, *final), shape=shape)

@@ -14,6 +14,7 @@ from distlab.grade.narrator import listed
 from distlab.grade.runs.connectivity import is_connected
 from distlab.grade.uptime import after
 from distlab.trace import Event, Kind
+from grading.lab10_leaderless.network.facts import is_starved
 from grading.lab10_leaderless.paxos.cluster import config_of
 from grading.lab10_leaderless.quorums.cluster import SLACK
 from grading.lab10_leaderless.quorums.judges import MOST_LOSS
@@ -38,8 +39,8 @@ def observations(run: Run) -> list[Entry]:
 
 
 def source_of(run: Run, observer: Entry) -> Entry | None:
-    """Return the operation that proposed the returned value. In a scenario, all proposed values of a key differ."""
-    for entry in _on_same_key(run, observer):
+    """Return an operation that proposed the returned value. Prefer another operation that did not fail."""
+    for entry in sorted(_on_same_key(run, observer), key=lambda e: e is observer or e.is_failed):
         operation = entry.operation
         if not isinstance(operation, Read):
             proposed = operation.new if isinstance(operation, Cas) else operation.value
@@ -97,7 +98,7 @@ def lone_proposer_succeeds(run: Run, entry: Entry) -> Iterator[Verdict]:
         return
     start = deadline - config.timeout // 2
     reached = [str(n) for n in config.nodes if is_connected(run, entry.client, n, start, deadline)]
-    if len(reached) > len(config.nodes) // 2:
+    if len(reached) > len(config.nodes) // 2 and not is_starved(run, start):
         reason = (
             f"No other operation on its key was pending, but {described(entry)} did not succeed. Its proposer "
             f"could reach {listed(reached)} throughout the second half of the timeout."

@@ -19,7 +19,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=60,
+    runs=100,
+    stress_runs=30,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

@@ -1,48 +1,42 @@
-"""Random scenarios of part 10C: bursts of reads and writes of a few keys, under crashes and partitions."""
+"""Random scenarios of part 10C: rounds of reads and writes of a few keys, under crashes and partitions."""
 
 from __future__ import annotations
 
 from random import Random
 
-from distlab.core import MS
-from distlab.grade import draw
-from distlab.grade.scenario import Scenario
+from msgspec.structs import replace
+
+from distlab.grade.scenario import Call, Scenario
+from grading.lab10_leaderless.network import generate as common
 from grading.lab10_leaderless.quorums.cluster import config_of
 from grading.lab10_leaderless.quorums.schedules import get, put
 
-END = 600
-"""The time in milliseconds by which all calls have begun."""
-
 
 def generate(random: Random) -> Scenario:
-    nodes, n = random.choice([(3, 3), (3, 3), (5, 3), (4, 4), (5, 5)])
-    shape = {"nodes": nodes, "n": n}
-    names, keys = config_of(shape).nodes, random.choice(["x", "x", "xy"])
-    least = random.choice([1, n // 2 + 1, n // 2 + 1])
-    sizes = [*range(least, n + 1), n // 2 + 1]
-    bursts = [random.randrange(END - 20) for _ in range(random.randint(3, 10))]
-    calls = []
-    for number in range(random.randint(6, 20)):
-        at, node = random.choice(bursts) + random.choice([0, 0, 3, 20]), random.choice(names)
-        w, r, key = random.choice(sizes), random.choice(sizes), random.choice(keys)
-        is_write = random.random() < 0.45
-        calls.append(put(at, node, f"v{number}", w, r, key) if is_write else get(at, node, r, key))
-    swarm = draw.Swarm(
-        nodes=names,
-        targets=names,
-        kinds=(
-            draw.crash,
-            draw.crash,
-            draw.partition,
-            draw.one_way_cut,
-            draw.clog,
-            draw.pause,
-            draw.jump_clock,
-        ),
-        horizon=END * MS,
-        most=8,
-        outage=(10 * MS, 400 * MS),
-        delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 10 * MS)),
-    )
-    ordered = tuple(sorted(calls, key=lambda call: call.at))
-    return Scenario(ordered, draw.draw_plan(random, swarm), draw.draw_noise(random, swarm), shape)
+    nodes, n = random.choice([(3, 3), (3, 3), (3, 3), (5, 3), (4, 4), (5, 5), (3, 2), (2, 1)])
+    timeout = random.choice([400, 1_000, 1_000, 1_400])
+    shape = {"nodes": nodes, "n": n, "timeout": timeout}
+    names, keys = config_of(shape).nodes, random.choice(["x", "xy", "uvwxyz"])
+    majority, values = n // 2 + 1, common.draw_values(random)
+    sizes = random.choice([[majority], [majority], [majority, majority, n], [*range(1, n + 1)]])
+    is_duel = nodes == n and random.random() < 0.35
+
+    def operation(at: int, node: str, key: str, is_write: bool) -> Call:
+        w, r = (majority, majority) if is_duel else random.choices(sizes, k=2)
+        return put(at, node, next(values), w, r, key) if is_write else get(at, node, r, key)
+
+    if is_duel:
+        scenario = common.draw_duels(random, names, operation)
+    else:
+        rounds = common.draw_rounds(random, keys, 7)
+        calls = [operation(at, random.choice(names), key, writes) for at, key, writes in rounds]
+        scenario = common.draw_faults(
+            random, calls, names, longest=timeout + 150, is_quick=timeout < 1_000
+        )
+    used = sorted({call.arguments["key"] for call in scenario.calls})
+    final = [
+        get(common.healed(scenario) + 25 * turn, node, r, key)
+        for turn, (node, r) in enumerate(zip(random.sample(names, 2), (majority, n), strict=True))
+        for key in used
+    ]
+    return replace(scenario, calls=(*scenario.calls, *final), shape=shape)

@@ -16,7 +16,7 @@ from distlab.grade.runs.connectivity import is_connected
 from distlab.grade.situations import died
 from distlab.grade.uptime import after
 from distlab.trace import Kind
-from grading.lab10_leaderless.network.facts import consulted
+from grading.lab10_leaderless.network.facts import consulted, is_starved
 from grading.lab10_leaderless.quorums.cluster import SLACK, config_of
 from labs.lab10_leaderless.quorum_protocol import Get, Put
 
@@ -43,10 +43,13 @@ def reads(run: Run) -> list[Entry]:
 
 
 def source_of(run: Run, read: Entry) -> Entry | None:
-    """Return the write whose value a read returned. In a scenario, all written values differ."""
-    return next(
-        (e for e in writes(run, read.operation.key) if e.operation.value == read.value), None
-    )
+    """Return a write whose value a read returned. Prefer one that did not fail."""
+    return min(sources_of(run, read), key=lambda entry: entry.is_failed, default=None)
+
+
+def sources_of(run: Run, read: Entry) -> list[Entry]:
+    earlier = (entry for entry in writes(run, read.operation.key) if entry.call < read.ret)
+    return [entry for entry in earlier if entry.operation.value == read.value]
 
 
 def must_see(run: Run, later: Entry, write: Entry) -> bool:
@@ -71,9 +74,9 @@ def returns_written_values(run: Run, read: Entry) -> Iterator[Verdict]:
 
 @for_each(reads)
 def reads_overlap(run: Run, read: Entry) -> Iterator[Verdict]:
-    source = source_of(run, read)
+    source, sources = source_of(run, read), sources_of(run, read)
     for write in reversed(writes(run, read.operation.key)):
-        if must_see(run, read, write) and (source is None or must_see(run, write, source)):
+        if must_see(run, read, write) and all(must_see(run, write, one) for one in sources):
             n = config_of(run.scenario.shape).n
             reason = (
                 f"Stale read: {described(read)} missed {described(write)}, which had been acknowledged. "
@@ -144,7 +147,8 @@ def is_available(run: Run, entry: Entry) -> Iterator[Verdict]:
         else f"{type(entry.outcome).__name__} after {ms(ended - entry.began)}"
     )
     reached = _reachable(run, entry, entry.began + timeout // 2, deadline)
-    if not entry.is_ok and noise.loss <= MOST_LOSS and len(reached) >= quorum_of(entry):
+    is_lossy = noise.loss > MOST_LOSS or is_starved(run, entry.began + timeout // 2)
+    if not entry.is_ok and not is_lossy and len(reached) >= quorum_of(entry):
         reason = (
             f"Although it needs only {needed}, {described(entry)} did not succeed. Its coordinator could reach "
             f"{listed(reached)} throughout the second half of the timeout."

@@ -20,7 +20,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=40,
+    runs=50,
+    stress_runs=15,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

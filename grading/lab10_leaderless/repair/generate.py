@@ -7,42 +7,34 @@ from random import Random
 from msgspec.structs import replace
 
 from distlab.core import MS
-from distlab.grade import draw
 from distlab.grade.scenario import Scenario
 from grading.lab10_leaderless.network.cluster import addresses
+from grading.lab10_leaderless.network.generate import draw_faults, draw_rounds, draw_values, healed
 from grading.lab10_leaderless.repair.schedules import delete, insert, lookup
-
-END = 1_500
-"""The time in milliseconds by which all calls have begun and all faults have ended."""
 
 
 def generate(random: Random) -> Scenario:
-    names, rows = addresses(random.choice([2, 3, 3, 4])), range(1, random.choice([2, 5, 25]) + 1)
-    calls = []
-    for _ in range(random.randint(4, 16)):
-        at, node = random.randrange(END - 50), random.choice(names)
-        operation = random.choice([insert, insert, delete])
-        some = random.sample(rows, random.randint(1, len(rows) if operation is insert else 2))
-        calls += [operation(at, node, *some), lookup(random.randrange(at, END), node, some[0])]
-    swarm = draw.Swarm(
-        nodes=names,
-        targets=names,
-        kinds=(
-            draw.crash,
-            draw.crash,
-            draw.partition,
-            draw.one_way_cut,
-            draw.clog,
-            draw.pause,
-            draw.jump_clock,
-        ),
-        horizon=END * MS,
-        most=8,
-        outage=(20 * MS, END * MS),
-        delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 10 * MS)),
-    )
-    noise = replace(
-        draw.draw_noise(random, swarm), sync=(2 * MS, 2 * MS)
-    )  # operations must be quick
-    ordered = tuple(sorted(calls, key=lambda call: call.at))
-    return Scenario(ordered, draw.draw_plan(random, swarm), noise, {"nodes": len(names)})
+    names = addresses(random.choice([2, 3, 3, 4]))
+    rows, pace = range(1, random.choice([2, 5, 5, 25, 120]) + 1), random.choice([1, 3, 6])
+    values = dict(zip(rows, draw_values(random), strict=False))
+    calls, used = [], list[int]()
+    for at, _, is_write in draw_rounds(random, "x", 8):
+        at, node = at * pace, random.choice(names)
+        some = random.sample(rows, random.randint(1, random.choice([2, len(rows)])))
+        if not is_write:
+            calls.append(lookup(at, node, random.choice(used[-3:])))
+        elif random.random() < 0.4:
+            calls.append(delete(at, node, *some))
+        else:
+            call = insert(at, node, *some)
+            pairs = zip(call.arguments["rows"], some, strict=True)
+            calls.append(replace(call, arguments={"rows": [[*r[:2], values[n]] for r, n in pairs]}))
+        used += some[:1] * is_write
+    scenario = draw_faults(random, calls, names, longest=3_000, may_lose_nodes=True)
+    # Hints may deliver old rows again after the replicas have removed their tombstones.
+    late = healed(scenario) + random.choice([0, 700])
+    inserts = [call for call in calls if call.operation == "Insert" and random.random() < 0.3]
+    final = [replace(call, at=late * MS, client=random.choice(names)) for call in inserts]
+    final += [lookup(late + 30, random.choice(names), row) for row in sorted({*used})]
+    noise = replace(scenario.noise, sync=(2 * MS, 2 * MS))  # operations must be quick
+    return Scenario((*scenario.calls, *final), scenario.plan, noise, {"nodes": len(names)})
