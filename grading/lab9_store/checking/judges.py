@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS
+from distlab.faults import KillJob, SlowNode
 from distlab.grade.lab import Run, Situation
+from distlab.trace import Kind
 from grading.lab9_store.checking.cluster import REPAIR_TIME
 from grading.lab9_store.simulation import facts
 from grading.lab9_store.simulation import judges as common
@@ -74,12 +76,24 @@ def damage_does_not_spread(run: Run) -> Verdict:
     return kept()
 
 
+def _is_hindered(run: Run, flip: Observation, audit: Observation) -> bool:
+    """Return whether a job of the replica was killed or slow between the flip and the audit."""
+    for event in run.trace.of(Kind.FAULT):
+        fault = event.what
+        if event.node == flip.node and isinstance(fault, KillJob | SlowNode):
+            lasts = fault.duration + 2 * fault.factor * MS if isinstance(fault, SlowNode) else 0
+            if event.time <= audit.time and flip.time <= event.time + lasts:
+                return True
+    return False
+
+
 def damage_is_found(run: Run) -> Verdict:
     for audit in observed(run, "has not noticed damage"):
         flips = [
             each for each in _flips(run, audit.id, audit.node) if each.fields["place"] in AT_REST
         ]
-        if audit.time - flips[-1].time >= DETECTION_TIME:
+        is_late = audit.time - flips[-1].time >= DETECTION_TIME
+        if is_late and not _is_hindered(run, flips[-1], audit):
             return never(
                 f"{audit.node} had not started a repair {DETECTION_TIME // MS} ms (two scrubbing periods) after a bit "
                 f"was flipped: {audit.fields['damage']}.",

@@ -255,6 +255,8 @@ def _writes_of(entry: Entry) -> set[str]:
 def only_conflicts_abort(run: Run) -> Verdict:
     if not is_fault_free(run) or any(call.operation == "Appoint" for call in run.scenario.calls):
         return kept()
+    if "transaction_timeout" in run.scenario.shape.get("config", {}):
+        return kept()  # a short timeout may abort a transaction that is merely slow
     if run.history.of_type(Move) or len(run.history.of_type(StartMajorMerge)) > 1:
         return kept()
     for entry in run.history.of_type(Transact):

@@ -7,7 +7,7 @@ from random import Random
 from msgspec.structs import replace
 
 from distlab.core import MS
-from distlab.faults import Doing, Fault
+from distlab.faults import At, Doing, Fault
 from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from grading.lab9_store.merging.cluster import GROUP, LOG
@@ -18,15 +18,17 @@ HORIZON = 400
 KEYS = ("apple", "apple", "cherry", "mango", "fig", "grape")
 
 
-def _call(random: Random, number: int) -> Call:
-    time, kind = random.randrange(1, HORIZON), random.random()
+def _call(random: Random, number: int, time: int, drops: float, padding: str) -> Call:
+    kind = random.random()
     if kind < 0.25:
         return major_merge(time, random.choice([0, 0, 1, 3]))
-    if kind < 0.32:
+    if kind < 0.25 + drops:
         return drop(time, random.choice(KEYS))
     steps = [
-        random.choice([f"put {key} {number}.{n}", f"append {key} +{number}.{n}", f"delete {key}"])
-        for n, key in enumerate(random.choices(KEYS, k=random.choice([1, 2, 3, 6])))
+        random.choice(
+            [f"put {key} {number}.{n}{padding}", f"append {key} +{number}.{n}", f"delete {key}"]
+        )
+        for n, key in enumerate(random.choices(KEYS, k=random.choice([1, 2, 3, 3, 6, 6, 6, 20])))
     ]
     return writes(time, *steps)
 
@@ -43,13 +45,27 @@ def generate(random: Random) -> Scenario:
         losses=(0.0, 0.0, 0.1),
         delays=((MS, MS), (MS, 5 * MS)),
     )
-    calls = sorted((_call(random, n) for n in range(random.randint(4, 14))), key=lambda c: c.at)
+    drops, padding = random.choice([0, 0.1, 0.3]), "x" * random.choice([0, 0, 0, 60, 300])
+    span = random.choice([100, HORIZON - 50])
+    times = sorted(random.randrange(1, span) for _ in range(random.randint(4, 14)))
+    calls = [_call(random, number, time, drops, padding) for number, time in enumerate(times)]
     plan, noise = draw.draw_plan(random, swarm), draw.draw_noise(random, swarm)
     crash = draw.crash(random, replace(swarm, targets=replicas[:1]))
-    at_sync = Fault(Doing(replicas[0], "sync", n=random.randint(1, 20)), crash)
+    faults = [*plan.faults, Fault(Doing(replicas[0], "sync", n=random.randint(1, 20)), crash)]
+    if random.random() < 0.6:  # brief faults of one kind, each just after a call
+        kind = random.choice([draw.kill_job, draw.crash])
+        brief = replace(swarm, outage=(MS, 20 * MS))
+        soon = (time + random.randint(2, 8) for time in times if random.random() < 0.5)
+        faults = [Fault(At(time * MS), kind(random, brief)) for time in soon]
+    if random.random() < 0.3:  # afterward, the files may hold only the newest rows
+        calls += [major_merge(HORIZON), major_merge(HORIZON + 100)]
+    config = {
+        "memtable_limit": random.choice([100, 100, 200, 4_000]) + 3 * len(padding),
+        "block_size": random.choice([150, 150, 1_000]),
+    }
     return Scenario(
         tuple(calls),
-        replace(plan, faults=(*plan.faults, at_sync)),
-        replace(noise, job_step=(MS, random.choice([1, 15]) * MS)),
-        {"replicas": len(replicas), "config": {"memtable_limit": random.choice([100, 200])}},
+        replace(plan, faults=tuple(faults)),
+        replace(noise, job_step=(MS, random.choice([1, 15, 30]) * MS)),
+        {"replicas": len(replicas), "config": config},
     )

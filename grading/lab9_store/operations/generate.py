@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from random import Random
 
+from msgspec.structs import replace
+
 from distlab.core import MS
+from distlab.faults import At, Clog, Fault, Plan, Redeliver
 from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from grading.lab9_store.operations.facts import BROKEN_SERVER, GROUPS, SERVERS
@@ -30,21 +33,40 @@ def _with_faults(
         delays=((MS, MS), (MS, 10 * MS), (MS, 60 * MS)),
     )
     ordered = tuple(sorted(calls, key=lambda call: call.at))
-    return Scenario(ordered, draw.draw_plan(random, swarm), draw.draw_noise(random, swarm), shape)
+    plan, noise = draw.draw_plan(random, swarm), draw.draw_noise(random, swarm)
+    if random.random() < 0.5:  # after some calls: slow messages, a restart, or old messages again
+        faults = []
+        for call in ordered:
+            node, span = random.choice(targets), random.choice([100, 500]) * MS
+            slow = Clog(node, random.choice([others[0], "*"]), random.randrange(100, 400) * MS)
+            source, name = ("fleet", "Survey") if node == "drainer" else ("publisher", "Configure")
+            old = Redeliver(source, node, name, max(0, call.at - random.randrange(span * 2)))
+            later = [draw.power_failure(random, swarm), *[old] * 4 * (source != node)]
+            steps = [(0, slow), *((random.randrange(span), fault) for fault in later)]
+            faults += [Fault(At(call.at + t), fault) for t, fault in steps if random.random() < 0.5]
+        plan = Plan(tuple(faults), max(swarm.horizon, ordered[-1].at + 500 * MS))
+        noise = replace(noise, delay=(MS, random.choice([1, 10]) * MS), loss=0.0)
+    if random.random() < 0.3:
+        noise = replace(noise, straggle=0.3, straggle_by=200 * MS)
+    return Scenario(ordered, plan, noise, shape)
 
 
 def drain(random: Random) -> Scenario:
     calls, at, names = list[Call](), 0, list(GROUPS)
-    for number in range(1, random.randint(1, 3) + 1):
-        at += random.randrange(1, 250)
+    pace, stops = random.choice([80, 250]), random.choice([0.2, 0.8])
+    for number in range(1, random.randint(1, 4) + 1):
+        at += random.randrange(1, pace)
         calls.append(start(at, number, *random.sample(names, random.choice([0, 1, 2, 2, 3, 3, 4]))))
-        if random.random() < 0.4:
-            at += random.randrange(1, 250)
+        if random.random() < stops:
+            at += random.randrange(1, pace)
             calls.append(stop(at, number))
     for _ in range(random.randint(0, 3)):
-        duration = None if random.random() < 0.1 else random.randrange(150, 600)
-        calls.append(fail(random.randrange(800), random.choice(names), duration))
-    config = {"max_machines": random.choice([3, 4]), "command_ttl": random.choice([200, 400]) * MS}
+        duration = None if random.random() < 0.3 else random.randrange(150, 600)
+        calls.append(fail(random.randrange(at + 200), random.choice(names), duration))
+    config = {
+        "max_machines": random.choice([2, 3, 4]),
+        "command_ttl": random.choice([200, 400]) * MS,
+    }
     return _with_faults(random, calls, ["drainer"], ["fleet", "operator"], config=config)
 
 
