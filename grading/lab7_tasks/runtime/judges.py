@@ -52,9 +52,11 @@ def values_are_correct(run: Run) -> Verdict:
 
 def nothing_is_lost(run: Run) -> Verdict:
     """While no node dies, no requested object may be reported as lost."""
-    found = facts(run)
+    found, failed = facts(run), set()
     for event in () if found.has_dead_node else found.head:
-        if isinstance(event.what, p.Unavailable) and event.what.error.kind is ErrorKind.LOST:
+        if isinstance(event.what, p.Unavailable) and event.what.error.kind is not ErrorKind.LOST:
+            failed.add(event.what.object_id)  # the head forgets the error with the last reference
+        elif isinstance(event.what, p.Unavailable) and event.what.error.origin not in failed:
             lost = event.what.error.origin
             removals = [
                 earlier.id
