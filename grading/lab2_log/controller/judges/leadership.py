@@ -143,6 +143,8 @@ def _trusted(run: Run, found: Facts) -> Verdict:
     """Check that a broker that restarted after a crash is in neither the ISR nor the ELR until a leader has proposed
     it.
     """
+    # A broker that is down again may have sent its only heartbeats while no controller was active.
+    lives = [life for life in found.unclean_lives() if life.broker in run.probes]
     since: dict[tuple[str, int], int] = {}
     """Maps (controller, controller epoch) to the time of the controller's first announcement in that epoch."""
     for said in found.said:
@@ -151,7 +153,7 @@ def _trusted(run: Run, found: Facts) -> Verdict:
             continue
         office = event.node, event.what.controller_epoch
         since.setdefault(office, event.time)
-        for life in found.unclean_lives():
+        for life in lives:
             told = found.first_heartbeats.get((event.node, life.broker, life.number))
             if told is None or event.time < max(told.time, since[office]) + SETTLED:
                 continue
@@ -162,7 +164,7 @@ def _trusted(run: Run, found: Facts) -> Verdict:
             if not isinstance(probe, ControllerProbe) or not probe.is_active:
                 continue
             state = probe.cluster.partitions.get(PARTITION)
-            for life in found.unclean_lives():
+            for life in lives:
                 told = found.first_heartbeats.get((address, life.broker, life.number))
                 at = since.get((address, probe.epoch), run.time)
                 if told is None or state is None or run.time < max(told.time, at) + SETTLED:
