@@ -15,7 +15,7 @@ from grading.lab4_transactions.gateways.schedules import SCHEDULES
 from grading.lab4_transactions.gateways.unit_tests import deadlocks, sqlite_store
 from grading.lab4_transactions.twophase import BEHIND, IN_DOUBT, TICKS
 from grading.lab4_transactions.twophase.generate import SMALLER
-from grading.lab4_transactions.twophase.judges import contents, liveness, outcomes
+from grading.lab4_transactions.twophase.judges import contents, duties, liveness, locks, outcomes
 from grading.lab4_transactions.twophase.schedules.calm import load
 
 FORCED = Situation("a forced outcome differed from the coordinator's decision", judges.mixed)
@@ -37,7 +37,8 @@ PART_B = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,
-    runs=50,
+    runs=135,
+    stress_runs=15,
     smaller=SMALLER,
     promises=(
         Promise(
@@ -95,6 +96,7 @@ PART_B = Part(
                         outcomes.forced_before_said,
                         contents.money_stays,
                         contents.isolated,
+                        duties.lives_differ,
                     )
                 ),
             ),
@@ -106,7 +108,12 @@ PART_B = Part(
             "release its locks.",
             3,
             "gateways-end-it",
-            judge=liveness.ends_in_time,
+            judge=all_of(
+                liveness.ends_in_time,
+                duties.aborts_for_cause,
+                duties.votes_again,
+                locks.free_locks_are_granted,
+            ),
             needs=(IN_DOUBT, MESSAGE_LOST),
         ),
         Promise(
@@ -115,7 +122,7 @@ PART_B = Part(
             "youngest in the cycle, instead of waiting for a timeout.",
             4,
             "deadlocks",
-            judge=judges.few_victims,
+            judge=all_of(judges.few_victims, judges.deadlocks_are_broken),
             needs=(VICTIM,),
             unit_tests=(
                 unit_test("the choice of deadlock victims", deadlocks.chooses_victims, "deadlocks"),

@@ -1,4 +1,4 @@
-"""Random scenarios of part 4B. Partitions last longer than in 4A, and in half of the runs outcomes are forced."""
+"""Random scenarios of part 4B. In some, the administrator forces outcomes or looks at the gateways."""
 
 from __future__ import annotations
 
@@ -6,15 +6,11 @@ from random import Random
 from typing import Any
 
 from distlab.core import MS
-from distlab.grade import draw
+from distlab.faults import At, Cut, Drop, Fault, Nth
 from distlab.grade.scenario import Call, Scenario
+from grading.lab4_transactions.shared.families import Family
 from grading.lab4_transactions.twophase.cluster import names
-from grading.lab4_transactions.twophase.generate import (
-    HORIZON,
-    audit,
-    draw_call,
-    with_crashes_at_steps,
-)
+from grading.lab4_transactions.twophase.generate import HORIZON, draw_calls, staged
 
 
 def interfere(at: int, gateway: str, *, commit: bool) -> Call:
@@ -25,37 +21,29 @@ def interfere(at: int, gateway: str, *, commit: bool) -> Call:
 def generate(random: Random) -> Scenario:
     shape: dict[str, Any] = {
         "tms": random.choice([1, 2]),
-        "rms": random.choice([2, 3]),
+        "rms": random.choice([2, 2, 3]),
+        "lock_wait": random.choice([300, 1_000]),
+        "idle": random.choice([600, 600, 600, 100]),
         "aps": random.choice([1, 2]),
     }
-    tms, rms, aps = (names(shape, kind, 1) for kind in ("tm", "rm", "ap"))
-    around = draw.Swarm(
-        nodes=[*tms, *rms, *aps, "detector", "dba"],
-        targets=[*tms, *tms, *rms, "@doubtful", "@deciding"],
-        kinds=[
-            draw.power_failure,
-            draw.crash,
-            draw.pause,
-            draw.partition,
-            draw.partition,
-            draw.one_way_cut,
-            draw.clog,
-            draw.slow_disk,
-        ],
-        horizon=HORIZON,
-        most=8,
-        outage=(20 * MS, 900 * MS),
-        losses=(0.0, 0.0, 0.02, 0.1, 0.25),
-        delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 20 * MS)),
+    family, rms = Family(random, HORIZON, longest=4_000 * MS, rough=1.7), names(shape, "rm", 2)
+    times = family.times(20, 5, 40)
+    is_forcing = family.name != "calm" and random.random() < 0.6
+    if random.random() < 0.6:  # a crowd, which causes queues and deadlocks
+        times = sorted(times[0] + random.randrange(15) * MS for _ in range(random.randint(2, 7)))
+        if family.name in ("aimed", "outage") and not is_forcing and random.random() < 0.7:
+            shape |= {"look_at": random.randint(130, 250), "idle": 600}
+    calls = draw_calls(
+        random, shape, times, "apart" if is_forcing else random.choice(["hot", "reading"])
     )
-    count = int(draw.logarithmic(random, 2, 16))
-    times = sorted(random.randrange(HORIZON) // MS * MS for _ in range(count))
-    calls = [draw_call(random, shape, at) for at in times]
-    if random.random() < 0.5:
-        for _ in range(random.choice([1, 2, 6])):
-            at = random.randrange(HORIZON) // MS * MS
-            calls.append(interfere(at, random.choice(rms), commit=random.random() < 0.5))
-    calls.append(audit(HORIZON + 1_500 * MS, shape))
-    plan = with_crashes_at_steps(random, draw.draw_plan(random, around), [*tms, *rms])
-    calls.sort(key=lambda call: call.at)
-    return Scenario(tuple(calls), plan, draw.draw_noise(random, around), shape)
+    for _ in range(random.choice([1, 1, 3]) * is_forcing):
+        at = random.choice([times[0], times[0], *times[:3]]) + random.randint(15, 90) * MS
+        calls += [interfere(at, rm, commit=random.random() < 0.5) for rm in rms]
+    family.talk(rms, ["dba"], "Report Report" * is_forcing, "Noted" * is_forcing)
+    family.talk(rms, ["detector"], "Waits", "Victim")
+    drawn = staged(family, calls, shape, 0.8)
+    if not (is_forcing and family.is_rough and random.random() < 0.6):
+        return drawn
+    away = [Fault(At(0), Cut("*", "dba", random.randint(300, 900) * MS))]
+    lost = [Fault(Nth(rm, "dba", random.randint(1, 2), "Report"), Drop()) for rm in rms]
+    return drawn.with_faults((*drawn.plan.faults, *random.choice([away, lost])))

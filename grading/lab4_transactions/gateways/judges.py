@@ -5,12 +5,18 @@ The judges of part 4A also apply, but only to runs in which the administrator fo
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from distlab.check import Verdict, bounded_liveness, broken, kept
+from distlab.core import MS
+from distlab.grade.facts import for_each
 from distlab.grade.lab import Judge, Run
 from distlab.grade.narrator import counted
 from distlab.trace import Event, Kind
+from grading.lab4_transactions.shared import conditions
 from grading.lab4_transactions.twophase.facts import facts, must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import expected, shown_by, words
+from grading.lab4_transactions.twophase.judges.locks import Claim, claims
 from labs.lab4_transactions.databases import (
     Force,
     Forced,
@@ -120,7 +126,7 @@ def lists_are_true(run: Run) -> Verdict:
         return kept()
     found = facts(run)
     for address, probe in run.probes.items():
-        if not isinstance(probe, Standing):
+        if not isinstance(probe, Standing) or not _is_at_rest(run, address):
             continue
         doubts = {
             known.txn
@@ -146,6 +152,21 @@ def lists_are_true(run: Run) -> Verdict:
                 got=_lines(set(probe.blocked) - waits),
             )
     return kept()
+
+
+def _is_at_rest(run: Run, address: str) -> bool:
+    """Return whether the gateway's messages determine its lists, as they always do in a schedule."""
+    events = [e for e in run.trace.of(Kind.SEND, Kind.DELIVER) if e.node == address]
+    news = {(type(e.what), e.what.txn): e.time for e in reversed(events) if hasattr(e.what, "txn")}
+    # A transaction may release its read locks when it votes yes.
+    doubts = [k for k in facts(run).txns.values() if address in k.yes and address not in k.told]
+    return conditions.TIMED not in run.scenario.shape or (
+        conditions.stays_up(run, address, 0, run.time)
+        and max(news.values(), default=0) < run.time - 20 * MS
+        and not any(step.is_look and step.holder == address for k in doubts for step in k.steps)
+        and not run.trace.delivered(Force)
+        and not any(c.answered == c.work.time and not c.granted for c in claims(run))
+    )
 
 
 def _waits(run: Run, address: str) -> set[Wait]:
@@ -191,6 +212,31 @@ def _lines(waits: set[Wait]) -> str:
 
 
 # -- deadlocks (TX2-L4) -----------------------------------------------------------------------------------------------
+
+
+@for_each(lambda run: claims(run) if conditions.is_calm(run) else [])
+def deadlocks_are_broken(run: Run, claim: Claim) -> Iterator[Verdict]:
+    """TX2-L4: Check that no deadlock lasts for 250 ms, and that each victim is in a deadlock that others survive."""
+    txn, at, edges, lasting = claim.work.what.txn, claim.work.time, set(), set()
+    for waiter, holder in ((c, other) for c in claims(run) for other in c.ahead):
+        edges.add(edge := (waiter.work.what.txn, holder.work.what.txn))
+        if waiter.work.time <= at < min(waiter.answered, holder.released, run.time) - 250 * MS:
+            lasting.add(edge)
+    if txn in _reached(lasting, txn):
+        yield broken(f"The deadlock of transaction {txn} lasted for over 250 ms.", claim.work.id)
+    chosen = {event.what.txn: event.id for event in run.trace.sent(Victim)}
+    back = {(b, a) for a, b in edges}
+    if txn in chosen and _reached(edges, txn) & _reached(back, txn) <= chosen.keys():
+        reason = f"The detector chose transaction {txn} as a victim, although it was in no deadlock"
+        yield broken(f"{reason}, or all others in its deadlock were chosen too.", chosen[txn])
+
+
+def _reached(edges: set[tuple[Txn, Txn]], start: Txn) -> set[Txn]:
+    """Return the ends of all nonempty paths from ``start``."""
+    found: set[Txn] = set()
+    while more := {b for a, b in edges if a == start or a in found} - found:
+        found |= more
+    return found
 
 
 def few_victims(run: Run) -> Verdict:

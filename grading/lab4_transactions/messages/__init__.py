@@ -28,7 +28,8 @@ PART_E2 = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,
-    runs=70,
+    runs=150,
+    stress_runs=50,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

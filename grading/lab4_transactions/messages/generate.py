@@ -6,8 +6,8 @@ from random import Random
 from typing import Any
 
 from distlab.core import MS
-from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
+from grading.lab4_transactions.shared.families import Family
 
 HORIZON = 800 * MS
 """The time at which all faults end."""
@@ -24,24 +24,15 @@ def sell(at: int, sale: int, think: int = 0, fails: bool = False) -> Call:
 
 
 def generate(random: Random) -> Scenario:
-    """Return a scenario with up to 14 sales, some of which overlap or are rolled back."""
+    """Return a scenario with sales, some of which overlap, run for seconds or are rolled back."""
+    family = Family(random, HORIZON)
+    times = family.times(80, 32, 39)
+    long = 3_000 if len(times) > 3 else 11_000
+    thinks = random.choice([[0], [0], [0, 1, 20, 150, 400], [0, 20, 400, long]])
     calls = [
-        sell(
-            random.randrange(HORIZON // MS) * MS,
-            sale,
-            random.choice([0, 1, 20, 150, 400]) * MS,
-            random.random() < 0.2,
-        )
-        for sale in range(1, random.choice([3, 6, 15]))
+        sell(at, sale, random.choice(thinks) * MS, random.random() < 0.2)
+        for sale, at in enumerate(times, 1)
     ]
-    nodes = ("seller", "broker", "consumer")
-    swarm = draw.Swarm(
-        nodes=nodes,
-        targets=["seller", "broker", "seller", "broker", "consumer"],
-        kinds=[*draw.BASIC_KINDS, draw.clog, draw.slow_node],
-        horizon=HORIZON,
-        most=8,
-        outage=(5 * MS, 500 * MS),
-    )
-    calls.sort(key=lambda call: call.at)
-    return Scenario(tuple(calls), draw.draw_plan(random, swarm), draw.draw_noise(random, swarm))
+    family.talk(["seller"], ["broker"], "Half Decide Decide", "HalfStored Check")
+    family.talk(["broker"], ["consumer"], "Deliver", "Taken")
+    return family.staged(calls, ["seller", "broker"] * 2, ["consumer"])

@@ -17,6 +17,7 @@ from grading.lab4_transactions.messages.cluster import (
     SELLER,
     SELLER_CONFIG,
 )
+from grading.lab4_transactions.shared import conditions
 from grading.lab4_transactions.twophase.judges.expected import reply_to
 from labs.lab4_transactions.txmsg import BrokerView, Check, Decide, Deliver, Half, Sell, Taken
 
@@ -87,7 +88,8 @@ def settled_in_time(run: Run) -> Verdict:
                 got=f"delivery at {taken_at[entry.operation.id] // MS} ms",
             )
     is_lossless = is_fault_free(run, allow_duplicates=True, allow_stragglers=True)
-    is_fine = is_lossless or stated(run, "fine")
+    is_fine = is_lossless or stated(run, "fine") or conditions.is_calm(run, losses=1)
+    heard = [e for e in run.trace.of(Kind.DELIVER) if e.node == SELLER]
     for entry in run.history.of_type(Sell):
         op: Sell = entry.operation
         if is_fine and entry.is_failed and not op.fails:
@@ -98,7 +100,10 @@ def settled_in_time(run: Run) -> Verdict:
                 got=reply_to(entry),
             )
         took = (entry.ended or run.time) - entry.began
-        if stated(run, "in_vain") and took > 2 * SELLER_CONFIG.patience:
+        deadline = entry.began + 2 * SELLER_CONFIG.patience
+        is_unheard = all(e.time > deadline for e in heard if getattr(e.what, "id", op.id) == op.id)
+        is_in_vain = is_unheard and conditions.stays_up(run, SELLER, entry.began - 1, deadline)
+        if (stated(run, "in_vain") or is_in_vain) and took > 2 * SELLER_CONFIG.patience:
             return never(
                 f"The seller kept waiting for an unresponsive broker during sale {op.id}. It must give up "
                 "after its timeout (config.patience) and report that the sale failed.",

@@ -29,7 +29,8 @@ PART_E1 = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,
-    runs=50,
+    runs=150,
+    stress_runs=50,
     record=RECORD_MESSAGES | {Kind.WRITE},
     promises=(
         Promise(

@@ -6,8 +6,8 @@ from random import Random
 from typing import Any
 
 from distlab.core import MS
-from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
+from grading.lab4_transactions.shared.families import Family
 
 HORIZON = 800 * MS
 """The time at which all faults end."""
@@ -27,24 +27,15 @@ def order(at: int, value: int, customer: str = "ann", think: int = 0, fails: boo
 
 
 def generate(random: Random) -> Scenario:
-    """Return a scenario with up to 23 orders from three customers, some of which overlap or are rolled back."""
-    calls = [
-        order(
-            random.randrange(HORIZON // MS) * MS,
-            value,
-            random.choice(["ann", "bob", "cat"]),
-            random.choice([0, 1, 5, 30, 150]) * MS,
-            random.random() < 0.15,
-        )
-        for value in range(1, random.choice([4, 8, 24]))
-    ]
-    swarm = draw.Swarm(
-        nodes=["shop", "points"],
-        targets=["shop", "points"],
-        kinds=[*draw.BASIC_KINDS, draw.slow_node],
-        horizon=HORIZON,
-        most=8,
-        outage=(5 * MS, 500 * MS),
-    )
-    calls.sort(key=lambda call: call.at)
-    return Scenario(tuple(calls), draw.draw_plan(random, swarm), draw.draw_noise(random, swarm))
+    """Return a scenario with orders, some of which overlap, run for seconds or are rolled back."""
+    family = Family(random, HORIZON)
+    times, crowd = family.times(40, 10, 39), 40 if family.name == "calm" else 150
+    if random.random() < {"calm": 0.3, "outage": 0.4, "aimed": 0.1}.get(family.name, 0):
+        times = [times[0] + n // 20 * MS for n in range(crowd)]
+    customers, calls = random.choice([["ann"], ["ann", "bob", "cat"]]), []
+    thinks = random.choice([[0], [0, 1, 5, 30, 150], [0, 1, 5, 30, 150, 2_500], range(100)])
+    for value, at in enumerate(times, 1):
+        think, fails = random.choice(thinks) * MS, random.random() < 0.15
+        calls.append(order(at, value, random.choice(customers), think, fails))
+    family.talk(["shop"], ["points"], "Publish", "Received")
+    return family.staged(calls, ["shop", "points"])

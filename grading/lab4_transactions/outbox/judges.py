@@ -9,6 +9,7 @@ from distlab.grade.lab import Run
 from distlab.grade.narrator import counted
 from distlab.trace import Kind
 from grading.lab4_transactions.outbox.cluster import EACH, IN_TIME
+from grading.lab4_transactions.shared import conditions
 from labs.lab4_transactions.outbox import (
     ConsumerView,
     Order,
@@ -187,7 +188,7 @@ def arrives_in_time(run: Run) -> Verdict:
 def costs_little(run: Run) -> Verdict:
     """TX2-C5: Check that the outbox is emptied, the consumer's state stays small, and few messages are sent."""
     views = _views(run)
-    if views is None or not stated(run, "cost"):
+    if views is None or not (stated(run, "cost") or conditions.is_calm(run)):
         return kept()
     shop, consumer = views
     if shop.waiting:
@@ -206,7 +207,8 @@ def costs_little(run: Run) -> Verdict:
         )
     writes = [e.what[2] for e in run.trace.of(Kind.WRITE) if e.node == "points"]
     early, late = sum(writes[2:12]), sum(writes[-10:])
-    if len(writes) >= max(len(shop.sales), ENOUGH) and late > GROWTH * early:
+    is_even = stated(run, "cost") or len(consumer.points) == 1  # new customers enlarge writes
+    if is_even and len(writes) >= max(len(shop.sales), ENOUGH) and late > GROWTH * early:
         return broken(
             "The consumer's disk writes get larger as it handles more events, but their size must stay "
             f"about constant. Ten early writes took {early} bytes in total, and the last ten took {late} "
@@ -215,7 +217,8 @@ def costs_little(run: Run) -> Verdict:
             got=f"{late} bytes for the last ten writes",
         )
     messages = [e.id for e in run.trace.sent(Publish, Received)]
-    if len(messages) > FEW_MESSAGES * len(shop.sales):
+    is_typical = stated(run, "cost") or ENOUGH <= len(shop.sales) <= 40
+    if is_typical and len(messages) > FEW_MESSAGES * len(shop.sales):
         return broken(
             f"The relay, which publishes events, and the consumer exchanged {len(messages)} messages for "
             f"{counted(len(shop.sales), 'event')}, although no message was lost. The limit is "

@@ -5,13 +5,12 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
-from msgspec import structs
-
 from distlab.core import MS
-from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab4_transactions.saga.cluster import SERVICES
+from grading.lab4_transactions.shared.families import Family
+from labs.lab4_transactions.saga import MAX_AMOUNT
 
 HORIZON = 800 * MS
 """The time at which all faults end."""
@@ -27,52 +26,37 @@ def book(at: int, saga: str, *steps: dict[str, Any], pivot: int = 99, subject: s
 
 
 def generate(random: Random) -> Scenario:
-    """Return a scenario with one to seven sagas, some of which fail, share a subject or are requested twice."""
-    calls = []
-    for number in range(random.randint(1, 7)):
-        at = random.randrange(HORIZON // MS) * MS
-        subject = random.choice([f"order-{number}", "order-0", "order-0"])
-        calls.append(_draw_saga(random, f"saga-{number}", subject, at))
-    if random.random() < 0.3:
-        again = random.choice(calls)
-        other = _draw_saga(random, again.arguments["saga"], again.arguments["subject"], 0)
-        calls.append(structs.replace(random.choice([again, again, other]), at=HORIZON // 2))
-    swarm = draw.Swarm(
-        nodes=["orchestrator", *SERVICES],
-        targets=["orchestrator", "orchestrator", "orchestrator", *SERVICES],
-        kinds=[
-            draw.crash,
-            draw.crash,
-            draw.pause,
-            draw.partition,
-            draw.one_way_cut,
-            draw.one_way_cut,
-            draw.clog,
-            draw.slow_node,
-            draw.slow_disk,
-        ],
-        horizon=HORIZON,
-        most=8,
-        outage=(5 * MS, 700 * MS),
-    )
-    calls.sort(key=lambda call: call.at)
-    shape = {"moody": random.choice([0, 0, 1, 3])}
-    return Scenario(
-        tuple(calls), draw.draw_plan(random, swarm), draw.draw_noise(random, swarm), shape
-    )
+    """Return a scenario with sagas, some of which fail, share a subject or are requested twice."""
+    family, moody = Family(random, HORIZON), random.choice([0, 0, 1, 1, 1, 3, 6])
+    most, calls = {3: 4, 6: 2}.get(moody) or random.choice([2, 5, 5, 9]), []
+    for n, at in enumerate(family.times(12, 5, 30)):
+        subject = random.choice([f"order-{n}", "order-0" if n < 4 and most < 9 else f"order-{n}"])
+        calls.append(_draw_saga(random, f"saga-{n}", subject, at, most))
+    family.repeat(calls, _changes)
+    family.talk(["orchestrator"], SERVICES, "Do Undo", "Done Done Declined Undone")
+    family.talk(["client"], ["orchestrator"], "Begin", "Ended")
+    return family.staged(calls, ["orchestrator"] * 3, SERVICES, moody=moody)
 
 
-def _draw_saga(random: Random, name: str, subject: str, at: int) -> Call:
-    """Return a saga of one to five steps. Steps after the pivot book only plentiful items, so they cannot fail."""
-    count = random.randint(1, 5)
+def _changes(saga: dict[str, Any]) -> list[dict[str, Any]]:
+    """Return changes that make another saga, in which steps after the pivot still cannot fail."""
+    steps, pivot, edits = saga["steps"], saga["pivot"], [{"amount": 3}, {"service": "post"}]
+    others = [[*steps, step(0)], *([*steps[:-1], s | edit] for s in steps[-1:] for edit in edits)]
+    pivot = pivot + 1 if pivot < len(steps) else len(steps) - 1
+    return [{"subject": "another"}, {"pivot": pivot}, *({"steps": each} for each in others)]
+
+
+def _draw_saga(random: Random, name: str, subject: str, at: int, most: int) -> Call:
+    """Return a saga of up to ``most`` steps. Steps after the pivot book only plentiful items, so they cannot fail."""
+    count = random.choice([most, random.randint(1, most)])
     pivot = random.choice([99, random.randrange(count), random.randrange(count)])
-    steps = []
-    for number in range(count):
-        items = ["plenty", "plenty", "rare", "unheard of"] if number <= pivot else ["plenty"]
-        item = random.choices(items, weights=[6, 6, 3, 1][: len(items)])[0]
-        steps.append(step(random.randrange(len(SERVICES)), item, random.randint(1, 2)))
-    if random.random() < 0.05:
-        steps[0]["amount"] = random.choice([0, -1, 10**13])
+    steps = [step(random.randrange(4), amount=random.randint(1, 2)) for _ in range(count)]
+    odd: list[dict[str, Any]] = [{"item": "rare"}, {"item": "unheard of"}] * 5
+    odd += [{"item": "grain", "amount": n} for n in (0, -1, MAX_AMOUNT, MAX_AMOUNT + 1)]
+    if random.random() < 0.55:
+        chosen = random.choice([random.choice(steps[: pivot + 1]), steps[: pivot + 1][-1]])
+        chosen |= random.choice([*odd, {"service": "nowhere"}])
+    steps *= random.random() < 0.98
     return book(at, name, *steps, pivot=pivot, subject=subject)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
-from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.unit_tests import unit_test
 from grading.lab4_transactions.tcc.cluster import cluster
 from grading.lab4_transactions.tcc.generate import SMALLER, generate
@@ -35,7 +35,8 @@ PART_C = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,
-    runs=100,
+    runs=115,
+    stress_runs=15,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
     promises=(
@@ -78,7 +79,7 @@ PART_C = Part(
             "leave no money reserved.",
             6,
             "nothing-hangs",
-            judge=liveness.ends_in_time,
+            judge=all_of(liveness.ends_in_time, liveness.keeps_moving),
             needs=(BETWEEN, EMPTY),
             unit_tests=(
                 unit_test("a longer config.patience", config_tests.try_timeout, "tcc_manager"),

@@ -5,12 +5,10 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
-from msgspec import structs
-
 from distlab.core import MS
-from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
+from grading.lab4_transactions.shared.families import Family
 from grading.lab4_transactions.tcc.cluster import OPENING, banks_of
 from labs.lab4_transactions.tcc import MAX_AMOUNT
 
@@ -36,56 +34,41 @@ def look(at: int, bank: int) -> Call:
 
 
 def generate(random: Random) -> Scenario:
-    """Return a scenario with one to ten transfers, some invalid or repeated, and up to three reads of balances."""
+    """Return a scenario with transfers, some invalid or repeated, and up to three reads of balances."""
     shape = {"banks": random.choice([2, 2, 3])}
+    family, banks = Family(random, HORIZON), banks_of(shape)
+    times = family.times(42, 20, 50)
+    is_plain = random.random() < (0.8 if len(times) > 9 else 0.1)
     calls = [
-        _draw_transfer(random, shape, f"t{n}", random.randrange(HORIZON // MS) * MS)
-        for n in range(random.randint(1, 10))
+        pay_across(at, f"t{n}", 1) if is_plain else _draw_transfer(random, shape, f"t{n}", at)
+        for n, at in enumerate(times)
     ]
-    if (
-        random.random() < 0.3
-    ):  # add a request that reuses a key, for either the same transfer or a different one
-        again = random.choice(calls)
-        other = _draw_transfer(random, shape, again.arguments["key"], 0)
-        chosen = random.choice([again, other])
-        calls.append(structs.replace(chosen, at=random.randrange(HORIZON // MS) * MS))
+    family.repeat(calls, lambda old: [{"legs": legs} for legs in _altered(old["legs"])])
     calls += [
-        look(random.randrange(HORIZON // MS) * MS, random.randint(1, shape["banks"]))
-        for _ in range(random.randrange(4))
+        look(random.choice(times) + random.randrange(30) * MS, random.randint(1, shape["banks"]))
+        for _ in range(random.choice([0, 0, 0, 1, 3]))
     ]
-    swarm = draw.Swarm(
-        nodes=["manager", *banks_of(shape)],
-        targets=["manager", "manager", *banks_of(shape)],
-        kinds=[
-            draw.crash,
-            draw.crash,
-            draw.pause,
-            draw.partition,
-            draw.one_way_cut,
-            draw.one_way_cut,
-            draw.clog,
-            draw.clog,
-            draw.jump_clock,
-            draw.slow_node,
-        ],
-        horizon=HORIZON,
-        most=8,
-        outage=(5 * MS, 800 * MS),
+    family.talk(
+        ["manager"], banks, "Try Try Confirm Cancel Forget", "Tried Refused Confirmed Cancelled"
     )
-    calls.sort(key=lambda call: call.at)
-    return Scenario(
-        tuple(calls), draw.draw_plan(random, swarm), draw.draw_noise(random, swarm), shape
-    )
+    family.talk(["teller"], ["manager"], "Request", "Result")
+    return family.staged(calls, ["manager", *banks], ["manager"], **shape)
+
+
+def _altered(legs: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:
+    """Return legs that differ from these in an account, a bank, their number or their amounts."""
+    changes = [{"account": "carol"}, {"bank": "bank-1"}]
+    found = [[*legs[:-1], last | change] for last in legs[-1:] for change in changes]
+    return [*found, legs * 2, [each | {"amount": 2 * each["amount"]} for each in legs]]
 
 
 def _draw_transfer(random: Random, shape: dict[str, Any], key: str, at: int) -> Call:
     """Return a transfer of two to four legs, whose last leg balances the others. About one in eight is invalid."""
     names = [name for name, _ in OPENING]
     banks = shape["banks"]
-    legs = [
-        leg(random.randint(1, banks), random.choice(names[:2]), -random.randint(1, 70))
-        for _ in range(random.randint(1, 3))
-    ]
+    debits = [random.choice([random.randint(1, 70)] * 4 + [100, 101]) for _ in range(3)]
+    debits = debits[: random.choice([1, 1, 2, 3])]
+    legs = [leg(random.randint(1, banks), random.choice(names[:2]), -n) for n in debits]
     rest = -sum(each["amount"] for each in legs)
     legs.append(leg(random.randint(1, banks), random.choice(names), rest))
     if random.random() < 0.12:

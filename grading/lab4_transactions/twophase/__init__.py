@@ -11,7 +11,14 @@ from distlab.trace import Kind
 from grading.lab4_transactions.twophase import unit_tests
 from grading.lab4_transactions.twophase.cluster import cluster
 from grading.lab4_transactions.twophase.generate import SMALLER, generate
-from grading.lab4_transactions.twophase.judges import contents, liveness, outcomes, situations
+from grading.lab4_transactions.twophase.judges import (
+    contents,
+    duties,
+    liveness,
+    locks,
+    outcomes,
+    situations,
+)
 from grading.lab4_transactions.twophase.schedules import SCHEDULES
 from grading.lab4_transactions.twophase.schedules.calm import load
 from grading.lab4_transactions.twophase.unit_tests import config as config_tests
@@ -43,7 +50,8 @@ PART_A = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,
-    runs=70,
+    runs=140,
+    stress_runs=25,
     smaller=SMALLER,
     promises=(
         Promise(
@@ -110,7 +118,7 @@ PART_A = Part(
             "began must come first (strict serializability).",
             6,
             "isolation",
-            judge=contents.isolated,
+            judge=all_of(contents.isolated, duties.lives_differ),
             needs=(CROSSED, MESSAGE_LOST),
         ),
         Promise(
@@ -119,7 +127,7 @@ PART_A = Part(
             "release its locks.",
             6,
             "it-ends",
-            judge=liveness.ends_in_time,
+            judge=all_of(liveness.ends_in_time, duties.aborts_for_cause, duties.votes_again),
             needs=(IN_DOUBT, BEFORE, MESSAGE_LOST),
         ),
         Promise(
@@ -127,7 +135,9 @@ PART_A = Part(
             "Locks must be granted in FIFO order, and a transaction must not wait for a lock forever.",
             3,
             "waiting-for-locks",
-            judge=liveness.waits_for_locks,
+            judge=all_of(
+                liveness.waits_for_locks, locks.queues_are_fair, locks.free_locks_are_granted
+            ),
             needs=(CROSSED, REFUSED),
             unit_tests=(
                 unit_test("a shorter config.lock_wait", config_tests.lock_wait, "participant"),
@@ -139,7 +149,7 @@ PART_A = Part(
             "that writes. An abort needs none, and messages are limited too.",
             3,
             "cost",
-            judge=liveness.few_syncs,
+            judge=all_of(liveness.few_syncs, duties.costs_little),
             unit_tests=(under_load("A", cluster, load, free=TICKS),),
         ),
         Promise(
@@ -148,7 +158,7 @@ PART_A = Part(
             "reason and must change no balance.",
             1,
             "nonsense",
-            judge=liveness.nonsense_is_refused,
+            judge=all_of(liveness.nonsense_is_refused, duties.rejects_nonsense),
             needs=(REFUSED,),
         ),
     ),

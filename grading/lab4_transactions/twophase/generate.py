@@ -8,14 +8,17 @@ from typing import Any
 import msgspec
 
 from distlab.core import MS, Address
-from distlab.faults import Crash, Doing, Fault, Plan, Survival
-from distlab.grade import draw
+from distlab.faults import At, Crash, Cut, Doing, Fault, Plan, Survival
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
-from grading.lab4_transactions.twophase.cluster import accounts, names
+from distlab.grade.stability import quiet_from
+from grading.lab4_transactions.shared.families import Family
+from grading.lab4_transactions.twophase.cluster import OPENING, accounts, names
+from labs.lab4_transactions.twophase import LARGEST
 
 HORIZON = 1_000 * MS
-"""The time at which all faults end."""
+"""The time at which a storm of faults ends."""
+STYLES = ("varied", "varied", "hot", "hot", "apart", "reading", "limits")
 
 
 def transact(at: int, *steps: tuple[str, int] | str, ap: str = "ap1") -> Call:
@@ -57,40 +60,82 @@ def draw_call(random: Random, shape: dict[str, Any], at: int) -> Call:
     return transact(at, *steps, ap=ap)
 
 
+def draw_calls(
+    random: Random, shape: dict[str, Any], times: list[int], favored: str = ""
+) -> list[Call]:
+    """Return transactions that are varied, compete for a few accounts, stay apart, mostly read, or test the limits."""
+    style = random.choice([*STYLES, *[favored] * 4] if favored else STYLES)
+    hot = ["rm1/a", "rm2/a", "rm1/b", "rm2/b"][: random.choice([2, 3, 4])]
+    calls = []
+    for n, at in enumerate(times):
+        ap, (a, b, *rest) = random.choice(names(shape, "ap", 1)), random.sample(hot, len(hot))
+        k = random.choice([1, 2, 3, 5, 60, 150])
+        steps = [(a, -k), (b, k), *((name, 0) for name in rest if random.random() < 0.3)]
+        if style == "apart":
+            steps = [(f"rm1/{'ab'[n % 2]}", -1), (f"rm2/{'ab'[n % 2]}", 1)]
+        elif style == "limits":
+            k = min(shape.get("opening", OPENING), LARGEST) + random.choice([0, 1])
+            wrong = [[], [(a, 1)], [(a, -1), (a, 1)], [("rm1/z", 0)], [(a, -1), ("rm9/a", 1)]]
+            steps = random.choice([[(a, -k), (b, k)]] * 6 + wrong + [[(a, 1), ("rm2/z", -1)]])
+        elif style == "reading" and random.random() < 0.8:
+            steps = [(name, 0) for name, _ in steps[random.randrange(2) :]]
+        is_varied = style == "varied"
+        calls.append(draw_call(random, shape, at) if is_varied else transact(at, *steps, ap=ap))
+    return calls
+
+
+def staged(family: Family, calls: list[Call], shape: dict[str, Any], stall: float) -> Scenario:
+    """Return the scenario. ``stall`` is the probability that rough faults include one that prolongs a doubt."""
+    random, (tms, rms, aps) = family.random, (names(shape, k, 1) for k in ("tm", "rm", "ap"))
+    family.talk(tms, rms, "Work Prepare Decision Decision", "Worked Refused Vote Vote Ack Inquiry")
+    family.talk(aps, tms, "Begin Execute", "Began Outcome Outcome Outcome")
+    drawn = family.staged(calls, [*tms, *rms], [*tms, "@doubtful", "@deciding"], **shape)
+    plan, noise, faults = drawn.plan, drawn.noise, []
+    if family.name == "storm":
+        plan = with_crashes_at_steps(random, plan, [*tms, *rms])
+    else:
+        delay = random.choice([(MS, MS), (5 * MS, 5 * MS), (MS, 9 * MS), (MS, 9 * MS)])
+        noise = msgspec.structs.replace(noise, delay=delay)
+    if family.is_rough and random.random() < stall:
+        length, rm, n = (
+            random.choice([200, 300, 600]) * MS,
+            random.choice(rms),
+            random.randint(1, 2),
+        )
+        decided = Fault(
+            Doing("tm1", "send", "Decision"), Cut("tm1", random.choice([rm, "*"]), length)
+        )
+        voted = Fault(Doing(rm, "send", "Vote", n), Crash("tm1", length))
+        asked = Fault(Doing("tm1", "send", "Prepare"), Cut(rm, "tm1", length))
+        faults = [random.choice([decided, decided, voted, asked])]
+        at = At(calls[0].at + random.randint(50, 450) * MS)
+        if random.random() < 0.6:
+            faults += [Fault(at, Crash(rm, 5 * MS, Survival.NOTHING)) for rm in rms]
+    last = [audit(quiet_from(drawn) + 1_500 * MS, shape)] * (random.random() < 0.7)
+    plan = Plan((*plan.faults, *faults), plan.heal_at)
+    return Scenario((*drawn.calls, *last), plan, noise, drawn.shape)
+
+
 def generate(random: Random) -> Scenario:
-    """Return a scenario with two to twenty transactions, and crashes at random times and at steps of the protocol."""
+    """Return a scenario of any family, with random timeouts. In some, a client reuses a transaction ID."""
     shape: dict[str, Any] = {
         "tms": random.choice([1, 1, 2]),
-        "rms": random.choice([2, 3]),
+        "rms": random.choice([2, 2, 3]),
         "aps": random.choice([1, 2]),
+        "opening": random.choice([OPENING, OPENING, 3 * LARGEST]),
+        "lock_wait": random.choice([200, 200, 200, 80]),
+        "idle": random.choice([600, 600, 100]),
     }
-    tms, rms, aps = (names(shape, kind, 1) for kind in ("tm", "rm", "ap"))
-    around = draw.Swarm(
-        nodes=[*tms, *rms, *aps],
-        targets=[*tms, *tms, *rms, "@doubtful", "@deciding"],
-        kinds=[
-            draw.power_failure,
-            draw.power_failure,
-            draw.crash,
-            draw.pause,
-            draw.partition,
-            draw.one_way_cut,
-            draw.clog,
-            draw.slow_disk,
-            draw.slow_node,
-        ],
-        horizon=HORIZON,
-        most=8,
-        outage=(5 * MS, 700 * MS),
-        losses=(0.0, 0.0, 0.02, 0.1, 0.25),
-        delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 20 * MS)),
-    )
-    count = int(draw.logarithmic(random, 2, 20))
-    times = sorted(random.randrange(HORIZON) // MS * MS for _ in range(count))
-    calls = [draw_call(random, shape, at) for at in times]
-    calls.append(audit(HORIZON + 1_500 * MS, shape))
-    plan = with_crashes_at_steps(random, draw.draw_plan(random, around), [*tms, *rms])
-    return Scenario(tuple(calls), plan, draw.draw_noise(random, around), shape)
+    family = Family(random, HORIZON, longest=4_000 * MS)
+    calls = draw_calls(random, shape, family.times(20, 5, 40))
+    if family.name != "storm" and random.random() < 0.15:
+        x, n = random.choice([("a", 50), ("b", 50), ("b", 20)])
+        pair = transfer(0, "rm1/a", "rm2/a", 20), transfer(0, f"rm1/{x}", f"rm2/{x}", n)
+        first, other = (call.arguments["steps"] for call in pair)
+        after, made_up = random.choice([1, 12, 20, 100, 450]) * MS, random.random() > 0.8
+        arguments = {"steps": first, "other": other, "after": after, "made_up": made_up}
+        calls = [Call(60 * MS, "forger", "Forge", arguments)]
+    return staged(family, calls, shape, 0.3)
 
 
 def with_crashes_at_steps(random: Random, plan: Plan, nodes: list[Address]) -> Plan:

@@ -24,7 +24,8 @@ PART_E3 = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,
-    runs=50,
+    runs=110,
+    stress_runs=25,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

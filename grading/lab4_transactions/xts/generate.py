@@ -5,9 +5,12 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
+from msgspec import structs
+
 from distlab.core import MS
-from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
+from distlab.grade.stability import quiet_from
+from grading.lab4_transactions.shared.families import Family
 from grading.lab4_transactions.xts.cluster import BANKS
 
 HORIZON = 800 * MS
@@ -28,29 +31,31 @@ def peak(at: int, on: bool) -> Call:
 
 
 def generate(random: Random) -> Scenario:
-    """Return a scenario with up to 19 payments, about a tenth of them invalid. Half of the scenarios have a peak."""
-    calls = []
-    for payment in range(1, random.choice([3, 8, 20])):
-        shares = [
-            share(random.randint(1, 3), random.randint(1, 40), random.choice(["shop", "cafe"]))
-            for _ in range(random.randint(1, 3))
-        ]
-        if random.random() < 0.1:
-            shares[-1] |= random.choice([{"account": "nobody"}, {"amount": 0}, {"amount": -5}])
-        buyer = random.choice(["ann", "ann", "bob"])
-        calls.append(pay(random.randrange(HORIZON // MS) * MS, payment, *shares, buyer=buyer))
-    if random.random() < 0.5:
-        begins = random.randrange(400) * MS
-        calls += [peak(begins, True), peak(begins + random.randint(100, 800) * MS, False)]
-    swarm = draw.Swarm(
-        nodes=["initiator", *BANKS],
-        targets=["initiator", "initiator", *BANKS],
-        kinds=draw.BASIC_KINDS,
-        horizon=HORIZON,
-        most=6,
-        outage=(5 * MS, 500 * MS),
-    )
-    calls.sort(key=lambda call: call.at)
+    """Return a scenario with payments, some of which are invalid or repeated. Half of the scenarios have peaks."""
+    family, calls = Family(random, HORIZON), []
+    times = family.times(*random.choice([(35, 3, 10), (110, 14, 18)]))
+    amounts = [1, 5, 20, 40, 60, 100] if len(times) < 20 else [1, 2]
+    wrong = [{"account": "nobody"}] * 3 + [{"bank": "bank-9"}, {"amount": 0}, {"amount": -5}]
+    for payment, at in enumerate(times, 1):
+        banks = random.choices([1, 2, 3], k=random.randint(1, 3 if len(times) < 100 else 1))
+        shares = [share(n, random.choice(amounts), random.choice(["shop", "cafe"])) for n in banks]
+        shares[-1] |= random.choice([{}] * 50 + wrong + [{"amount": 2**62}])
+        shares *= random.random() < 0.98
+        calls.append(
+            pay(at, payment, *shares, buyer=random.choice(["ann", "ann", "bob"] * 15 + ["x"]))
+        )
+    family.repeat(calls, _changes)
+    for _ in range(random.choice([0, 0, 0, 1, 1, 2])):
+        begins = random.choice([times[0] - 10 * MS, random.choice(times)])
+        calls += [peak(begins, True), peak(begins + random.randint(50, 500) * MS, False)]
+    family.talk(["initiator"], BANKS, "Try Confirm Cancel", "Tried Refused Confirmed Cancelled")
+    drawn = family.staged(calls, ["initiator"] * 2, BANKS)
     # The initiator may be down when the peak ends, so repeat that call after the faults stop.
-    calls.append(peak(HORIZON + 50 * MS, False))
-    return Scenario(tuple(calls), draw.draw_plan(random, swarm), draw.draw_noise(random, swarm))
+    last = [peak(quiet_from(drawn) + 50 * MS, False)] * family.is_rough
+    return structs.replace(drawn, calls=(*drawn.calls, *last))
+
+
+def _changes(payment: dict[str, Any]) -> list[dict[str, Any]]:
+    shares, edits = payment["shares"], [{"amount": 3}, {"bank": "bank-1"}, {"account": "cafe"}]
+    others = [[*shares[:-1], last | edit] for last in shares[-1:] for edit in edits]
+    return [{"buyer": "bob"}, *({"shares": each} for each in (*others, [*shares, share(1)]))]

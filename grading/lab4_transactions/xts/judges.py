@@ -10,9 +10,10 @@ from distlab.grade.facts import stated
 from distlab.grade.lab import Run, all_of
 from distlab.grade.narrator import counted
 from distlab.trace import Event, Kind
-from grading.lab4_transactions.twophase.judges.expected import reply_to
-from grading.lab4_transactions.xts.cluster import BANKS, BUYERS, CONFIG, IN_TIME
-from labs.lab4_transactions.tcc import Cancel, Confirm, Confirmed, Statement
+from grading.lab4_transactions.shared import conditions
+from grading.lab4_transactions.twophase.judges.expected import late, reply_to
+from grading.lab4_transactions.xts.cluster import BANKS, BUYERS, CONFIG, IN_TIME, SELLERS
+from labs.lab4_transactions.tcc import Cancel, Confirm, Confirmed, Statement, Try
 from labs.lab4_transactions.xts import InitiatorView, Pay, SetPeak
 
 FAIR = 1_500 * MS
@@ -34,8 +35,11 @@ def all_or_nothing(run: Run) -> Verdict:
         return kept()
     initiator, banks = views
     asked: dict[int, Entry] = {}
+    tried = {event.what.xid: event.id for event in reversed(run.trace.sent(Try))}
     for entry in run.history.of_type(Pay):
         first = asked.setdefault(entry.operation.id, entry)
+        if first.is_failed and first.ret < tried.get(entry.operation.id, 0):
+            asked[entry.operation.id] = entry  # a payment that fails before any Try may free its ID
         if first.operation != entry.operation and not (first.is_failed or entry.is_failed):
             is_answered = first.is_ok and entry.is_ok
             if not is_answered and any(e.incarnation for e in run.trace.of(Kind.START)):
@@ -105,7 +109,7 @@ def all_or_nothing(run: Run) -> Verdict:
 
 def peak_is_spared(run: Run) -> Verdict:
     """TX2-L2: Check that phase 1 is fast, and that phase 2 pauses during a peak, limits its rate and ends in time."""
-    return all_of(_deferred, _prompt, _paced, _fair, _drained)(run)
+    return all_of(_deferred, _prompt, _responsive, _paced, _fair, _drained)(run)
 
 
 def _phase_two(run: Run) -> list[Event]:
@@ -176,9 +180,28 @@ def _prompt(run: Run) -> Verdict:
     return kept()
 
 
+def _responsive(run: Run) -> Verdict:
+    """Check each payment of a drawn scenario against the limits that apply, given the faults that can affect it."""
+    entries = list(run.history.of_type(Pay))
+    for entry in entries:
+        limit = entry.began + 4 * CONFIG.patience
+        if (entry.ended or run.time) > limit and conditions.stays_up(
+            run, "initiator", entry.began - 1, limit
+        ):
+            return late("A payment did not fail when a bank stayed silent too long.", entry, limit)
+    opening = {(bank, name): n for bank in BANKS for name, n in SELLERS}
+    opening |= {("initiator", name): n for name, n in BUYERS}
+    return conditions.serves(run, entries, "id", _changes, opening, conditions.NEVER)
+
+
+def _changes(op: Pay) -> list[tuple[tuple[str, str], int]]:
+    debits = [(("initiator", op.buyer), -abs(each.amount)) for each in op.shares]
+    return debits + [((each.bank, each.account), each.amount) for each in op.shares]
+
+
 def _paced(run: Run) -> Verdict:
     """Check that at most two batches are sent within one tick, which allows for a job that runs early or late."""
-    if not stated(run, "prompt"):
+    if not stated(run, "prompt") and not conditions.is_spared(run, "initiator"):
         return kept()
     times: list[int] = []
     for event in _phase_two(run):
@@ -196,17 +219,20 @@ def _paced(run: Run) -> Verdict:
 
 def _fair(run: Run) -> Verdict:
     dead = stated(run, "dead")
-    if dead is None or _may_be_peak(run):
+    if (dead is None and not stated(run, conditions.TIMED)) or _may_be_peak(run):
         return kept()
     free = max((e.ended or 0 for e in run.history.of_type(SetPeak)), default=0)
-    confirmed = {(e.what.xid, e.what.branch): e.time for e in run.trace.delivered(Confirmed)}
+    acks = reversed(run.trace.delivered(Confirmed))
+    confirmed = {(e.what.xid, e.what.branch): e.time for e in acks}
     for entry in run.history.of_type(Pay):
         op: Pay = entry.operation
         for branch, each in enumerate(op.shares):
             deadline = max(entry.ended or 0, free) + FAIR
             if (
                 entry.is_ok
-                and each.bank != dead
+                and (
+                    each.bank != dead if dead else conditions.is_spared(run, "initiator", each.bank)
+                )
                 and confirmed.get((op.id, branch), deadline + 1) > deadline
             ):
                 return never(

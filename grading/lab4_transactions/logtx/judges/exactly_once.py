@@ -12,6 +12,7 @@ from distlab.trace import Kind
 from grading.lab4_transactions.logtx.cluster import INPUTS, OUTPUTS
 from grading.lab4_transactions.logtx.facts import Facts, facts, is_all_there
 from grading.lab4_transactions.logtx.judges.liveness import nothing_hangs
+from grading.lab4_transactions.shared import conditions
 from labs.lab4_transactions.logtx import COMMIT, ONGOING, processed
 
 
@@ -126,7 +127,7 @@ def is_processed(run: Run) -> Verdict:
 
 def processes_cheaply(run: Run) -> Verdict:
     """TX-C2: Check that a fault-free run uses at most one transaction per input batch."""
-    if not stated(run, "fine"):
+    if not (stated(run, "fine") or conditions.is_calm(run)):
         return kept()
     found = facts(run)
     names = [n for n in run.cluster.members if run.cluster.role(n) == "processor"]

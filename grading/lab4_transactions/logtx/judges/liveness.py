@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from distlab.check import Verdict, broken, kept, never
+from itertools import pairwise
+
+from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from distlab.grade.narrator import counted
 from distlab.trace import Kind
-from grading.lab4_transactions.logtx.cluster import IN_TIME, READER, writes_end_at
+from grading.lab4_transactions.logtx.cluster import IN_TIME, READER, TIMEOUT, writes_end_at
 from grading.lab4_transactions.logtx.facts import facts, is_all_there
 from grading.lab4_transactions.logtx.judges.safety import end_of, shown
+from grading.lab4_transactions.shared import conditions
 from grading.lab4_transactions.twophase.judges.expected import expected, late, reply_to
 from labs.lab4_transactions.logtx import (
     ONGOING,
@@ -23,10 +26,28 @@ from labs.lab4_transactions.logtx import (
 )
 
 
+def is_orderly(run: Run) -> bool:
+    """Return whether a drawn scenario lets every transaction commit: producers take turns and stay within time."""
+    entries = [entry for entry in run.history.of_type(Transact) if entry.client != READER]
+    margin = (100 if conditions.is_calm(run) else 300) * MS
+    is_brief = all(_overdue_by(run, entry) <= -margin for entry in entries)
+    rivals = [
+        (a, b) for a, b in pairwise(e for e in entries if e.client != "a3") if a.client != b.client
+    ]
+    is_in_turn = all(b.operation.init and (a.ended or run.time) < b.began for a, b in rivals)
+    return conditions.is_calm(run, losses=1) and is_brief and is_in_turn
+
+
+def _overdue_by(run: Run, entry: Entry) -> int:
+    timeouts = run.scenario.shape.get("timeouts", {})
+    return int(entry.operation.think - timeouts.get(entry.client, TIMEOUT))
+
+
 def nothing_hangs(run: Run) -> Verdict:
     """TX-L1: Check that, after the faults stop, every transaction gets a reply in time and none stays open."""
     deadline = writes_end_at(run.scenario) + IN_TIME
     by = f"by {deadline // MS} ms"
+    is_fine = stated(run, "fine") or is_orderly(run)
     crashes = {str(e.node): e.id for e in run.trace.of(Kind.CRASH)}
     for entry in run.history.of_type(Transact):
         if entry.ended is None and crashes.get(entry.client, 0) > entry.call:
@@ -47,7 +68,9 @@ def nothing_hangs(run: Run) -> Verdict:
                 entry.call,
                 end_of(entry),
             )
-        if entry.client == expected(run, "overdue") and entry.is_ok:
+        op: Transact = entry.operation
+        is_overdue = conditions.is_calm(run) and _overdue_by(run, entry) >= 200 * MS
+        if (is_overdue or entry.client == expected(run, "overdue")) and entry.is_ok:
             return broken(
                 f"Producer {entry.client} committed a transaction that had been open for much longer than "
                 "its timeout. The coordinator must abort a transaction when its timeout expires, even if "
@@ -55,8 +78,7 @@ def nothing_hangs(run: Run) -> Verdict:
                 entry.call,
                 end_of(entry),
             )
-        op: Transact = entry.operation
-        if stated(run, "fine") and op.commit and not entry.is_ok:
+        if is_fine and op.commit and not entry.is_ok:
             return broken(
                 "A transaction did not commit, although its producer requested the commit in time and no "
                 "fault prevented it.",
@@ -103,7 +125,7 @@ def costs_little(run: Run) -> Verdict:
     The coordinator may log one record per InitProducer, one per addition of partitions, and two to end a
     transaction. It may send one marker to each partition.
     """
-    if not stated(run, "fine"):
+    if not (stated(run, "fine") or (conditions.is_calm(run) and is_orderly(run))):
         return kept()
     found = facts(run)
     records: dict[str, int] = {}

@@ -20,7 +20,9 @@ from grading.lab4_transactions.saga.judges.steps import (
     booking_of,
     bookings,
     first_violation,
+    is_saga,
 )
+from grading.lab4_transactions.shared import conditions
 from grading.lab4_transactions.twophase.judges.expected import late, reply_to
 from labs.lab4_transactions import saga as m
 from labs.lab4_transactions.saga_service import Books
@@ -130,7 +132,7 @@ def ends_in_time(run: Run) -> Verdict:
         op = booking_of(entry)
         deadline = max(heal_at, entry.began) + IN_TIME
         what = f"within {IN_TIME // MS} ms after its request or after the last fault, whichever was later"
-        if op.subject in (stated(run, "free") or ()):
+        if op.subject in (stated(run, "free") or ()) or _is_free(run, entry):
             deadline, what = (
                 entry.began + FREE,
                 f"within {FREE // MS} ms after its request, although its services were available and no "
@@ -138,7 +140,7 @@ def ends_in_time(run: Run) -> Verdict:
             )
         if (entry.ended or run.time) > deadline or entry.is_open:
             return late(f"The saga named {op.saga!r} did not finish {what}.", entry, deadline)
-        if stated(run, "fine") and entry.is_failed:
+        if entry.is_failed and (stated(run, "fine") or _must_succeed(run, op)):
             return broken(
                 f"Saga {op.saga!r} failed, although all of its steps could have been executed.",
                 entry.ret,
@@ -146,6 +148,25 @@ def ends_in_time(run: Run) -> Verdict:
                 got=reply_to(entry),
             )
     return kept()
+
+
+def _is_free(run: Run, entry: Entry) -> bool:
+    """Return whether a saga is short, has its name and subject to itself, and needs only available services."""
+    op, ops = booking_of(entry), [booking_of(e) for e in run.history]
+    is_alone = sum(other.subject == op.subject or other.saga == op.saga for other in ops) == 1
+    is_quick = len(op.steps) <= 2 and len(ops) <= 8 and not run.scenario.shape.get("moody")
+    nodes = ["orchestrator", "client", *(step.service for step in op.steps)]
+    return is_alone and is_quick and conditions.is_spared(run, *nodes)
+
+
+def _must_succeed(run: Run, op: m.Book) -> bool:
+    """Return whether the run is free of faults, and the stock suffices for all sagas that need this saga's items."""
+    ops, left = [booking_of(e) for e in run.history], Counter(dict(STOCK))
+    for step in (step for other in ops for step in other.steps):
+        left[step.item] -= abs(step.amount)
+    is_easy = conditions.is_calm(run) and run.scenario.shape.get("moody", 0) <= 1 and is_saga(op)
+    is_only = all(other == op for other in ops if other.saga == op.saga)
+    return is_easy and is_only and all(left[step.item] >= 0 for step in op.steps)
 
 
 # -- situations -------------------------------------------------------------------------------------------------------

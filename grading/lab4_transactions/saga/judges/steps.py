@@ -101,7 +101,7 @@ def violations(run: Run) -> list[Violation]:
         match event.kind, what:
             case Kind.DELIVER, m.Done():
                 known.done.add(what.step)
-                if op is not None and not _is_saga(op):
+                if op is not None and not is_saga(op):
                     reason = (
                         f"The orchestrator executed step {what.step} of the saga named {what.saga!r}, "
                         "although that saga names an unknown service or an amount out of range. It must "
@@ -130,7 +130,7 @@ def violations(run: Run) -> list[Violation]:
     return found
 
 
-def _is_saga(op: m.Book) -> bool:
+def is_saga(op: m.Book) -> bool:
     """Return whether the saga is valid: it has steps, and each step has a known service and an amount in range."""
     return bool(op.steps) and all(
         step.service in SERVICES and 0 < step.amount <= m.MAX_AMOUNT for step in op.steps

@@ -7,7 +7,8 @@ from distlab.core import MS
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from distlab.grade.narrator import counted
-from grading.lab4_transactions.tcc.cluster import IN_TIME
+from grading.lab4_transactions.shared import conditions
+from grading.lab4_transactions.tcc.cluster import IN_TIME, OPENING, banks_of
 from grading.lab4_transactions.tcc.facts import committed, statements
 from grading.lab4_transactions.twophase.judges.expected import expected, late, reply_to
 from labs.lab4_transactions import tcc as m
@@ -104,11 +105,32 @@ def ends_in_time(run: Run) -> Verdict:
     return kept()
 
 
+def keeps_moving(run: Run) -> Verdict:
+    """TX2-L7: Check that transfers succeed promptly where faults allow it, and that an unanswered Try times out."""
+    opening = {(bank, name): n for bank in banks_of(run.scenario.shape) for name, n in OPENING}
+    firsts = {e.operation: e for e in reversed(run.history.of_type(m.Transfer))}
+    tried = {(e.what.xid, e.what.branch): e.time for e in reversed(run.trace.delivered(m.Tried))}
+    canceled = {event.what.xid: event.time for event in reversed(run.trace.sent(m.Cancel))}
+    for event in run.trace.sent(m.Try):
+        xid, limit, never = event.what.xid, event.time + 400 * MS, conditions.NEVER
+        end = min(tried.get((xid, event.what.branch), never), canceled.get(xid, never))
+        if end > limit and conditions.stays_up(run, "manager", event.time, limit):
+            reason = f"The manager did not cancel transaction {xid} long after config.patience"
+            return broken(f"{reason} had passed for a Try that no bank accepted.", event.id)
+    return conditions.serves(run, list(firsts.values()), "key", _changes, opening, 300 * MS)
+
+
+def _changes(transfer: m.Transfer) -> list[tuple[tuple[str, str], int]]:
+    return [((leg.bank, leg.account), leg.amount) for leg in transfer.legs]
+
+
 def costs_little(run: Run) -> Verdict:
     """TX2-C3: Check that a fault-free run uses few messages, and that the banks delete old fence rows."""
-    if not stated(run, "cost"):
+    banks = [[leg.bank for leg in e.operation.legs] for e in run.history.of_type(m.Transfer)]
+    is_plain = len(banks) >= 10 and all(len(set(each)) == len(each) for each in banks)
+    if not (stated(run, "cost") or (is_plain and conditions.crashes_only_at_rest(run))):
         return kept()
-    branches = len({(event.what.xid, event.what.branch) for event in run.trace.sent(m.Try)})
+    branches = len({(e.what.xid, e.what.branch) for e in run.trace.sent(m.Try, m.Cancel)})
     messages = len(
         run.trace.sent(m.Try, m.Confirm, m.Cancel, m.Tried, m.Refused, m.Confirmed, m.Cancelled)
     )
