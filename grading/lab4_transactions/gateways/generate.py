@@ -6,7 +6,7 @@ from random import Random
 from typing import Any
 
 from distlab.core import MS
-from distlab.faults import At, Cut, Drop, Fault, Nth
+from distlab.faults import At, Cut, Doing, Drop, Fault, Nth, Plan
 from distlab.grade.scenario import Call, Scenario
 from grading.lab4_transactions.shared.families import Family
 from grading.lab4_transactions.twophase.cluster import names
@@ -28,11 +28,11 @@ def generate(random: Random) -> Scenario:
     }
     family, rms = Family(random, HORIZON, longest=4_000 * MS, rough=1.7), names(shape, "rm", 2)
     times = family.times(20, 5, 40)
-    is_forcing = family.name != "calm" and random.random() < 0.6
-    if random.random() < 0.6:  # a crowd, which causes queues and deadlocks
-        times = sorted(times[0] + random.randrange(15) * MS for _ in range(random.randint(2, 7)))
-        if family.name in ("aimed", "outage") and not is_forcing and random.random() < 0.7:
-            shape |= {"look_at": random.randint(130, 250), "idle": 600}
+    is_looking = family.name != "storm" and random.random() > 0.85
+    is_forcing = family.name != "calm" and not is_looking and random.random() < 0.6
+    if is_looking or random.random() < 0.6:  # a crowd, which causes queues and deadlocks
+        count = random.randint(2, 6) + 3 * is_looking
+        times = sorted(times[0] + random.randrange(15) * MS for _ in range(count))
     calls = draw_calls(
         random, shape, times, "apart" if is_forcing else random.choice(["hot", "reading"])
     )
@@ -42,6 +42,11 @@ def generate(random: Random) -> Scenario:
     family.talk(rms, ["dba"], "Report Report" * is_forcing, "Noted" * is_forcing)
     family.talk(rms, ["detector"], "Waits", "Victim")
     drawn = staged(family, calls, shape, 0.8)
+    if is_looking:  # the run ends early, while a coordinator is cut off
+        step = Doing("tm1", "send", random.choice(["Prepare", "Decision"]))
+        plan = Plan.of((step, Cut("tm1", "*", HORIZON)), heal_at=HORIZON)
+        shape = drawn.shape | {"look_at": random.randint(150, 300), "idle": 600}
+        return Scenario(tuple(calls), plan, drawn.noise, shape)
     if not (is_forcing and family.is_rough and random.random() < 0.6):
         return drawn
     away = [Fault(At(0), Cut("*", "dba", random.randint(300, 900) * MS))]

@@ -26,7 +26,7 @@ from labs.lab4_transactions.databases import (
     Victim,
     Wait,
 )
-from labs.lab4_transactions.twophase import Refused, Transact, Txn, Work, Worked
+from labs.lab4_transactions.twophase import Refused, Transact, Txn, Vote, Work, Worked
 
 
 def undisturbed(judge: Judge) -> Judge:
@@ -174,15 +174,17 @@ def _waits(run: Run, address: str) -> set[Wait]:
     found = facts(run)
     came: dict[Txn, dict[str, bool]] = {}
     worked: set[Txn] = set()
+    ended: set[Txn] = set()
     for event in run.trace.of(Kind.SEND, Kind.DELIVER):
         if event.node != address:
             continue
         match event.what:
-            case Work(txn, steps) if event.kind == Kind.DELIVER and txn not in came:
+            case Work(txn, steps) if event.kind == Kind.DELIVER and txn not in {*came, *ended}:
                 came[txn] = {step.account: step.is_look for step in steps}
             case Worked(txn):
                 worked.add(txn)
-            case Refused(txn):
+            case Refused(txn) | Vote(txn, "read" | "no"):
+                ended.add(txn)
                 came.pop(txn, None)
     for known in found.txns.values():
         if address in known.told or (address in known.votes and address not in known.yes):

@@ -123,8 +123,8 @@ def _drawn(family: Family, calls: list[Call], more: list[str], shape: dict[str, 
     own = PROCESSORS[: shape.get("processors", 0)]
     producers = own or sorted({call.client for call in calls} - {READER})
     calls += [
-        elect(random.randrange(HORIZON // MS), random.choice(COORDINATORS))
-        for _ in range(random.choice([0, 0, 1, 3]) * family.is_rough)
+        elect(random.choice(calls).at // MS + random.randrange(40), COORDINATORS[n % 2 - 1])
+        for n in range(random.choice([0, 0, 1, 2, 4]) * family.is_rough)
     ]
     leaders = COORDINATORS if family.name == "storm" else COORDINATORS[:1]
     family.talk(producers, leaders, "", "InitDone PartitionsAdded TxnEnded")

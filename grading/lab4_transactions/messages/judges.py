@@ -136,7 +136,7 @@ def _asked_in_vain(run: Run) -> Verdict:
                 decided.pop(
                     id, None
                 )  # after a late duplicate of Half, the broker may send Check again
-            case Kind.SEND, Check(id) if id in decided:
+            case Kind.SEND, Check(id) if id in decided and decided[id].id <= event.cause:
                 if event.time - decided[id].time > 2 * BROKER_CONFIG.check_after:
                     return broken(
                         f"The broker kept asking the seller whether sale {id} had committed, although the "

@@ -84,8 +84,10 @@ class Family:
             plan = f.Plan.of((f.At(end), crash), (f.At(end + 99 * MS), crash), heal_at=end + SECOND)
         elif self.name != "calm":
             longest = self.longest if len(calls) < 5 else min(self.longest, 2_200 * MS)
-            length = min(longest, random.choice([150, 350, 700, 700, 2_500, 11_000]) * MS)
-            faults = [self._outage(targets, start, length)] * (random.random() < 0.75)
+            length = min(longest, random.choice([150, 350, 700, 700, 2_500, 11_000, 11_000]) * MS)
+            faults = [self._outage(targets, start, length)] * (
+                not self.is_rough or random.random() < 0.7
+            )
             if random.random() < 0.4:
                 at, by = f.At(start + random.randint(5, 140) * MS), random.choice([-4, 4]) * 10**9
                 faults += [f.Fault(at, f.JumpClock(node, by)) for node in dict.fromkeys(own)]
@@ -106,7 +108,7 @@ class Family:
         return f.Fault(when, random.choice(actions + [f.Cut(source, "*", length)] * self.is_rough))
 
     def _mishap(self, own: Sequence[str], peers: Sequence[str], start: int) -> list[f.Fault]:
-        """Return crashes or a full disk soon after ``start``, or faults for the first few messages of a class."""
+        """Return crashes, a pause or a full disk soon after ``start``, or faults for the first few messages of a class."""
         random, link, node = self.random, self.random.choice(self.links), self.random.choice(own)
         at = start + random.choice([random.randint(0, 20), random.randint(10, 300)]) * MS
         step = f.Doing(link[0], "send", link[2], random.randint(1, 3))
@@ -117,8 +119,15 @@ class Family:
         full = [fill, f.Fault(f.At(at + back), crash)]
         dark = [*dict.fromkeys(own), *(n for n in dict.fromkeys(peers) if random.random() < 0.5)]
         blackout = [f.Fault(f.At(at), replace(crash, node=n)) for n in dict.fromkeys(dark)]
+        crashes, pause = (
+            [f.Fault(when, crash)],
+            f.Fault(f.At(at), f.Pause(node, 300 * MS + by // 2)),
+        )
         if random.random() < 0.55:
-            return random.choice([[f.Fault(when, crash)], [f.Fault(when, crash)], blackout, full])
+            return random.choice([crashes, crashes, blackout, full, full, [pause]])
+        if random.random() < 0.25:  # echoes of the first message of every kind
+            firsts = [f.Nth(a, b, 1, message) for a, b, message in dict.fromkeys(self.links)]
+            return [f.Fault(n, f.Duplicate(random.randint(MS, by))) for n in firsts]
         # Strike one class of messages on all of its links, or all classes on one link.
         part, count = random.choice([slice(2), slice(2, 3)]), random.choice([1, 2, 4])
         fate = random.choice([f.Drop(), f.Drop(), f.Delay(by), f.Duplicate(by), f.Duplicate(by)])

@@ -70,7 +70,8 @@ def draw_calls(
     for n, at in enumerate(times):
         ap, (a, b, *rest) = random.choice(names(shape, "ap", 1)), random.sample(hot, len(hot))
         k = random.choice([1, 2, 3, 5, 60, 150])
-        steps = [(a, -k), (b, k), *((name, 0) for name in rest if random.random() < 0.3)]
+        more = [(name, random.randint(0, 1)) for name in rest if random.random() < 0.5]
+        steps = [(a, -k - sum(amount for _, amount in more)), (b, k), *more]
         if style == "apart":
             steps = [(f"rm1/{'ab'[n % 2]}", -1), (f"rm2/{'ab'[n % 2]}", 1)]
         elif style == "limits":
@@ -106,11 +107,13 @@ def staged(family: Family, calls: list[Call], shape: dict[str, Any], stall: floa
             Doing("tm1", "send", "Decision"), Cut("tm1", random.choice([rm, "*"]), length)
         )
         voted = Fault(Doing(rm, "send", "Vote", n), Crash("tm1", length))
+        told = Fault(Doing("tm1", "send", "Outcome"), Cut("tm1", "ap1", length))
         asked = Fault(Doing("tm1", "send", "Prepare"), Cut(rm, "tm1", length))
-        faults = [random.choice([decided, decided, voted, asked])]
-        at = At(calls[0].at + random.randint(50, 450) * MS)
+        faults = [random.choice([decided, decided, voted, asked, told])]
+        at = At(calls[0].at + random.randint(30, length // MS) * MS)
         if random.random() < 0.6:
-            faults += [Fault(at, Crash(rm, 5 * MS, Survival.NOTHING)) for rm in rms]
+            kept, nodes = random.choice(list(Survival)), random.choice([rms, rms, (*tms, *rms)])
+            faults += [Fault(at, Crash(node, 5 * MS, kept)) for node in nodes]
     last = [audit(quiet_from(drawn) + 1_500 * MS, shape)] * (random.random() < 0.7)
     plan = Plan((*plan.faults, *faults), plan.heal_at)
     return Scenario((*drawn.calls, *last), plan, noise, drawn.shape)
@@ -135,7 +138,7 @@ def generate(random: Random) -> Scenario:
         after, made_up = random.choice([1, 12, 20, 100, 450]) * MS, random.random() > 0.8
         arguments = {"steps": first, "other": other, "after": after, "made_up": made_up}
         calls = [Call(60 * MS, "forger", "Forge", arguments)]
-    return staged(family, calls, shape, 0.3)
+    return staged(family, calls, shape, 0.6)
 
 
 def with_crashes_at_steps(random: Random, plan: Plan, nodes: list[Address]) -> Plan:

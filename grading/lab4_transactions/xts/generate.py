@@ -32,7 +32,7 @@ def peak(at: int, on: bool) -> Call:
 
 def generate(random: Random) -> Scenario:
     """Return a scenario with payments, some of which are invalid or repeated. Half of the scenarios have peaks."""
-    family, calls = Family(random, HORIZON), []
+    family, calls = Family(random, HORIZON, rough=0.7), []
     times = family.times(*random.choice([(35, 3, 10), (110, 14, 18)]))
     amounts = [1, 5, 20, 40, 60, 100] if len(times) < 20 else [1, 2]
     wrong = [{"account": "nobody"}] * 3 + [{"bank": "bank-9"}, {"amount": 0}, {"amount": -5}]
