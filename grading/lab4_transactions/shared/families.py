@@ -108,7 +108,7 @@ class Family:
         return f.Fault(when, random.choice(actions + [f.Cut(source, "*", length)] * self.is_rough))
 
     def _mishap(self, own: Sequence[str], peers: Sequence[str], start: int) -> list[f.Fault]:
-        """Return crashes, a pause or a full disk soon after ``start``, or faults for the first few messages of a class."""
+        """Return crashes, a pause or a full disk soon after ``start``, or faults for the first few messages."""
         random, link, node = self.random, self.random.choice(self.links), self.random.choice(own)
         at = start + random.choice([random.randint(0, 20), random.randint(10, 300)]) * MS
         step = f.Doing(link[0], "send", link[2], random.randint(1, 3))
@@ -125,8 +125,9 @@ class Family:
         )
         if random.random() < 0.55:
             return random.choice([crashes, crashes, blackout, full, full, [pause]])
-        if random.random() < 0.25:  # echoes of the first message of every kind
+        if random.random() < 0.35:  # echoes of the first message of every kind
             firsts = [f.Nth(a, b, 1, message) for a, b, message in dict.fromkeys(self.links)]
+            by = random.choice([by, 800 * MS])
             return [f.Fault(n, f.Duplicate(random.randint(MS, by))) for n in firsts]
         # Strike one class of messages on all of its links, or all classes on one link.
         part, count = random.choice([slice(2), slice(2, 3)]), random.choice([1, 2, 4])

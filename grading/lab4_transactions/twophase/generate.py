@@ -64,12 +64,12 @@ def draw_calls(
     random: Random, shape: dict[str, Any], times: list[int], favored: str = ""
 ) -> list[Call]:
     """Return transactions that are varied, compete for a few accounts, stay apart, mostly read, or test the limits."""
-    style = random.choice([*STYLES, *[favored] * 4] if favored else STYLES)
+    style = random.choice([*STYLES, *[favored] * 3] if favored else STYLES)
     hot = ["rm1/a", "rm2/a", "rm1/b", "rm2/b"][: random.choice([2, 3, 4])]
     calls = []
     for n, at in enumerate(times):
         ap, (a, b, *rest) = random.choice(names(shape, "ap", 1)), random.sample(hot, len(hot))
-        k = random.choice([1, 2, 3, 5, 60, 150])
+        k = random.choice([1, 2, 3, 5, 60, OPENING, 150])
         more = [(name, random.randint(0, 1)) for name in rest if random.random() < 0.5]
         steps = [(a, -k - sum(amount for _, amount in more)), (b, k), *more]
         if style == "apart":
@@ -130,7 +130,7 @@ def generate(random: Random) -> Scenario:
         "idle": random.choice([600, 600, 100]),
     }
     family = Family(random, HORIZON, longest=4_000 * MS)
-    calls = draw_calls(random, shape, family.times(20, 5, 40))
+    calls = draw_calls(random, shape, family.times(20, 5, 40), "" if family.is_rough else "limits")
     if family.name != "storm" and random.random() < 0.15:
         x, n = random.choice([("a", 50), ("b", 50), ("b", 20)])
         pair = transfer(0, "rm1/a", "rm2/a", 20), transfer(0, f"rm1/{x}", f"rm2/{x}", n)

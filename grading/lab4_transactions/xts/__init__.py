@@ -24,8 +24,8 @@ PART_E3 = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,
-    runs=110,
-    stress_runs=25,
+    runs=160,
+    stress_runs=40,
     record=RECORD_MESSAGES,
     promises=(
         Promise(
