@@ -26,9 +26,16 @@ FAMILIES = {
 }
 """The weight of each family of faults, and within it the weights of the paces in :meth:`Family.times`."""
 ROUGH = ("storm", "aimed")
-STORM = [*draw.BASIC_KINDS, draw.power_failure, draw.slow_node, draw.slow_disk, draw.jump_clock]
 Link = tuple[str, str, str]
 """A sender, a receiver and a class of messages."""
+
+
+def _slow_disk(random: Random, swarm: draw.Swarm) -> f.AnyAction:
+    """Return a disk that is only ten times slower, because a sync that has begun may outlast the faults."""
+    return f.SlowDisk(random.choice(swarm.targets), draw.outage(random, swarm), 10)
+
+
+STORM = [*draw.BASIC_KINDS, draw.power_failure, draw.slow_node, _slow_disk, draw.jump_clock]
 
 
 class Family:
