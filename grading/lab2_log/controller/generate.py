@@ -188,6 +188,8 @@ def _without_healing(random: Random, scenario: Scenario) -> Scenario:
         ]
     noise = msgspec.structs.replace(scenario.noise, loss=0.0, straggle=0.0)
     shape = {**scenario.shape, "well_from": (HORIZON + FIRST) // MS, "rest": 0}
+    # A leader without followers updates its high watermark only at the next append, and none comes here.
+    shape["min_insync"] = 2
     return Scenario(scenario.calls, Plan(tuple(faults)), noise, shape)
 
 
