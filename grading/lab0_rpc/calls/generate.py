@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 
 from distlab.core import MS, SECOND
-from distlab.faults import Crash, Doing, Fault
+from distlab.faults import At, Crash, Doing, Duplicate, Fault, Noise, Nth, Plan
 from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
@@ -51,7 +51,7 @@ def draw_calls(random: Random, clients: int, count: int, powers_of: int = 16) ->
         powers[account] = (power + 1) % powers_of
         amount = 5 if same else 10**power
         if account in "mn" and random.random() < 0.5:
-            amount = -(10 ** random.randrange(max(1, power)))
+            amount = -5 if same else -(10 ** random.randrange(max(1, power)))
         client = f"c{random.randrange(clients)}"
         calls.append(
             Call(random.randrange(spread), client, "Add", {"account": account, "amount": amount})
@@ -66,6 +66,8 @@ def draw_calls(random: Random, clients: int, count: int, powers_of: int = 16) ->
 
 def generate(random: Random) -> Scenario:
     """Return a random scenario with crashes, pauses, partitions, an unreliable network and clock jumps."""
+    if random.random() < 0.04:
+        return _crowd(random)
     clients, servers = random.choice([1, 1, 2, 3]), random.choice([1, 1, 2])
     kinds = [*draw.BASIC_KINDS, draw.jump_clock]
     swarm = swarm_of(clients, servers, kinds)
@@ -78,7 +80,49 @@ def generate(random: Random) -> Scenario:
     plan = draw.draw_plan(random, swarm)
     aimed = tuple(_crash_in_the_act(random, swarm) for _ in range(random.choice([0, 0, 1, 3])))
     plan = msgspec.structs.replace(plan, faults=(*plan.faults, *aimed))
-    return Scenario(calls, plan, draw.draw_noise(random, swarm), shape)
+    if random.random() < 0.2:
+        shape |= random.choice(
+            [{"deadline": 1_200 * MS}, {"first_wait": 30 * MS, "longest_wait": 400 * MS}]
+        )
+    scenario = Scenario(calls, plan, draw.draw_noise(random, swarm), shape)
+    return _with_old_duplicates(random, scenario) if random.random() < 0.1 else scenario
+
+
+def _with_old_duplicates(random: Random, scenario: Scenario) -> Scenario:
+    """Deliver the server's first calls again after a long silence, and then show the balances."""
+    silence = random.choice([4, 12, 40]) * SECOND
+    again = (Fault(Nth("front", "s0", n, "Call"), Duplicate(silence)) for n in range(1, 5))
+    end = HORIZON + silence
+    audit = (
+        Call(end + 100 * MS, "c0", "Add", {"account": name, "amount": 10**17}) for name in "abmn"
+    )
+    return msgspec.structs.replace(
+        scenario, calls=(*scenario.calls, *audit), plan=Plan(tuple(again), end)
+    )
+
+
+def _crowd(random: Random) -> Scenario:
+    """Return many clients that either all retry during one outage, or make hundreds of calls before a restart."""
+    clients = [f"c{n}" for n in range(random.randint(24, 36))]
+    if random.random() < 0.5:
+        deposits = [(10 * MS, client, f"a{client}") for client in clients]
+        plan = Plan.of((At(5 * MS), Crash("front", 700 * MS)), heal_at=800 * MS)
+    else:
+        deposits = [(10 * MS + 5 * MS * n, random.choice(clients), "a") for n in range(280)]
+        again = ((Nth("front", "s0", n, "Call"), Duplicate(1_500 * MS)) for n in (1, 2, 3))
+        restarts = ((At(time * MS), Crash("s0", 10 * MS)) for time in (1_430, 1_470))
+        plan = Plan.of(*again, *restarts, heal_at=1_600 * MS)
+        deposits.append((1_700 * MS, "c0", "a"))
+    calls = (
+        Call(at, client, "Add", {"account": account, "amount": 1})
+        for at, client, account in deposits
+    )
+    return Scenario(
+        tuple(calls),
+        plan,
+        Noise(seed=random.getrandbits(30)),
+        {"clients": len(clients), "servers": 1},
+    )
 
 
 def _crash_in_the_act(random: Random, swarm: draw.Swarm) -> Fault:

@@ -24,6 +24,7 @@ PARTS = (
         schedules=SCHEDULES,
         faults=frozenset((FaultKind.MESSAGES, FaultKind.DISK, FaultKind.PAUSE)),
         runs=70,
+        stress_runs=30,
         smaller=SMALLER,
         record=RECORD_MESSAGES | {Kind.TIMER},
         promises=(

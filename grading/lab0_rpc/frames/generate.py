@@ -5,21 +5,32 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
-from distlab.core import MS
-from distlab.faults import Fault, Flip, Noise, Nth, Plan
+from distlab.core import MS, SECOND
+from distlab.faults import Delay, Fault, Flip, Noise, Nth, Plan
 from distlab.grade.draw import logarithmic
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 
-WORDS = ("account=100;amt=900", "account=900;amt=100", "hello", "to be or not to be", "x", "0" * 24)
+WORDS = (
+    "account=100;amt=900",
+    "account=900;amt=100",
+    "hello",
+    "to be or not to be",
+    "x",
+    "0" * 24,
+    "größer",
+)
 
 
 def generate(random: Random) -> Scenario:
     """Return a random scenario in which queries and responses are corrupted, lost, duplicated and reordered."""
+    if random.random() < 0.05:
+        return _many_questions(random)
     count = int(logarithmic(random, 1, 16))
     gap = random.choice([0, 0, 1 * MS, 5 * MS, 20 * MS])
     same = random.random() < 0.1
-    texts = ["ping" if same else f"{random.choice(WORDS)} {n}" for n in range(count)]
+    word = random.choice(["ping", ""])
+    texts = [word if same else f"{random.choice(WORDS)} {n}" for n in range(count)]
     calls = tuple(Call(n * gap, "asker", "Ask", {"text": texts[n]}) for n in range(count))
     harm = random.choice([0.0, 0.2, 0.5, 0.8])
     shape: dict[str, Any] = {
@@ -45,6 +56,23 @@ def generate(random: Random) -> Scenario:
         straggle=random.choice([0.0, 0.05]),
     )
     return Scenario(calls, Plan(flips), noise, shape)
+
+
+def _many_questions(random: Random) -> Scenario:
+    """Return hundreds of questions, some of whose responses come again, or only, after any number of later ones."""
+    gap = random.choice([0, 2 * MS])
+    calls = tuple(
+        Call(n * gap, "asker", "Ask", {"text": f"question {n}"})
+        for n in range(random.randint(270, 330))
+    )
+    again = {
+        str(n): [{"type": "Repeat", "after": 2 ** random.randint(4, 8) * 2 * MS - MS}]
+        for n in range(0, 60, 2)
+    }
+    slow = Fault(
+        Nth("switch", "asker", random.randint(1, 9)), Delay(random.choice([1, 8]) * SECOND)
+    )
+    return Scenario(calls, Plan((slow,)), Noise(), {"queries": {}, "responses": again})
 
 
 def _damage(random: Random) -> dict[str, Any]:

@@ -24,6 +24,7 @@ PARTS = (
         schedules=SCHEDULES,
         faults=ALL_FAULTS,
         runs=100,
+        stress_runs=40,
         smaller=SMALLER,
         record=RECORD_MESSAGES | {Kind.TIMER, Kind.LOG},
         promises=(

@@ -34,7 +34,10 @@ def generate(random: Random) -> Scenario:
     swarm = swarm_of(
         clients, servers, [draw.crash, draw.partition, draw.one_way_cut, draw.clog], most=5
     )
-    calls = draw_calls(random, clients, int(draw.logarithmic(random, 1, 12)))
+    is_long = random.random() < 0.04
+    calls = draw_calls(
+        random, clients, 100 if is_long else draw.logarithmic(random, 1, 12), 5 if is_long else 16
+    )
     if random.random() < 0.5:
         tuned = [
             Call(
