@@ -38,7 +38,7 @@ PART_D1 = Part(
         generate, modes=(Mode.ALIGNED, Mode.ALIGNED, Mode.AT_LEAST_ONCE), fault_free_share=0.1
     ),
     schedules=BARRIERS,
-    runs=25,
+    runs=80,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
     promises=(
@@ -82,7 +82,8 @@ PART_D2 = Part(
     generate=partial(generate, modes=tuple(Mode), fault_free_share=0.1),
     schedules=COORDINATING,
     faults=ALL_FAULTS,
-    runs=25,
+    runs=60,
+    stress_runs=20,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
     promises=(
@@ -140,7 +141,7 @@ PART_D3 = Part(
     cluster=cluster,
     generate=partial(generate, modes=(Mode.UNALIGNED,), fault_free_share=0.25),
     schedules=UNALIGNED,
-    runs=25,
+    runs=80,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
     promises=(

@@ -9,12 +9,15 @@ from typing import Any
 from msgspec import structs
 
 from distlab.core import MS
-from distlab.faults import Plan
+from distlab.faults import At, Clog, Fault, Plan
 from distlab.grade import draw
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab5_streaming.checkpoints.cluster import COORDINATOR, DEFAULTS, HORIZON, job_of
 from labs.lab5_streaming.checkpoints import Mode
+
+STEPS = (("store", ""), ("store", ""), ("send", "Trigger"), ("send", "Complete"), ("send", "Abort"))
+"""The coordinator's steps in a checkpoint."""
 
 
 def generate(random: Random, modes: Sequence[Mode], fault_free_share: float) -> Scenario:
@@ -25,18 +28,22 @@ def generate(random: Random, modes: Sequence[Mode], fault_free_share: float) -> 
         "sources": random.choice([1, 2, 2, 3]),
         "relays": random.choice([0, 0, 2]),
         "tallies": random.choice([1, 2]),
-        "records": random.choice([10, 30, 50]),
+        "records": random.choice([6, 14, 14, 30]),
         "size": random.choice([1, 2, 3]),
         "keys": random.choice([1, 4, 9]),
-        "buffers": random.choice([1, 2, 4]),
+        "buffers": random.choice([1, 1, 2, 4, 32]),
         "interval": random.choice([20, 50, 100]),
-        "timeout": random.choice([2000, 2000, 100]),
+        "timeout": random.choice([2000, 2000, 100, 60]),
         "pace": {"numbers": random.choice([2, 8, 15])},
     }
     if random.random() < 0.5:
         shape["pace"] |= {random.choice(["relay", "tally", "sink"]): random.choice([3, 10])}
-    if random.random() < 0.3:
-        shape["slow"] = {"numbers-0": random.choice([0, 40])}
+    if random.random() < 0.6:  # the sources end at different times
+        shape["slow"] = {"numbers-0": random.choice([0, 1, 30])}
+    if shape["relays"] and shape["mode"] != Mode.UNALIGNED and random.random() < 0.4:
+        shape["odd"] = random.choice([1, 2])
+    if random.random() < 0.25:
+        shape["side"] = random.choice(["first", "last"])
     tasks = [str(address) for address in job_of(shape).deploy()]
     swarm = draw.Swarm(
         nodes=[*tasks, COORDINATOR],
@@ -47,9 +54,42 @@ def generate(random: Random, modes: Sequence[Mode], fault_free_share: float) -> 
         outage=(5 * MS, 150 * MS),
     )
     noise = structs.replace(draw.draw_noise(random, swarm), loss=0.0, duplicate=0.0)
+    if shape["timeout"] < 1000:  # a checkpoint must still be able to complete
+        noise = structs.replace(noise, delay=(MS, min(5 * MS, noise.delay[1])))
     if random.random() < fault_free_share:
         return Scenario((), Plan(), structs.replace(noise, straggle=0.0), shape)
-    return Scenario((), draw.draw_plan(random, swarm), noise, shape)
+    if random.random() < 0.25:
+        return Scenario((), draw.draw_plan(random, swarm), noise, shape)
+    return Scenario((), Plan(_delays_and_crashes(random, swarm, shape), HORIZON), noise, shape)
+
+
+def _delays_and_crashes(
+    random: Random, swarm: draw.Swarm, shape: dict[str, Any]
+) -> tuple[Fault, ...]:
+    """Return faults that hold up some checkpoints, and crashes at any time of the job or at a checkpoint's steps."""
+    tasks, faults = list(swarm.nodes[:-1]), list[Fault]()
+    batches = -(-shape["records"] // shape["size"])
+    lasts = min(
+        HORIZON, (30 + batches * max([*shape["pace"].values(), *shape["slow"].values()])) * MS
+    )
+    for _ in range(random.choice([0, 1, 1, 2])):
+        task = random.choice(tasks)
+        link = random.choice(
+            [(COORDINATOR, task), (task, COORDINATOR), (task, "*"), ("*", task), (task, "tally-0")]
+        )
+        faults.append(
+            Fault(At(random.randrange(lasts)), Clog(*link, random.randrange(20 * MS, 250 * MS)))
+        )
+    crashing = structs.replace(swarm, kinds=[draw.power_failure])
+    for _ in range(random.choice([0, 1, 1, 1, 2])):
+        if random.random() < 0.6:
+            faults.append(
+                Fault(At(random.randrange(lasts // 3, lasts)), draw.power_failure(random, swarm))
+            )
+        else:
+            victims = structs.replace(crashing, targets=random.choice([tasks, [COORDINATOR]]))
+            faults += draw.streak(random, victims, STEPS, (1, 1, 2), watched=[COORDINATOR])
+    return tuple(faults)
 
 
 SMALLER: Smaller = {
@@ -62,4 +102,6 @@ SMALLER: Smaller = {
     "pace.sink": (None,),
     "keys": 1,
     "slow": 0,
+    "odd": (None,),
+    "side": (None,),
 }

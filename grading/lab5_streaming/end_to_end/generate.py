@@ -9,7 +9,7 @@ from typing import Any
 from msgspec import structs
 
 from distlab.core import MS
-from distlab.faults import At, Crash, Doing, Drop, Fault, Noise, Nth
+from distlab.faults import At, Crash, Delay, Doing, Drop, Fault, Noise, Nth
 from distlab.grade.scenario import Scenario
 from grading.lab5_streaming.end_to_end.schedules import partition, scenario
 
@@ -25,10 +25,11 @@ def generate(random: Random) -> Scenario:
             overlap=random.choice([0, 0, 1, 3]) if not bounded else 0,
             at=random.choice([0, 0, 40, 150]),
             pace=random.choice([1, 5, 11]),
-            export=random.choice([0, 0, 3, 7]),
+            export=random.choice([0, 0, 3, 7, 15]),
         )
         for number in range(random.choice([1, 2, 3, 4]))
     ]
+    partitions = [_retimed(random, rows, bounded) for rows in partitions]
     faults = []
     for _ in range(random.choice([0, 1, 1, 2, 3])):
         chain = f"chain-{random.randrange(chains)}"
@@ -37,17 +38,43 @@ def generate(random: Random) -> Scenario:
         )
         if random.random() < 0.3:
             when = At(random.randrange(400) * MS)
-        faults.append(Fault(when, Crash(chain, random.choice([1, 30, 100, 250]) * MS)))
-        if random.random() < 0.4:
-            lost = Nth(
-                "coordinator",
-                chain,
-                random.randrange(1, 8),
-                random.choice(["Completed", "Trigger"]),
+        faults.append(Fault(when, Crash(chain, random.choice([1, 30, 100, 250, 600]) * MS)))
+        if (
+            isinstance(when, Doing) and random.random() < 0.3
+        ):  # the chain crashes again during its recovery
+            faults.append(
+                Fault(structs.replace(when, n=when.n + random.randint(1, 6)), Crash(chain, 30 * MS))
             )
-            faults.append(Fault(lost, Drop()))
+    for _ in range(random.choice([0, 0, 1, 2])):
+        chain, first = f"chain-{random.randrange(chains)}", random.randrange(1, 6)
+        name = random.choice(["Completed", "Completed", "Trigger"])
+        fates = [
+            Drop(),
+            Drop(),
+            *[Delay(random.choice([20, 50, 90]) * MS)] * 2 * (name == "Completed"),
+        ]
+        numbers = range(first, first + random.choice([1, 2]))
+        faults += [Fault(Nth("coordinator", chain, n, name), random.choice(fates)) for n in numbers]
     noise = Noise(seed=random.randrange(1 << 30), delay=random.choice([(MS, MS), (MS, 5 * MS)]))
     return scenario(*partitions, faults=tuple(faults), noise=noise, chains=chains, bounded=bounded)
+
+
+def _retimed(random: Random, rows: list[list[Any]], bounded: bool) -> list[list[Any]]:
+    """Return a partition's rows, which may now appear late, pause for a while, or have consecutive event times."""
+    pause = random.choice([0, 0, 120, 200])
+    since = random.choice([0, *(row[0] for row in random.sample(rows, min(2, len(rows))))])
+    since = max(since, bounded)  # a bounded input has all of its partitions from the start
+    step = random.choice([1, 3])
+    return [
+        [
+            at + pause * (at >= since),
+            shelf,
+            number,
+            time if time is None else (time - number) // 3 * step + number,
+            name,
+        ]
+        for at, shelf, number, time, name in rows
+    ]
 
 
 def simpler(whole: Scenario) -> Iterable[Scenario]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from random import Random
 from typing import Any
 
@@ -19,6 +20,7 @@ def generate(random: Random) -> Scenario:
     """Return a scenario with random disorder, partitions that pause and resume, and a random kind of window."""
     bound = random.choice([0, 3, 10])
     feeds, number = [], 0
+    keys: Sequence[Any] = random.choice(["abc", "abc", "a", (7, "7", "")])
     for _ in range(random.choice([1, 1, 2, 3])):
         parts: list[list[list[Any]]] = []
         for _ in range(random.choice([1, 2, 2, 3])):
@@ -29,7 +31,7 @@ def generate(random: Random) -> Scenario:
                 at += random.choice([1, 3, 10, 10, 30, 250 if random.random() < 0.2 else 5])
                 time += random.choice([0, 1, 4, 9])
                 early = random.randrange(wildness + 1)
-                rows.append([at, random.choice("abc"), time - early, number])
+                rows.append([at, random.choice(keys), time - early, number])
                 number += 1
             parts.append(rows)
         feeds.append(parts)

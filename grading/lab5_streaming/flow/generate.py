@@ -8,7 +8,7 @@ from random import Random
 from msgspec import structs
 
 from distlab.core import MS
-from distlab.faults import Plan
+from distlab.faults import Noise, Plan
 from distlab.grade import draw
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller
@@ -17,6 +17,8 @@ from grading.lab5_streaming.flow.cluster import HORIZON, SINK, configs_of, verte
 
 def generate(random: Random) -> Scenario:
     """Return a job of one to three stages with random parallelisms and partitioners, and sometimes a slow task."""
+    if random.random() < 0.08:
+        return _one_distant_link(random)
     sources = [random.choice([1, 1, 2, 3]) for _ in range(random.choice([1, 1, 2]))]
     stages = [random.choice([1, 2, 3]) for _ in range(random.choice([1, 2, 2, 3]))]
     before: Sequence[int] = [sources[0] if len(set(sources)) == 1 else 0, *stages]
@@ -56,6 +58,24 @@ def generate(random: Random) -> Scenario:
     )
     plan = draw.draw_plan(random, swarm) if random.random() < 0.7 else Plan((), HORIZON)
     return Scenario((), plan, noise, shape)
+
+
+def _one_distant_link(random: Random) -> Scenario:
+    """Return a fault-free job on one link with a high latency, which the sender's credit must keep busy."""
+    shape = {
+        "sources": [1],
+        "stages": [1],
+        "how": ["forward"],
+        "keys": 3,
+        "records": 200,
+        "swift": True,
+    }
+    shape |= {
+        "size": random.choice([1, 2]),
+        "buffers": random.choice([8, 16]),
+        "pace": {"src0": random.choice([0, 3]) * MS},
+    }
+    return Scenario((), Plan(), Noise(delay=(10 * MS, 10 * MS)), shape)
 
 
 SMALLER: Smaller = {"sources": 1, "records": 1, "pace": 0, "slow": 0, "stages+how": 1}

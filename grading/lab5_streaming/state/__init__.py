@@ -46,7 +46,7 @@ PART_C1 = Part(
     cluster=cluster,
     generate=partial(generate, jobs=("visits",)),
     schedules=STATE,
-    runs=30,
+    runs=55,
     simpler=simpler,
     record=RECORD,
     promises=(
@@ -109,7 +109,7 @@ PART_C2 = Part(
     generate=partial(generate, jobs=("join", "serving")),
     schedules=JOINS,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=40,
+    runs=65,
     simpler=simpler,
     record=RECORD,
     promises=(

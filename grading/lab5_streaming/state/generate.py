@@ -39,7 +39,7 @@ class Feeder:
         at = 0
         for _ in range(random.choice([1, 4, 8, 12])):
             at += random.choice([1, 2, 5, 15])
-            self.time += random.choice([0, 1, 2, 4])
+            self.time += random.choice([0, 1, 2, 4, 4, 15])
             for side, feeds in enumerate(inputs):
                 for rows in feeds:
                     if random.random() < (0.5 if side == 0 or self.job == "join" else 0.3):
@@ -66,7 +66,7 @@ class Feeder:
             case "serving", 0:
                 value = [self.number, random.choice("mno"), random.randrange(9)]
             case "serving", 1:
-                factor = random.choice([2, 3, 5, 7, None])
+                factor = random.choice([0, 2, 3, 5, 7, None])
                 value = [random.choice("mno"), self.versions.pop(), factor]
         return [FIRST + at, key, time, value]
 

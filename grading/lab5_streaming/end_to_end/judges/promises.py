@@ -10,6 +10,7 @@ import msgspec
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, Address
+from distlab.faults import Delay
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
 from grading.lab5_streaming.end_to_end.fakes import PERIOD
@@ -201,6 +202,7 @@ def _quiet_since(run: Run) -> int:
     """Return the time two checkpoint periods after the last fault, or 0 if the run had no faults."""
     troubled = [event.time for event in run.trace.of(Kind.CRASH, Kind.DROP)]
     troubled += [event.time for event in run.trace.of(Kind.START) if event.time]
+    troubled += [e.time + e.what.by for e in run.trace.of(Kind.FAULT) if isinstance(e.what, Delay)]
     return max(troubled) + 2 * PERIOD if troubled else 0
 
 
