@@ -7,7 +7,7 @@ from random import Random
 from msgspec.structs import replace
 
 from distlab.core import MS
-from distlab.faults import QUIET
+from distlab.faults import QUIET, At, Crash, Plan
 from distlab.grade import draw
 from distlab.grade.scenario import Scenario
 from grading.lab6_coordination.service.generate import swarm, troubled
@@ -22,7 +22,16 @@ def electing(random: Random) -> Scenario:
     calls = [ask(random.randrange(1_200), pod, "Resign") for pod in PODS if random.random() < 0.3]
     leases = random.choices([500, 600, 900], k=3)
     wind_down = random.choice([20, 100, 150])
-    return troubled(random, faults, calls, leases=leases, wind_down=wind_down, servers=2)
+    scenario = troubled(random, faults, calls, leases=leases, wind_down=wind_down, servers=2)
+    if random.random() < 0.5:
+        return scenario
+    # Deadlines are strict on a quiet network on which only pods crash. One pod leads first, and then resigns.
+    crashes = [(At(0), Crash(pod, 150 * MS)) for pod in PODS[1:]]
+    crashes += [(At(random.randrange(200, 400) * MS), Crash("p1", 20 * MS))] * random.choice([0, 1])
+    resignation = ask(random.randrange(250, 700), "p1", "Resign")
+    return replace(
+        scenario, calls=(resignation,), plan=Plan.of(*crashes, heal_at=450 * MS), noise=QUIET
+    )
 
 
 def queueing(random: Random) -> Scenario:
@@ -30,7 +39,7 @@ def queueing(random: Random) -> Scenario:
     faults = draw.Swarm(
         nodes=nodes,
         targets=("queue", "queue", "w1", "w2"),
-        kinds=(*KINDS, draw.crash, draw.partition),
+        kinds=(*KINDS, draw.power_failure, draw.power_failure, draw.partition),
         horizon=1_200 * MS,
         most=8,
         outage=(20 * MS, 600 * MS),
@@ -67,7 +76,7 @@ def ending(random: Random) -> Scenario:
     faults = draw.Swarm(
         nodes=("pod",), targets=("pod",), kinds=(draw.jump_clock,), horizon=900 * MS
     )
-    times = range(random.randrange(2, 10))
+    times = range(random.randrange(2, 10) if random.random() < 0.9 else 200)
     calls = [ask(random.randrange(900), "pod", "IsReady") for _ in times]
     calls += [
         ask(random.randrange(900), "pod", "Serve", takes=random.randrange(1, 800) * MS)

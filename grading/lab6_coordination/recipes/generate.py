@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from random import Random
 
 from distlab.core import MS
+from distlab.faults import Crash, Doing, Fault, Plan, Survival
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab6_coordination.service.cluster import numbered
@@ -86,8 +87,35 @@ def _works(random: Random) -> list[Call]:
 
 
 def works(random: Random) -> Scenario:
+    if random.random() < 0.15:
+        return _tokens(random)
     return troubled(random, _CONTENDERS, _works(random), servers=2)
 
 
+def _tokens(random: Random) -> Scenario:
+    """Return new and stale tokens for the resource alone, which loses power between them or while it writes."""
+    count = random.choice([5, 20, 80])
+    tokens = [random.choice([n, n, max(0, n - 2), 0]) for n in range(1, count)] + [0]
+    calls = [
+        Call(60 * MS * n, "holders", "Show", {"token": token}) for n, token in enumerate(tokens)
+    ]
+    share = random.choice([0.1, 0.5])
+    steps = [
+        Doing("resource", "sync", "", n) for n in range(1, 2 * count) if random.random() < share
+    ]
+    crashes = [
+        Fault(step, Crash("resource", 5 * MS, random.choice(list(Survival)))) for step in steps
+    ]
+    return Scenario(
+        tuple(calls), Plan(tuple(crashes), 60 * MS * count), shape={"resource_alone": True}
+    )
+
+
 def elections(random: Random) -> Scenario:
-    return troubled(random, _OBSERVERS, _works(random), servers=2, observers=2, rest=1_000)
+    calls = _works(random)
+    if random.random() < 0.3:  # candidates come and go while the observers read
+        calls = [
+            Call(20 * MS + call.at % (25 * MS), call.client, "Work", {"steps": 0, "patience": None})
+            for call in calls
+        ]
+    return troubled(random, _OBSERVERS, calls, servers=2, observers=2, rest=1_000)

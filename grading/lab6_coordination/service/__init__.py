@@ -32,7 +32,8 @@ PART_A2 = Part(
     generate=generate.generator(watch=0.3, ephemeral=0.3, rest=400),
     schedules=REQUESTS,
     faults=FAULT_KINDS,
-    runs=80,
+    runs=76,
+    stress_runs=40,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,
     promises=(
@@ -89,7 +90,8 @@ PART_B = Part(
     generate=generate.generator(watch=0.2, ephemeral=0.8, rest=1_400, timeouts=[600, 450, 600]),
     schedules=SESSIONS,
     faults=FAULT_KINDS,
-    runs=80,
+    runs=76,
+    stress_runs=40,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,
     promises=(
@@ -156,7 +158,8 @@ PART_C1 = Part(
     generate=generate.generator(watch=0.9, ephemeral=0.4, rest=400),
     schedules=WATCHES,
     faults=FAULT_KINDS,
-    runs=80,
+    runs=76,
+    stress_runs=40,
     smaller=generate.SMALLER,
     record=RECORD_MESSAGES,
     promises=(

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from random import Random
 
 from distlab.core import MS
-from distlab.faults import AnyAction, Clog, Cut
+from distlab.faults import AnyAction, At, Clog, Cut, Fault, Plan
 from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
@@ -44,15 +44,30 @@ def troubled(
 ) -> Scenario:
     """Return a scenario that runs these calls with random faults and network noise."""
     plan, noise = draw.draw_plan(random, faults), draw.draw_noise(random, faults)
+    if calls and random.random() < 0.4:  # faults strike while a call is under way
+        times = (
+            min(random.choice(calls).at + draw.logarithmic(random, MS, 30 * MS), faults.horizon - 1)
+            for _ in plan.faults
+        )
+        plan = Plan(
+            tuple(
+                Fault(At(time), fault.do) for time, fault in zip(times, plan.faults, strict=True)
+            ),
+            plan.heal_at,
+        )
     return Scenario(tuple(sorted(calls, key=lambda call: call.at)), plan, noise, shape)
 
 
 def _bursts(random: Random, watch: float, ephemeral: float) -> Iterator[Call]:
     yield Call(20 * MS, "c1", "Create", {"path": "/a"})
-    for burst in range(random.randrange(4, 16)):
-        at, client = random.randrange(30, HORIZON // MS) * MS, random.choice(CLIENTS)
+    paths, last = (
+        random.choice([PATHS, PATHS, ("/a", "/a/x"), ("/a/x",)]),
+        random.choice([200, HORIZON // MS]),
+    )
+    for burst in range(random.randrange(4, 20)):
+        at, client = random.randrange(30, last) * MS, random.choice(CLIENTS)
         for n in range(random.choice([1, 2, 3, 6])):
-            name, arguments = _request(random, watch, ephemeral, f"{burst}.{n}")
+            name, arguments = _request(random, watch, ephemeral, f"{burst}.{n}", paths)
             yield Call(at, client, name, arguments)
         match random.randrange(10):
             case 0 | 1 | 2:
@@ -64,12 +79,12 @@ def _bursts(random: Random, watch: float, ephemeral: float) -> Iterator[Call]:
 
 
 def _request(
-    random: Random, watch: float, ephemeral: float, data: str
+    random: Random, watch: float, ephemeral: float, data: str, paths: Sequence[str] = PATHS
 ) -> tuple[str, dict[str, object]]:
-    path, version = random.choice(PATHS), random.choice([-1, -1, 0, 1])
+    path, version = random.choice(paths), random.choice([-1, -1, 0, 1])
     is_ephemeral = path != "/a" and random.random() < ephemeral
     looks: dict[str, object] = {
-        "path": random.choice([path, path, "/"]),
+        "path": random.choice([path, path, "/a", "/"]),
         "watch": random.random() < watch,
     }
     requests: list[tuple[str, dict[str, object]]] = [
