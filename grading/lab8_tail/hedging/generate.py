@@ -31,7 +31,7 @@ def generate(random: Random) -> Scenario:
     calls = [usual(count=random.randint(10, 40), ms=ms, spread=spread)]
     for number in range(random.randint(2, 8)):
         options = {
-            "count": random.choice([1, 1, 1, 5]),
+            "count": random.choice([1, 1, 1, 5, 25]),
             "text": random.choice(["", "", "cats", "dogs"]),
             "kind": random.choice(["web", "web", "image"]),
             "idempotent": random.random() < 0.8,

@@ -23,6 +23,9 @@ def generate(random: Random) -> Scenario:
         f"s{number}" for number in random.sample(range(1, servers + 1), (servers - 1) // 2)
     ]
     steps: list[Call | Planned] = []
+    if random.random() < 0.4:  # several servers become slow together
+        at = random.randrange(10)
+        steps += [slow(at + random.choice([0, 1, 2]), 20, server) for server in unreliable]
     for _ in range(random.randint(0, 6)):
         at = random.randrange(25)
         slowdown = slow(at, random.choice([1, 1.7, 20, 20, 50]), random.choice(unreliable))
