@@ -16,7 +16,7 @@ CARDS = ("", "", "", "", "plain", "plain", "declining", "final", "slow", "slow-d
 
 
 def requests(random: Random, cards: Sequence[str] = CARDS) -> tuple[Call, ...]:
-    orders = [f"o{number + 1}" for number in range(random.randint(1, 4))]
+    orders = [f"o{number + 1}" for number in range(random.choice([1, 1, 2, 3, 4]))]
     bursts = [random.randrange(END - 30) for _ in range(random.randint(3, 8))]
     offsets = [0, 1, 5, 30]
     times = [random.choice(bursts) + random.choice(offsets) for _ in range(random.randint(4, 12))]
@@ -32,7 +32,9 @@ def requests(random: Random, cards: Sequence[str] = CARDS) -> tuple[Call, ...]:
             buyer, discount = random.choice(["ann", "ann", "ben"]), random.choice([0, 0, 7, 25])
             calls.append(pay(at, key, buyer, random.choice(cards), discount, **prices))
         elif kind == "refund":
-            calls.append(refund(at, key, random.choice([10, 30, 40, 60]), random.choice(orders)))
+            calls.append(
+                refund(at, key, random.choice([10, 30, 40, 60, 70, 100]), random.choice(orders))
+            )
         elif kind == "payout":
             calls.append(pay_out(at, key, random.choice(orders)))
         else:
