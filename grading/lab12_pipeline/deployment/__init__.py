@@ -21,7 +21,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),
-    runs=20,
+    runs=24,
+    stress_runs=6,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

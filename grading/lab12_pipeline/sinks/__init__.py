@@ -22,7 +22,7 @@ PART = Part(
     cluster=with_sinks,
     generate=generate,
     schedules=SCHEDULES,
-    runs=25,
+    runs=36,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

@@ -11,4 +11,13 @@ from grading.lab12_pipeline.system.generate import JOB_NODES, OUTPUT_NODES, scen
 def generate(random: Random) -> Scenario:
     sinks = ["to-topic-0", "to-table-0"]
     nodes = [*JOB_NODES, *sinks, *OUTPUT_NODES]
-    return scenario_with(random, nodes, ["coordinator", "totals-0", "b1", *sinks, *OUTPUT_NODES])
+    links = [
+        ("totals-0", "coordinator"),
+        ("topic", "partition"),
+        ("topic", "transactions"),
+        (sinks[1], "table"),
+    ] * 2
+    links += [(sinks[0], "topic"), *((sink, "coordinator") for sink in sinks)]
+    return scenario_with(
+        random, nodes, ["coordinator", "totals-0", "b1", *sinks, *OUTPUT_NODES], links
+    )

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from random import Random
 
+from msgspec.structs import replace
+
 from distlab.core import MS
-from distlab.faults import At, Fault, Plan
+from distlab.faults import At, Clog, Crash, Doing, Fault, Plan, Survival
 from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.schedules import call
@@ -60,12 +62,23 @@ def random_input(random: Random, window: int, disorder: int) -> list[Call]:
             elif (time, product) not in rule_times:
                 rule_times.add((time, product))
                 calls.append(write(at, partition, f"price {time} {product} {amount}0"))
-    calls += ticks(END - 50, span + random.choice([0, disorder, disorder + window]))
+    last = span + random.choice([0, disorder, disorder + window])
+    calls += ticks(END - 50, last)
+    if random.random() < 0.5:  # the last event of a partition need not be its newest
+        calls += ticks(END - 50 + random.choice([0, 20]), max(0, last - disorder))
     return sorted(calls, key=lambda one: one.at)
 
 
-def scenario_with(random: Random, nodes: Sequence[str], targets: Sequence[str]) -> Scenario:
-    """Return random input and faults. Partitions divide ``nodes``, and crashes and pauses hit ``targets``."""
+def scenario_with(
+    random: Random,
+    nodes: Sequence[str],
+    targets: Sequence[str],
+    links: Sequence[tuple[str, str]] = (),
+) -> Scenario:
+    """Return random input and faults. Partitions divide ``nodes``, and crashes and pauses hit ``targets``.
+
+    Most scenarios instead stall some of the ``links``, which are pairs of nodes that exchange messages.
+    """
     window, disorder = random.choice([(5_000, 1_000), (5_000, 1_000), (2_000, 3_000), (3_000, 0)])
     swarm = draw.Swarm(
         nodes=nodes,
@@ -81,4 +94,35 @@ def scenario_with(random: Random, nodes: Sequence[str], targets: Sequence[str]) 
     # Most drawn faults are early, but the job has nothing to lose before its first checkpoints.
     faults = tuple(Fault(At(random.randrange(100, END) * MS), fault.do) for fault in plan.faults)
     calls, shape = random_input(random, window, disorder), {"window": window, "disorder": disorder}
+    if links and random.random() < 0.85:
+        if random.random() < 0.7:
+            calls, shape = steady(random.choice([1, 2, 4]), random.choice([0, 200])), {}
+        return Scenario(
+            tuple(calls), Plan(_stalls(random, swarm, links), END * MS + 300 * MS), shape=shape
+        )
     return Scenario(tuple(calls), Plan(faults, plan.heal_at), draw.draw_noise(random, swarm), shape)
+
+
+def _stalls(
+    random: Random, swarm: draw.Swarm, links: Sequence[tuple[str, str]]
+) -> tuple[Fault, ...]:
+    """Return faults that stall links for longer than the timeouts. A node often crashes just before a stall ends."""
+    faults = []
+    for _ in range(random.choice([1, 2, 2])):
+        source, to = random.sample(random.choice(links), 2)
+        start, lasts = (
+            random.choice([50, *range(300, 600, 40)]) * MS,
+            random.randrange(300, 800) * MS,
+        )
+        when = random.choice([At(start), At(start), Doing(to, "send", "", random.randint(1, 12))])
+        faults.append(Fault(when, Clog(source, to, lasts)))
+        if random.random() < 0.6:
+            crash = Crash(
+                random.choice([to, to, "coordinator"]),
+                random.choice([10, 100, 700]) * MS,
+                Survival.NOTHING,
+            )
+            faults.append(Fault(At(start + lasts - 20 * MS), crash))
+    at_steps = replace(swarm, kinds=(draw.crash,), outage=(300 * MS, 800 * MS))
+    faults += draw.streak(random, at_steps, [("send", ""), ("sync", "")], (0, 1))
+    return tuple(faults)
