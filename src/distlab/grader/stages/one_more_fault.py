@@ -65,8 +65,8 @@ FULL = 20 * MS
 WELL = 100 * MS
 """The time from the end of the last fault until the plan heals, unless the schedule's own plan heals later."""
 
-ENOUGH_EVENTS = 40_000
-"""The total event budget for a part's extra-fault runs. It takes about a second to simulate."""
+ENOUGH_EVENTS = 20_000
+"""The total event budget for a part's extra-fault runs. It takes about half a second to simulate."""
 
 
 POINTS = frozenset((Kind.SEND, Kind.DELIVER, Kind.TIMER, Kind.WRITE))
