@@ -14,6 +14,7 @@ from distlab.grade.lab import Judge, Run
 from distlab.grade.narrator import counted
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.shared import conditions
+from grading.lab4_transactions.shared.families import TIMED
 from grading.lab4_transactions.twophase.facts import facts, must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import expected, shown_by, words
 from grading.lab4_transactions.twophase.judges.locks import Claim, claims
@@ -160,7 +161,7 @@ def _is_at_rest(run: Run, address: str) -> bool:
     news = {(type(e.what), e.what.txn): e.time for e in reversed(events) if hasattr(e.what, "txn")}
     # A transaction may release its read locks when it votes yes.
     doubts = [k for k in facts(run).txns.values() if address in k.yes and address not in k.told]
-    return conditions.TIMED not in run.scenario.shape or (
+    return TIMED not in run.scenario.shape or (
         conditions.stays_up(run, address, 0, run.time)
         and max(news.values(), default=0) < run.time - 20 * MS
         and not any(step.is_look and step.holder == address for k in doubts for step in k.steps)

@@ -119,7 +119,8 @@ class Family:
         random, link, node = self.random, self.random.choice(self.links), self.random.choice(own)
         at = start + random.choice([random.randint(0, 20), random.randint(10, 300)]) * MS
         step = f.Doing(link[0], "send", link[2], random.randint(1, 3))
-        when = random.choice([f.At(at), step, f.Doing(node, "sync", n=random.randint(1, 10))])
+        sync = f.Doing(node, "sync", n=random.randint(1, 10))
+        when: Any = random.choice([f.At(at), step, sync])
         back, by = (draw.logarithmic(random, n * MS, 40 * n * MS) for n in (2, 20))
         crash = f.Crash(node, back, random.choice([f.Survival.NOTHING] * 3 + list(f.Survival)))
         fill = f.Fault(random.choice([when, f.At(start)]), f.FillDisk(node, 60 * MS))
@@ -138,7 +139,9 @@ class Family:
             return [f.Fault(n, f.Duplicate(random.randint(MS, by))) for n in firsts]
         # Strike one class of messages on all of its links, or all classes on one link.
         part, count = random.choice([slice(2), slice(2, 3)]), random.choice([1, 2, 4])
-        fate = random.choice([f.Drop(), f.Drop(), f.Delay(by), f.Duplicate(by), f.Duplicate(by)])
+        fate: Any = random.choice(
+            [f.Drop(), f.Drop(), f.Delay(by), f.Duplicate(by), f.Duplicate(by)]
+        )
         chosen = product(
             dict.fromkeys(k for k in self.links if k[part] == link[part]), range(count)
         )

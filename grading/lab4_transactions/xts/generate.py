@@ -35,7 +35,11 @@ def generate(random: Random) -> Scenario:
     family, calls = Family(random, HORIZON, rough=0.7), []
     times = family.times(*random.choice([(35, 3, 10), (110, 14, 18)]))
     amounts = [1, 5, 20, 40, 60, 100] if len(times) < 20 else [1, 2]
-    wrong = [{"account": "nobody"}] * 3 + [{"bank": "bank-9"}, {"amount": 0}, {"amount": -5}]
+    wrong: list[Any] = [{"account": "nobody"}] * 3 + [
+        {"bank": "bank-9"},
+        {"amount": 0},
+        {"amount": -5},
+    ]
     for payment, at in enumerate(times, 1):
         banks = random.choices([1, 2, 3], k=random.randint(1, 3 if len(times) < 100 else 1))
         shares = [share(n, random.choice(amounts), random.choice(["shop", "cafe"])) for n in banks]

@@ -11,13 +11,14 @@ from distlab.grade.facts import for_each
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.shared import conditions as c
+from grading.lab4_transactions.shared.families import TIMED
 from grading.lab4_transactions.twophase.facts import facts, opening
 from grading.lab4_transactions.twophase.fakes import Forge
 from grading.lab4_transactions.twophase.judges.expected import late, words
 from grading.lab4_transactions.twophase.judges.locks import conflict
 from labs.lab4_transactions import twophase as m
 
-drawn = for_each(lambda run: [run.scenario.shape] if c.TIMED in run.scenario.shape else [])
+drawn = for_each(lambda run: [run.scenario.shape] if TIMED in run.scenario.shape else [])
 """Makes a judge of drawn scenarios from a function that takes the run and its shape, and yields violations."""
 
 
@@ -88,7 +89,9 @@ def costs_little(run: Run, _: object) -> Iterator[Verdict]:
     """TX2-C1: Check the total numbers of syncs and messages against the sum of the transactions' limits."""
     txns, start = facts(run).txns, min((call.at for call in run.scenario.calls), default=0)
     writers = {txn: {s.holder for s in known.steps if s.amount} for txn, known in txns.items()}
-    payers = [txn.coordinator for txn, known in txns.items() if known.is_committed and writers[txn]]
+    payers: list[str] = [
+        txn.coordinator for txn, known in txns.items() if known.is_committed and writers[txn]
+    ]
     for e in run.trace.delivered(m.Prepare, m.Decision):
         payers += [e.node] * (
             getattr(e.what, "commit", True) and e.node in writers.get(e.what.txn, ())
