@@ -44,6 +44,7 @@ _every_job_ends = partial(
     section="every-job-ends",
     judge=liveness.ends_in_time,
 )
+_each_map_counts_once = all_of(work.counters_of_accepted, work.one_output_of_each_map)
 _part = partial(
     Part,
     page="labs/lab1.md",
@@ -322,11 +323,7 @@ PARTS = (
                 judge=liveness.kills_cost_little,
                 needs=(seen.KILLS,),
             ),
-            _counters(
-                5,
-                needs=(seen.TWICE,),
-                judge=all_of(work.counters_of_accepted, work.one_output_of_each_map),
-            ),
+            _counters(5, needs=(seen.TWICE,), judge=_each_map_counts_once),
         ),
     ),
     _part(

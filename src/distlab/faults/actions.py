@@ -2,7 +2,8 @@
 
 A fault names a node by its address or by its role. ``"@leader"`` is the node that has that role when the fault
 occurs, and ``"@role:2"`` is the node at index 2 among those with the role. In a link fault, ``"*"`` matches every
-node. Durations are in microseconds. All faults end at the plan's ``heal_at`` time at the latest.
+node. Durations are in microseconds. All faults end at the plan's ``heal_at`` time at the latest, except that a message
+fault strikes whenever its message is sent.
 
 Message faults (:class:`Drop`, :class:`Delay`, :class:`Duplicate`, :class:`Flip`) need a trigger that selects a
 message (:class:`~distlab.faults.plan.Nth`). In a session, as in TCP, they appear only as delay.

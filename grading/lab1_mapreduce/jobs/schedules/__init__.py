@@ -10,7 +10,7 @@ from distlab.core import MS
 from distlab.faults import Noise
 from distlab.grade.lab import Schedule
 from distlab.grade.schedules import named
-from grading.lab1_mapreduce.jobs.generate import job
+from grading.lab1_mapreduce.jobs.generate.jobs import job
 
 schedule = named(job)
 

@@ -25,7 +25,7 @@ from distlab.faults import (
 )
 from distlab.grade.scenario import Scenario
 from distlab.grade.schedules import exact, named, nth
-from grading.lab1_mapreduce.jobs.generate import job
+from grading.lab1_mapreduce.jobs.generate.jobs import job
 from grading.lab1_mapreduce.jobs.schedules import AMPLE, POISON, SLOW_STEPS, WORDS, schedule
 
 

@@ -19,7 +19,7 @@ from distlab.faults import (
 )
 from distlab.grade.scenario import Scenario
 from distlab.grade.schedules import exact, named, nth
-from grading.lab1_mapreduce.jobs.generate import job
+from grading.lab1_mapreduce.jobs.generate.jobs import job
 from grading.lab1_mapreduce.jobs.schedules import schedule, with_more_jobs
 
 QUIET = {"lease": False, "docs": [12, 9, 14], "text": 1, "style": "census", "workers": 2}

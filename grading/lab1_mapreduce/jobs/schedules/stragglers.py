@@ -19,7 +19,7 @@ from distlab.faults import (
 )
 from distlab.grade.scenario import Scenario
 from distlab.grade.schedules import named
-from grading.lab1_mapreduce.jobs.generate import job
+from grading.lab1_mapreduce.jobs.generate.jobs import job
 from grading.lab1_mapreduce.jobs.schedules import schedule
 
 MANY = {"docs": [24] * 48, "text": 1, "workers": 9, "backups": True, "style": "census", "batch": 90}

@@ -1,0 +1,101 @@
+"""Stress runs stay within a part's faults, replay exactly, and cost points only where the reference passes."""
+
+import pytest
+from msgspec.structs import replace
+
+from distlab.check import broken, kept
+from distlab.faults import At, Crash, Delay, Drop, Duplicate, FailSync, Pause, Redeliver
+from distlab.grade.fault_kinds import FaultKind
+from distlab.grade.runs.perform import perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import lab_names, load_lab, load_solution
+from distlab.grader.engine.grading import Grading
+from distlab.grader.stages.scenarios import RandomRuns
+from distlab.grader.stages.stage import Subject
+from distlab.grader.stages.stress import StressRuns
+from distlab.trace import Kind
+
+
+def trials(number, code, count, name="reference", **changes):
+    lab = load_lab(number)
+    part = replace(lab.part(code), **changes)
+    solution = load_solution(lab, part, name)
+    stage = StressRuns(Subject(lab, part, solution, part.runs), lambda scenario: True)
+    return part, solution, [stage.trial(7, n) for n in range(1, count + 1)]
+
+
+def calm(number, code):
+    generate = load_lab(number).part(code).generate
+    return lambda random: generate(random).with_faults(())
+
+
+@pytest.mark.parametrize("part", [("0", "B"), ("3", "A"), ("6", "D1"), ("10", "C")], ids="".join)
+def test_a_stress_run_replays_exactly(part):
+    part, solution, made = trials(*part, 25)
+    for trial in made:
+        replay = perform(part, solution, Scenario.from_json(trial.scenario.to_json())).run
+        assert replay.trace.events == trial.run.trace.events
+
+
+@pytest.mark.parametrize(
+    ("kind", "actions"),
+    [
+        (FaultKind.MESSAGES, {Drop, Delay, Duplicate, Redeliver}),
+        (FaultKind.REDELIVERY, {Duplicate, Redeliver}),
+        (FaultKind.POWER, {Crash}),
+        (FaultKind.PAUSE, {Pause}),
+        (FaultKind.DISK, {FailSync}),
+    ],
+)
+def test_only_the_faults_of_the_part_are_added(kind, actions):
+    _, _, made = trials("10", "C", 40, faults=frozenset([kind]), generate=calm("10", "C"))
+    assert {type(fault.do) for trial in made for fault in trial.scenario.plan.faults} == actions
+
+
+def test_added_faults_end_before_the_plan_heals():
+    _, _, made = trials("10", "C", 40, generate=calm("10", "C"))
+    for trial in made:
+        heal_at = trial.scenario.plan.heal_at
+        assert all(
+            f.when.time < heal_at for f in trial.scenario.plan.faults if isinstance(f.when, At)
+        )
+        for event in trial.run.trace.of(Kind.FAULT):
+            late = getattr(event.what, "by", 0) + getattr(event.what, "after", 0)
+            assert event.time + late <= heal_at
+
+
+def test_a_part_that_may_reuse_ids_gets_no_late_message_together_with_a_crash():
+    _, _, made = trials("10", "C", 40, redelivers_across_restarts=False)
+    kinds = [{type(fault.do) for fault in trial.scenario.plan.faults} for trial in made]
+    assert any(Crash in each for each in kinds)
+    assert not [each for each in kinds if Crash in each and each & {Duplicate, Redeliver}]
+
+
+def test_a_failure_does_not_count_if_the_reference_fails_too():
+    lab = load_lab("10")
+    part = lab.part("C")
+    unfair = replace(
+        part.promises[0], judge=lambda run: broken("unfair") if run.scenario.plan.faults else kept()
+    )
+    part = replace(part, promises=[unfair], stress_runs=3)
+    solution = load_solution(lab, part, "alternative")
+    assert not Grading(lab, part, solution, keep=False).first_failure(StressRuns)
+    assert Grading(lab, part, solution, keep=False).first_failure(RandomRuns)
+
+
+def test_stress_runs_find_a_bug_in_a_part_whose_generator_draws_no_faults():
+    lab = load_lab("4")
+    part = replace(lab.part("D"), generate=calm("4", "D"), stress_runs=150)
+    solution = load_solution(lab, part, "mutant:turns-in-memory")
+    assert not Grading(lab, part, solution, keep=False).first_failure(RandomRuns)
+    assert (
+        Grading(lab, part, solution, keep=False).first_failure(StressRuns).startswith("stress run")
+    )
+
+
+@pytest.mark.parametrize("name", lab_names())
+def test_the_reference_needs_no_excuse(name):
+    """A grading ignores the stress runs that the reference fails, so its full points do not show that they are fair."""
+    for part in load_lab(name).parts:
+        _, _, made = trials(name, part.code, min(8, part.stress_runs))
+        assert not [(part.code, trial.label) for trial in made if not trial.passes(part.promises)]
