@@ -48,7 +48,7 @@ def draw(random: Random) -> Scenario:
                 [6, 9, 15, 20, 40, 40, 300] if random.random() < 0.95 else [0, -1]
             ),
             rack=random.choice(["r1", "r2"]),
-            label=random.choice(labels),
+            label=random.choice(labels) if random.random() < 0.97 else "moon",
         )
 
     def want(app: str) -> None:
@@ -84,13 +84,15 @@ def draw(random: Random) -> Scenario:
             call(random.choice(nodes), "Leave")
         elif kind < 0.95:
             app = random.choice(apps)
-            call(app, "Quit")
-            call(app, "Enter", queue=random.choice([*leaves, *leaves, "root", "nowhere"]))
+            for _ in range(random.choice([0, 1, 1, 1, 2])):
+                call(app, "Quit")
+            call(app, "Enter", queue=random.choice([*leaves, *leaves, "root", "red", "nowhere"]))
+            want(app)
         else:
             call(
                 random.choice(nodes),
                 "Report",
-                app=random.choice(apps),
+                app=random.choice([*apps, *apps, "nobody"]),
                 container=random.randrange(1, 60),
                 ask=draw_ask(random, scale, labels, nodes, 1),
             )
@@ -135,14 +137,13 @@ def draw_ask(
 
 
 def draw_queues(random: Random, labels: list[str], scale: int) -> list[dict[str, Any]]:
-    """Return a random queue tree of two or three levels, in which some queues have a min, max, quota or weight."""
-    queues: list[dict[str, Any]] = [
-        {"name": "root", "limits": [{"label": label} for label in labels]}
-    ]
+    """Return a random queue tree of two to four levels, in which some queues have a min, max, quota or weight."""
     names = random.choice([("red", "blue"), ("red", "blue", "green")])
     tree = [(name, "root") for name in names]
     if random.random() < 0.4:
         tree += [("red.one", "red"), ("red.two", "red")]
+        if random.random() < 0.3:
+            tree += [("red.one.a", "red.one"), ("red.one.b", "red.one")]
 
     def limits(label: str) -> dict[str, Any]:
         found: dict[str, Any] = {"label": label}
@@ -152,15 +153,19 @@ def draw_queues(random: Random, labels: list[str], scale: int) -> list[dict[str,
             found["max"] = size(random.choice([5, 12, 30]) * scale, random.choice([5, 12, 30]))
         if random.random() < 0.3:
             found["quota"] = size(random.choice([3, 9, 20]) * scale, random.choice([3, 9, 20]))
+        if random.random() < 0.05:
+            found[random.choice(["max", "quota"])] = size(0, 0)
         return found
 
+    of_root = [limits(label) if random.random() < 0.2 else {"label": label} for label in labels]
+    queues: list[dict[str, Any]] = [{"name": "root", "limits": of_root}]
     for name, parent in tree:
         known = labels if random.random() < 0.8 else labels[:1]
         queues.append(
             {
                 "name": name,
                 "parent": parent,
-                "weight": random.choice([1, 1, 1, 2, 3]),
+                "weight": random.choice([1, 1, 1, 1, 2, 3, 7]),
                 "limits": [limits(label) for label in known],
             }
         )

@@ -142,9 +142,16 @@ def much_between_two_beats(solution: Solution) -> None:
 
 
 def not_whole(solution: Solution) -> None:
-    """The scheduler must reject a request whose size or count is negative or fractional, or whose size is zero."""
+    """The scheduler must reject a node or request with a negative or fractional number, or a size of zero."""
     sizes: Any = [Resources(1.5, 1), Resources(1, 0.5), Resources(-1, 1), NOTHING]  # type: ignore[arg-type]
     asks = [*(Ask(one) for one in sizes), Ask(Resources(1, 1), -1), Ask(Resources(1, 1), 0.5)]  # type: ignore[arg-type]
+    for size in sizes:
+        expect(
+            words.error(refusal(one_node(solution).add_node, NodeView("other", size))),
+            words.error(BAD_RESOURCES),
+            f"add_node() was given a node of {words.size(size)}. It must reject negative or fractional "
+            "amounts, and a size of zero.",
+        )
     for bad in asks:
         scheduler = one_node(solution)
         code = refusal(scheduler.ask, "app", [Ask(Resources(2, 2)), bad])

@@ -43,10 +43,10 @@ def draw(random: Random) -> Scenario:
     def draw_asks() -> list[dict[str, Any]]:
         kind = random.random()
         if kind < 0.4:
-            memory, vcores = random.choice([(1, 1), (2, 1), (1, 3), (3, 2)])
+            memory, vcores = random.choice([(1, 1), (2, 1), (1, 3), (3, 2)] * 2 + [(0, 2), (2, 0)])
             return [ask(memory * scale, vcores, random.choice([1, 2, 4, 8]))]
         if kind < 0.65:
-            memory, vcores = random.choice([(1, 1), (2, 2), (1, 4), (4, 1)])
+            memory, vcores = random.choice([(1, 1), (2, 2), (1, 4), (4, 1)] * 2 + [(0, 3), (3, 0)])
             return [pre(memory * scale, vcores, random.choice([1, 3, 9]))]
         if kind < 0.75:
             return [
@@ -58,13 +58,14 @@ def draw(random: Random) -> Scenario:
         is_preemptible = random.random() < 0.25
         members = [
             (random.choice([1, 2, wide // 2, wide - 1]), random.choice([1, 2, wide // 2, wide - 1]))
-            for _ in range(random.choice([1, 2]))
+            for _ in range(random.choice([1, 1, 2, 2, 3]))
         ]
+        counts = {1: [1, 2, 3, 4], 2: [1, 1, 2], 3: [1]}[len(members)]
         return [
             ask(
                 memory * scale,
                 vcores,
-                random.choice([1, 1, 2]),
+                random.choice(counts),
                 gang=name,
                 preemptible=is_preemptible,
             )
@@ -84,13 +85,20 @@ def draw(random: Random) -> Scenario:
             calls.append(
                 Call(clock + MS, random.choice(apps), "Free", {"nth": random.randrange(9)})
             )
-        if random.random() < 0.03:
-            calls.append(Call(clock + MS, random.choice(nodes), "Leave"))
+        if random.random() < 0.05:
+            calls.append(Call(clock + MS, node := random.choice(nodes), "Leave"))
+            if random.random() < 0.5:  # The node returns with another size.
+                size = {
+                    "memory": random.choice([3, wide]) * scale,
+                    "vcores": random.choice([3, wide]),
+                }
+                calls.append(Call(clock + 4 * MS, node, "Register", size))
         if random.random() < 0.04:
             size = {"memory": 2 * wide * scale, "vcores": 2 * wide}
             calls.append(Call(clock + MS, f"n{len(calls)}x", "Register", size))
         if random.random() < 0.02:
-            calls.append(Call(clock + MS, random.choice(apps), "Quit"))
+            calls.append(Call(clock + MS, app := random.choice(apps), "Quit"))
+            calls.append(Call(clock + 4 * MS, app, "Enter", {"queue": "default"}))
         calls.append(Call(clock + 4 * MS, MONITOR, "Look"))
         clock += 10 * MS
     for _ in range(random.choice([0, 12])):  # Some scenarios end by releasing all containers.

@@ -15,6 +15,7 @@ from distlab.grade.draw import (
     crash,
     draw_noise,
     draw_plan,
+    jump_clock,
     kill_job,
     logarithmic,
     one_way_cut,
@@ -70,7 +71,7 @@ def draw(random: Random) -> Scenario:
     around = Swarm(
         nodes=["master", *names, *frameworks(shape)],
         targets=["master", "master", *names],
-        kinds=[crash, crash, pause, pause_any, partition, one_way_cut, clog, kill_one],
+        kinds=[crash, crash, pause, pause_any, partition, one_way_cut, clog, kill_one, jump_clock],
         horizon=HORIZON,
         most=8,
         outage=(5 * MS, 300 * MS),
@@ -115,10 +116,10 @@ def draw_job(random: Random, shape: dict[str, Any], name: str) -> Call:
         memory, vcores, label = random.choice(shape["nodes"])
         fitting = [
             size
-            for size in (SMALL, SMALL, (512, 1), (2048, 2), LARGE, (4096, 4))
+            for size in (SMALL, SMALL, (512, 1), (2048, 2), LARGE, (4096, 4), (0, 1), (1024, 0))
             if size[0] <= memory and size[1] <= vcores
         ]
-        prefers = random.choice([ANY, ANY, "node-1"])
+        prefers = random.choice([ANY, ANY, ANY, "node-1", "node-2"])
         size, urgent = random.choice(fitting), random.choice([0, 0, 1])
         steps = int(logarithmic(random, 4, 80))
         wanted.append(task(f"t{n + 1}", steps, size, label=label, prefers=prefers, priority=urgent))

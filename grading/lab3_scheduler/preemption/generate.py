@@ -22,11 +22,11 @@ MONITOR = "monitor"
 # -- Scenario generation -----------------------------------------------------------------------------------------
 
 
-def cycles(at: int, count: int, nodes: Sequence[str]) -> list[Call]:
+def cycles(at: int, count: int, nodes: Sequence[str], period: int = CYCLE) -> list[Call]:
     """Return ``count`` calls to the preemption planner, each followed by a heartbeat from every node."""
     calls = []
     for n in range(count):
-        time = at + n * CYCLE
+        time = at + n * period
         calls.append(Call(time, MONITOR, "Look"))
         calls += [Call(time + (5 + k) * MS, name, "Beat") for k, name in enumerate(nodes)]
     return calls
@@ -47,23 +47,19 @@ def draw(random: Random) -> Scenario:
             random.choice([0, 3, 6, 10]) * wide * scale, random.choice([0, 3, 6, 10]) * wide
         )
         queues.append(queue(name, min=least))
-    calls = [
-        Call(
-            0,
-            name,
-            "Register",
-            {
-                "memory": random.choice([6, 10, 16]) * wide * scale,
-                "vcores": random.choice([6, 10, 16]) * wide,
-            },
-        )
-        for name in nodes
-    ]
+
+    def register(at: int, name: str) -> Call:
+        memory, vcores = random.choice([6, 10, 16]), random.choice([6, 10, 16])
+        return Call(at, name, "Register", size(memory * wide * scale, vcores * wide))
+
+    calls = [register(0, name) for name in nodes]
     calls += [Call(MS, app, "Enter", {"queue": random.choice(names)}) for app in apps]
     clock = 5 * MS
 
     def draw_ask() -> dict[str, Any]:
         memory, vcores = random.choice([(1, 1), (2, 1), (1, 2), (3, 3), (4, 1), (5, 5), (2, 6)])
+        if random.random() < 0.1:
+            memory, vcores = random.choice([(0, 2), (3, 0)])
         many = random.choice([1, 1, 2, 4, 12])
         if wide > 1 and random.random() < 0.7:
             memory, vcores, many = 1, 1, random.choice([20, 40])
@@ -79,18 +75,24 @@ def draw(random: Random) -> Scenario:
         if random.random() < 0.4 and (asks := revised(random, calls, app := random.choice(apps))):
             calls.append(Call(clock + MS, app, "Want", {"asks": asks}))
         some = random.choice([1, 1, 2, 3, 5])
-        calls += cycles(clock + 2 * MS, some, nodes)
+        period = random.choice([CYCLE, CYCLE, CYCLE, CYCLE // 2, 3 * CYCLE])
+        calls += cycles(clock + 2 * MS, some, nodes, period)
         for _ in range(random.randrange(3)):
-            at = clock + random.randrange(1, some * CYCLE // MS) * MS
+            at = clock + random.randrange(1, some * period // MS) * MS
             calls.append(Call(at, random.choice(apps), "Free", {"nth": random.randrange(6)}))
         if random.random() < 0.3:
-            at = clock + random.randrange(1, some * CYCLE // MS) * MS
-            calls.append(
-                random.choice(
-                    [Call(at, random.choice(nodes), "Leave"), Call(at, random.choice(apps), "Quit")]
-                )
-            )
-        clock += some * CYCLE
+            at = clock + random.randrange(1, some * period // MS) * MS
+            node, app = random.choice(nodes), random.choice(apps)
+            back = at + random.choice([4, 40]) * MS
+            changes = [
+                [Call(at, node, "Leave"), register(back, node)],
+                [Call(at, app, "Quit"), Call(back, app, "Enter", {"queue": random.choice(names)})],
+            ]
+            calls += random.choice(changes)[: random.choice([1, 2])]
+        if random.random() < 0.1 and len(nodes) < 3:
+            nodes.append(f"n{len(nodes) + 1}")
+            calls.append(register(clock + some * period, nodes[-1]))
+        clock += some * period
     calls += cycles(clock + 2 * MS, 12, nodes)
     calls.sort(key=lambda call: call.at)
     delay = random.choice([(1 * MS, 1 * MS), (1 * MS, 3 * MS)])

@@ -65,6 +65,7 @@ class FairnessOracle:
         """Maps (application, ask with count 1) to the number of such containers that the application still wants."""
         self.running: dict[int, Grant] = {}
         self.ever: set[int] = set()
+        self.last_granted = 0
         self.seen: Counter[str] = Counter()
         """Counts how often each coverage condition occurred."""
 
@@ -246,6 +247,7 @@ class FairnessOracle:
     def take(self, grant: Grant) -> None:
         self.running[grant.container] = grant
         self.ever.add(grant.container)
+        self.last_granted = grant.container
         self.wants[grant.app, grant.ask] -= 1
 
     def may_go(self, app: str, ask: Ask, node: str) -> bool:
@@ -307,6 +309,12 @@ class FairnessOracle:
             raise Wrong(
                 f"The scheduler used container ID {grant.container} for two containers. Every container "
                 "must get a new ID.",
+                code="SC-S2",
+            )
+        if grant.container < self.last_granted:
+            raise Wrong(
+                f"The scheduler granted container {grant.container} after container "
+                f"{self.last_granted}. Container IDs must increase.",
                 code="SC-S2",
             )
         if grant.node != node:

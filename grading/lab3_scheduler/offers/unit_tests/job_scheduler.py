@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from hypothesis import strategies as st
+
 from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
@@ -67,22 +69,36 @@ def places(solution: Solution) -> None:
 
 
 def places_any(solution: Solution) -> None:
-    """``place`` must follow the ranking for arbitrary tasks. Tasks of equal rank are interchangeable."""
+    """``place`` must follow the ranking for arbitrary tasks and limits. Among equals, the first one listed wins."""
     scheduler = solution.module("job_scheduler").JobScheduler
 
-    @law(waiting_tasks(SMALL, LARGE, Resources(3072, 1), Resources(512, 2), Resources(2048, 2)))
-    def holds(tasks: list[Task]) -> None:
+    odd = (
+        Resources(3072, 1),
+        Resources(512, 2),
+        Resources(2048, 2),
+        Resources(0, 1),
+        Resources(1024, 0),
+    )
+
+    @law(
+        waiting_tasks(SMALL, LARGE, *odd),
+        st.sampled_from([100, 100, 2, 1]),
+        st.sampled_from([False, False, False, True]),
+    )
+    def holds(tasks: list[Task], most: int, apart: bool) -> None:
         wanted: list[Task] = []
         for task in sorted(tasks, key=_rank):
             sizes = [each.capability for each in (*wanted, task)]
             if Resources(sum(s.memory for s in sizes), sum(s.vcores for s in sizes)).fits(ROOM):
                 wanted.append(task)
-        got = scheduler(tuple(tasks)).place("node-1", ROOM, "")
+        wanted = wanted[: 1 if apart else most]
+        got = scheduler(tuple(tasks), apart).place("node-1", ROOM, "", most=most)
         require(
-            sorted(map(_rank, got)) == sorted(map(_rank, wanted)),
+            _tasks(task.name for task in got) == _tasks(task.name for task in wanted),
             f"place() chose the wrong tasks for machine node-1, which has {words.size(ROOM)} free. It must "
             "take each task that still fits: by priority, then by data locality, then by CPU cores, and "
-            f"then by memory. The waiting tasks were: {'; '.join(map(_shown, tasks))}.",
+            f"then by memory, and otherwise in the job's order. The call had most={most}, and the job "
+            f"had apart={apart}. The waiting tasks were: {'; '.join(map(_shown, tasks))}.",
             _tasks(task.name for task in wanted),
             _tasks(task.name for task in got),
         )
