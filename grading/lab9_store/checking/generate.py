@@ -14,7 +14,7 @@ from distlab.grade.scenario import Call, Scenario
 from grading.lab9_store.checking import schedules
 from grading.lab9_store.simulation import generate as common
 from grading.lab9_store.simulation.cluster import replicas_of
-from grading.lab9_store.simulation.schedules import append, get, major_merge, put, transact
+from grading.lab9_store.simulation.schedules import append, delete, get, major_merge, put, transact
 from labs.lab9_store.protocol import StoreConfig
 
 PERIOD = StoreConfig(()).scrub_period // MS
@@ -56,7 +56,9 @@ def _incident(
     if place == "entry" and random.random() < 0.6:
         yield transact(time, f"put {keys[0]} t, put {keys[1]} t, put {keys[2]} t")
     elif place != "table":
-        yield put(time - 15 * (place == "memtable"), key, "new")
+        written = time - 15 * (place == "memtable")
+        is_tombstone = field == "key" and random.random() < 0.5
+        yield delete(written, key) if is_tombstone else put(written, key, "new")
     percent, age = random.randrange(random.choice([50, 101])), random.randrange(3)
     for node in victims:
         yield {

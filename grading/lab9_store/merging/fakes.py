@@ -13,7 +13,7 @@ VERSION_STEP = 10
 
 
 class Writes(Operation, frozen=True):
-    """Commit one entry for each step: "put KEY VALUE", "append KEY VALUE" or "delete KEY"."""
+    """Commit one entry for each step: "put KEY VALUE", "append KEY VALUE" or "delete KEY". '' is the empty value."""
 
     steps: tuple[str, ...]
 
@@ -44,7 +44,7 @@ class ScriptedLog(Log):
         entries = []
         for index, step in enumerate(writes.steps, len(self.entries) + 1):
             verb, key, *value = step.split()
-            row = new_row(key.encode(), 0, value[0].encode() if value else None)
+            row = new_row(key.encode(), 0, value[0].strip("'").encode() if value else None)
             request = Request("log", index, verb, row)  # type: ignore[arg-type]
             entries.append(Write(request, self.address, index * VERSION_STEP))
         self.append(*entries)

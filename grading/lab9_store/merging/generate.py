@@ -25,9 +25,15 @@ def _call(random: Random, number: int, time: int, drops: float, padding: str) ->
     if kind < 0.25 + drops:
         return drop(time, random.choice(KEYS))
     steps = [
-        random.choice(
-            [f"put {key} {number}.{n}{padding}", f"append {key} +{number}.{n}", f"delete {key}"]
-        )
+        random.choices(
+            [
+                f"put {key} {number}.{n}{padding}",
+                f"append {key} +{number}.{n}",
+                f"delete {key}",
+                f"put {key} ''",
+            ],
+            (3, 3, 3, 1),
+        )[0]
         for n, key in enumerate(random.choices(KEYS, k=random.choice([1, 2, 3, 3, 6, 6, 6, 20])))
     ]
     return writes(time, *steps)
@@ -38,7 +44,15 @@ def generate(random: Random) -> Scenario:
     swarm = draw.Swarm(
         nodes=(*replicas, LOG),
         targets=replicas,
-        kinds=(draw.crash, draw.crash, draw.kill_job, draw.slow_node, draw.clog, draw.one_way_cut),
+        kinds=(
+            draw.crash,
+            draw.crash,
+            draw.kill_job,
+            draw.slow_node,
+            draw.pause,
+            draw.clog,
+            draw.one_way_cut,
+        ),
         horizon=HORIZON * MS,
         most=6,
         outage=(5 * MS, 200 * MS),

@@ -54,7 +54,7 @@ def _with_faults(
 def drain(random: Random) -> Scenario:
     calls, at, names = list[Call](), 0, list(GROUPS)
     pace, stops = random.choice([80, 250]), random.choice([0.2, 0.8])
-    for number in range(1, random.randint(1, 4) + 1):
+    for number in sorted(random.sample(range(1, 13), random.randint(1, 4))):
         at += random.randrange(1, pace)
         calls.append(start(at, number, *random.sample(names, random.choice([0, 1, 2, 2, 3, 3, 4]))))
         if random.random() < stops:
@@ -64,7 +64,7 @@ def drain(random: Random) -> Scenario:
         duration = None if random.random() < 0.3 else random.randrange(150, 600)
         calls.append(fail(random.randrange(at + 200), random.choice(names), duration))
     config = {
-        "max_machines": random.choice([2, 3, 4]),
+        "max_machines": random.choice([1, 2, 3, 3, 4, 4]),
         "command_ttl": random.choice([200, 400]) * MS,
     }
     return _with_faults(random, calls, ["drainer"], ["fleet", "operator"], config=config)
@@ -75,8 +75,11 @@ def _deployment(random: Random, at: int, version: int) -> Call:
         return deploy(at, version, random.choice(UNUSABLE_TEXTS))
     candidates = [name for name in SERVERS if name != BROKEN_SERVER or random.random() < 0.25]
     valid = {name: random.choice([1, 2, 5, 1000]) for name in candidates if random.random() < 0.6}
-    invalid = {name: random.choice(["0", *INVALID_WEIGHTS]) for name in SERVERS}
-    entries = (f'"{name}": {value}' for name, value in (invalid | valid).items())
+    invalid = {
+        name: random.choice(["0", *INVALID_WEIGHTS]) for name in SERVERS if random.random() < 0.7
+    }
+    unknown = {"s9": 5} if random.random() < 0.2 else {}
+    entries = (f'"{name}": {value}' for name, value in (unknown | invalid | valid).items())
     return deploy(at, version, "{" + ", ".join(entries) + "}", **valid)
 
 
@@ -93,5 +96,5 @@ def weights(random: Random) -> Scenario:
         ["world"],
         gateways=len(gateways),
         canary=random.randint(1, len(gateways)),
-        min_served=random.choice([10, 20, 30]),
+        min_served=random.choice([1, 10, 20, 30, 40]),
     )

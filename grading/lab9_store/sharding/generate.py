@@ -27,10 +27,16 @@ def generate(random: Random) -> Scenario:
 
 
 def _blocked_move(random: Random, config: dict[str, int]) -> Scenario:
-    """Return a scenario in which the groups cannot communicate in one direction, and a key that stays where it is."""
+    """Return a scenario in which the groups cannot communicate in one direction, and a key that is not affected."""
     stays, moving = random.sample(["apple", "grape", "fig"], 2)
     move = schedules.move(random.randrange(80, 300), moving, "g1" if moving == "fig" else "g2")
     calls = [*single_key_calls(random, 16, (stays, moving)), move]
+    if (
+        random.random() < 0.5
+    ):  # The other key moves to a third group, and is used only once it has had time to arrive.
+        at = move.at // MS + random.choice([-10, 10])
+        calls = [c for c in calls if c.arguments["key"] != stays or c.at > (at + 350) * MS]
+        calls += [schedules.move(at, stays, "g3"), schedules.append(common.HORIZON, stays, "+last")]
     sources, targets = random.sample([common.SERVERS[:2], common.SERVERS[2:]], 2)
     end = (common.HORIZON + 300) * MS
     cuts = tuple(Fault(At(0), Cut(a, b, end)) for a in sources for b in targets)
