@@ -5,6 +5,7 @@ from __future__ import annotations
 from random import Random
 
 from distlab.core import MS
+from distlab.faults import Noise, Plan
 from distlab.grade import draw
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller
@@ -23,6 +24,9 @@ def generate(random: Random) -> Scenario:
     ]
     calls.sort(key=lambda call: call.at)
     shape = {"bolts": random.choice([1, 2, 4]), "ackers": random.choice([1, 1, 2])}
+    if random.random() < 0.1:  # SM-L1 applies only to runs without faults.
+        noise = Noise(seed=random.getrandbits(30), delay=(MS, random.choice([1, 10, 30]) * MS))
+        return Scenario(tuple(calls), Plan(), noise, shape)
     if len(calls) <= 3 and random.random() < 0.5:  # More messages would overload slow bolts.
         shape["pace"] = random.choice([1, 3]) * MS
     config = config_of(shape)

@@ -21,8 +21,8 @@ def generate(random: Random) -> Scenario:
         partition(
             number,
             history=random.choice([0, 3, 9, 20]) if not bounded else random.choice([1, 6, 20]),
-            log=0 if bounded else random.choice([0, 5, 20]),
-            overlap=random.choice([0, 0, 1, 3]) if not bounded else 0,
+            log=random.choice([0, 5] if bounded else [0, 5, 20]),
+            overlap=random.choice([0, 0, 1, 3]),
             at=random.choice([0, 0, 40, 150]),
             pace=random.choice([1, 5, 11]),
             export=random.choice([0, 0, 3, 7, 15]),
@@ -48,10 +48,10 @@ def generate(random: Random) -> Scenario:
     for _ in range(random.choice([0, 0, 1, 2])):
         chain, first = f"chain-{random.randrange(chains)}", random.randrange(1, 6)
         name = random.choice(["Completed", "Completed", "Trigger"])
-        fates = [
+        fates: list[Drop | Delay] = [
             Drop(),
             Drop(),
-            *[Delay(random.choice([20, 50, 90]) * MS)] * 2 * (name == "Completed"),
+            *[Delay(random.choice([20, 50, 90] if name == "Completed" else [20, 50]) * MS)] * 2,
         ]
         numbers = range(first, first + random.choice([1, 2]))
         faults += [Fault(Nth("coordinator", chain, n, name), random.choice(fates)) for n in numbers]

@@ -48,7 +48,14 @@ def generate(random: Random) -> Scenario:
     swarm = draw.Swarm(
         nodes=tasks,
         targets=tasks,
-        kinds=[draw.pause, draw.partition, draw.one_way_cut, draw.clog, draw.slow_node],
+        kinds=[
+            draw.pause,
+            draw.partition,
+            draw.one_way_cut,
+            draw.clog,
+            draw.slow_node,
+            draw.jump_clock,
+        ],
         horizon=HORIZON,
         most=5,
         outage=(5 * MS, 300 * MS),

@@ -15,7 +15,7 @@ from distlab.grade.scenario import Scenario
 from grading.lab5_streaming.state.cluster import FIRST, HORIZON, NAMES, TAIL, configs_of
 from labs.lab5_streaming.eventtime import MAX_TIME
 
-KEYS: tuple[Any, ...] = (*NAMES.values(), 1, "1")
+KEYS: tuple[Any, ...] = (*NAMES.values(), 1, "1", 0, "")
 
 
 class Feeder:
@@ -25,8 +25,8 @@ class Feeder:
         self.random = random
         self.job = job
         self.keys = random.sample(KEYS, random.choice([2, 4, 8]))
-        self.number = 1000
-        """The last ID used. IDs are greater than all timestamps, so that a check can distinguish them in a snapshot."""
+        self.numbers = [1000, random.choice([1000, 2000]) if job == "join" else 2000]
+        """The last ID of each input. IDs exceed all timestamps, so that a check can recognize them in a snapshot."""
         self.time = random.randrange(-15, 5)
         self.spread = random.choice([0, 3, 8])
         """The maximum distance by which a row's event time is ahead of the next watermark."""
@@ -55,16 +55,16 @@ class Feeder:
 
     def row(self, at: int, side: int) -> list[Any]:
         random, time = self.random, self.time + self.random.randrange(self.spread + 1)
-        self.number += 1
+        number = self.numbers[side] = self.numbers[side] + 1
         key = random.choice(self.keys)
-        value: Any = self.number
+        value: Any = number
         match self.job, side:
             case "visits", 0:
-                value = [self.number, random.choice([1, 2, "x"])]
+                value = [number, random.choice([1, 2, "x"])]
             case "visits", 1:
                 value = [random.choice("nop"), self.versions.pop()]
             case "serving", 0:
-                value = [self.number, random.choice("mno"), random.randrange(9)]
+                value = [number, random.choice("mno"), random.randrange(9)]
             case "serving", 1:
                 factor = random.choice([0, 2, 3, 5, 7, None])
                 value = [random.choice("mno"), self.versions.pop(), factor]
@@ -92,7 +92,8 @@ def generate(random: Random, jobs: Sequence[str]) -> Scenario:
     swarm = draw.Swarm(
         nodes=tasks,
         targets=tasks,
-        kinds=[draw.pause, draw.partition, draw.one_way_cut, draw.clog, draw.slow_node],
+        kinds=[draw.pause, draw.partition, draw.one_way_cut, draw.clog, draw.slow_node]
+        + [draw.jump_clock] * (job != "visits"),
         horizon=HORIZON,
         most=4,
         outage=(5 * MS, 100 * MS),
