@@ -20,9 +20,13 @@ PODS = ("p1", "p2", "p3")
 def electing(random: Random) -> Scenario:
     faults = replace(swarm(PODS, ("s1", "s2")), targets=(*PODS, *PODS, "s1", "s2"))
     calls = [ask(random.randrange(1_200), pod, "Resign") for pod in PODS if random.random() < 0.3]
-    leases = random.choices([500, 600, 900], k=3)
+    leases = random.choices([400, 500, 600, 900], k=3)
     wind_down = random.choice([20, 100, 150])
     scenario = troubled(random, faults, calls, leases=leases, wind_down=wind_down, servers=2)
+    if random.random() < 0.15:  # A leader with a long lease must outlast the crash of one server.
+        crash = At(random.randrange(100, 900) * MS), Crash(random.choice(["s1", "s2"]), 300 * MS)
+        plan, shape = Plan.of(crash, heal_at=1_200 * MS), {**scenario.shape, "leases": [900, 900]}
+        return replace(scenario, calls=(), plan=plan, noise=QUIET, shape=shape)
     if random.random() < 0.5:
         return scenario
     # Deadlines are strict on a quiet network on which only pods crash. One pod leads first, and then resigns.
@@ -51,7 +55,12 @@ def queueing(random: Random) -> Scenario:
         for n, name in enumerate(names)
     ]
     lease, attempts = random.choice([200, 300]), random.choice([1, 2, 3, 4])
-    return troubled(random, faults, calls, lease=lease, attempts=attempts)
+    work = random.choice([30, 30, 70, 120])
+    drawn = troubled(random, faults, calls, lease=lease, attempts=attempts, work=work)
+    if random.random() < 0.15:  # PT-L5 applies only to runs without faults.
+        shape = {**drawn.shape, "workers": 2 if len(calls) > 2 else random.choice([1, 2])}
+        return replace(drawn, plan=Plan(), noise=QUIET, shape=shape)
+    return drawn
 
 
 def gathering(random: Random) -> Scenario:

@@ -158,15 +158,23 @@ class RemembersIdleWorkers(Queue):
     """Remembers a ``Take`` that arrives while no item is ready, and replies to it when an item arrives."""
 
     idle: Address | None
+    woken: dict[Address, int]
+
+    def on_start(self) -> None:
+        self.idle, self.woken = None, {}
+        super().on_start()
 
     def on_take(self, take: Take, worker: Address) -> None:
+        if worker in self.woken and self.monotonic() < self.woken[worker] + 10 * MS:
+            return  # This Take has crossed the Leased, so the worker is no longer idle.
         self.idle = None if self.ready else worker
         super().on_take(take, worker)
 
     def on_put(self, put: Put, producer: Address) -> None:
         super().on_put(put, producer)
-        if worker := getattr(self, "idle", None):
+        if self.ready and (worker := self.idle):
             self.on_take(Take(), worker)
+            self.woken[worker] = self.monotonic()
 
 
 @queueing()

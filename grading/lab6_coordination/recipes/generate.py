@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from random import Random
 
 from distlab.core import MS
-from distlab.faults import Crash, Doing, Fault, Plan, Survival
+from distlab.faults import At, Crash, Doing, FailSync, Fault, FillDisk, Plan, Survival
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab6_coordination.service.cluster import numbered
@@ -28,7 +28,8 @@ def folders(random: Random) -> Scenario:
     calls = [
         Call(time, client, "Follow", {"path": path, "lists": random.choice([None, None, 1, 3])})
         for client in ("c1", "c2")
-        for time, path in ((10 * MS, "/a"), (_moment(random), "/a"), (_moment(random), "/b"))
+        for other in [random.choice(["/b", "/b", "/", "/a/x"])]
+        for time, path in ((10 * MS, "/a"), (_moment(random), "/a"), (_moment(random), other))
     ]
     for _ in range(random.randrange(3, 10)):
         time, writer, folder = (
@@ -93,7 +94,7 @@ def works(random: Random) -> Scenario:
 
 
 def _tokens(random: Random) -> Scenario:
-    """Return new and stale tokens for the resource alone, which loses power between them or while it writes."""
+    """Return new and stale tokens for the resource alone, which loses power, or whose disk is full or fails."""
     count = random.choice([5, 20, 80])
     tokens = [random.choice([n, n, max(0, n - 2), 0]) for n in range(1, count)] + [0]
     calls = [
@@ -106,8 +107,13 @@ def _tokens(random: Random) -> Scenario:
     crashes = [
         Fault(step, Crash("resource", 5 * MS, random.choice(list(Survival)))) for step in steps
     ]
+    troubles: list[FillDisk | FailSync] = [FillDisk("resource", 10 * MS), FailSync("resource")]
+    errors = [
+        Fault(At(call.at - MS), random.choice(troubles))
+        for call in random.sample(calls[1:], random.choice([0, 1, 2]))
+    ]
     return Scenario(
-        tuple(calls), Plan(tuple(crashes), 60 * MS * count), shape={"resource_alone": True}
+        tuple(calls), Plan((*crashes, *errors), 60 * MS * count), shape={"resource_alone": True}
     )
 
 

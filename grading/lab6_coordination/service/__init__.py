@@ -87,7 +87,9 @@ PART_B = Part(
     page=PAGE,
     modules=("sessions", "server"),
     cluster=cluster,
-    generate=generate.generator(watch=0.2, ephemeral=0.8, rest=1_400, timeouts=[600, 450, 600]),
+    generate=generate.generator(
+        watch=0.2, ephemeral=0.8, short_ticks=0.06, rest=1_400, timeouts=[600, 450, 600]
+    ),
     schedules=SESSIONS,
     faults=FAULT_KINDS,
     runs=76,

@@ -91,21 +91,24 @@ def _request(
         ("Create", {"path": path, "data": data, "ephemeral": is_ephemeral}),
         ("Create", {"path": "/a/n-", "ephemeral": is_ephemeral, "sequential": True}),
         ("Delete", {"path": path, "version": version}),
-        ("SetData", {"path": path, "data": data, "version": version}),
+        ("SetData", {"path": random.choice([path] * 5 + ["/"]), "data": data, "version": version}),
         ("Sync", {}),
         *((name, looks) for name in ("Exists", "GetData", "GetChildren")),
     ]
     return random.choices(requests, [4, 1, 3, 3, 1, 3, 3, 3])[0]
 
 
-def generator(watch: float, ephemeral: float, **shape: object) -> Callable[[Random], Scenario]:
+def generator(
+    watch: float, ephemeral: float, short_ticks: float = 0, **shape: object
+) -> Callable[[Random], Scenario]:
     """Return a scenario generator. ``watch`` and ``ephemeral`` are the fractions of reads and creates with that
-    flag.
+    flag. ``short_ticks`` is the fraction of scenarios in which the servers have a short ``config.tick``.
     """
     faults = swarm(CLIENTS)
 
     def generate(random: Random) -> Scenario:
         calls, gateway = [*_bursts(random, watch, ephemeral)], random.choice(["c1", "c2", None])
-        return troubled(random, faults, calls, gateway=gateway, **shape)
+        tick = {"tick": 20} if random.random() < short_ticks else {}
+        return troubled(random, faults, calls, gateway=gateway, **tick, **shape)
 
     return generate
