@@ -76,7 +76,7 @@ def generate(random: Random) -> Scenario:
     # unknown outcomes.
     count, powers = (40 * clients, 5) if busy else (int(draw.logarithmic(random, 1, 16)), 16)
     calls = draw_calls(random, clients, count, powers)
-    shape = {"clients": clients, "servers": servers, "window": random.choice([2, 4, 8])}
+    shape = {"clients": clients, "servers": servers, "window": random.choice([1, 2, 2, 4, 4, 8, 8])}
     plan = draw.draw_plan(random, swarm)
     aimed = tuple(_crash_in_the_act(random, swarm) for _ in range(random.choice([0, 0, 1, 3])))
     plan = msgspec.structs.replace(plan, faults=(*plan.faults, *aimed))

@@ -19,7 +19,7 @@ def generate(random: Random) -> Scenario:
     swarm = swarm_of(
         clients,
         servers,
-        [draw.jump_clock, draw.jump_clock, draw.partition, draw.one_way_cut, draw.clog],
+        [draw.jump_clock, draw.jump_clock, draw.pause, draw.partition, draw.one_way_cut, draw.clog],
         most=5,
     )
     calls = draw_calls(random, clients, int(draw.logarithmic(random, 2, 10)))

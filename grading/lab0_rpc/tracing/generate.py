@@ -31,9 +31,7 @@ def generate(random: Random) -> Scenario:
     log levels.
     """
     clients, servers = random.choice([1, 2, 3]), random.choice([1, 2])
-    swarm = swarm_of(
-        clients, servers, [draw.crash, draw.partition, draw.one_way_cut, draw.clog], most=5
-    )
+    swarm = swarm_of(clients, servers, [*draw.BASIC_KINDS, draw.jump_clock], most=5)
     is_long = random.random() < 0.04
     calls = draw_calls(
         random, clients, 100 if is_long else draw.logarithmic(random, 1, 12), 5 if is_long else 16
@@ -47,7 +45,11 @@ def generate(random: Random) -> Scenario:
                 {
                     "node": random.choice([*swarm.nodes]),
                     "subsystem": random.choice(["net", "net", "timer", "op"]),
-                    "level": int(random.choice([Level.DEBUG, Level.INFO, Level.ERROR])),
+                    "level": int(
+                        random.choice(
+                            [Level.DEBUG, Level.DEBUG, Level.INFO, Level.WARNING, Level.ERROR]
+                        )
+                    ),
                 },
             )
             for _ in range(random.randint(1, 8))
