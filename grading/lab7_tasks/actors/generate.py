@@ -21,7 +21,7 @@ def generate(random: Random) -> Scenario:
             name,
             *["seed"] * (random.random() < 0.2),
             raises=int(random.random() < 0.05),
-            needs=random.choice([FAR, FAR, {}]),
+            needs=random.choice([FAR, FAR, {}] * 6 + [{"TPU": 1}]),
             ms=random.choice([1, 40]),
             exits=int(random.random() < 0.15),
             max_restarts=random.choice([0, 1, 3, -1, -1]),

@@ -22,6 +22,7 @@ def generate(random: Random) -> Scenario:
             {"raises": random.randint(1, 3), "retry_exceptions": random.random() < 0.5},
             {"depth": 1, "fanout": 2, "join": random.choice(["get", "return"])},
             {"nested": some(random, names, 1), "opens": True},
+            {"returns": 2, "exits": 1, "exits_while_writing": True},
         ])  # fmt: skip
         options |= {
             "ms": random.choice([2, 20, 50]),

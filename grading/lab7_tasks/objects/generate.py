@@ -17,7 +17,7 @@ def generate(random: Random) -> Scenario:
     scale = random.choice([1, 10])  # a transfer takes 1 ms for every 10 bytes
     for number in range(random.randint(3, 10)):
         at += random.choice([0, 5, 25])
-        name, size = f"o{number + 1}", random.choice([10, 30, 45, 60, 100]) * scale
+        name, size = f"o{number + 1}", random.choice([10, 30, 45, 60, 100] * 2 + [170]) * scale
         options: dict[str, Any] = random.choice([
             {}, {}, {"raises": 1}, {"exits": 1, "exits_while_writing": True, "max_retries": random.randint(0, 1)},
             {"puts": True}, {"opens": True}, {"nested": some(random, names), "boxes": True},
