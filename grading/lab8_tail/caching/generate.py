@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from random import Random
 
+from distlab.core import MS
 from distlab.faults import Noise
 from distlab.grade.scenario import Call, Scenario
-from distlab.grade.schedules import Planned, crash, from_steps
+from distlab.grade.schedules import Planned, crash, from_steps, jump_clock
 from distlab.grade.smaller import Smaller
 from grading.lab8_tail.caching.cluster import ALLOCATIONS
 from grading.lab8_tail.caching.schedules import stats
@@ -24,5 +25,10 @@ def generate(random: Random) -> Scenario:
             stats(at, random.choice(backends), count, slowest_ms=slowest, used_percent=used)
         )
     steps += [crash(random.randrange(600), "controller") for _ in range(random.randint(0, 2))]
-    noise = Noise(seed=random.getrandbits(30), loss=random.choice([0.0, 0.2]))
+    if random.random() < 0.3:
+        steps.append(
+            jump_clock(random.randrange(600), "controller", random.choice([-5_000, 5_000]))
+        )
+    delay = MS, random.choice([1, 1, 80]) * MS
+    noise = Noise(seed=random.getrandbits(30), delay=delay, loss=random.choice([0.0, 0.2]))
     return from_steps(*steps, noise=noise, floor=random.choice([0, 197_000]))

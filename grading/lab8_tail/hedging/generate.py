@@ -19,10 +19,19 @@ SMALLER: Smaller = {
     "Searches.spread": (None,),
 }
 TIMES = (3, 18, 30, 70, SILENT, SILENT, -3, -25, -70)
+SETTINGS = {
+    "hedge_percent": (5, 30, 100),
+    "window": (400 * MS, 4_000 * MS),
+    "min_samples": (5, 50),
+    "default_delay": (20 * MS, 100 * MS),
+}
 
 
 def generate(random: Random) -> Scenario:
-    shards, racks = random.randint(1, 4), random.choice(["ab", "ab", "aab", "abc", "abab"])
+    shards, racks = (
+        random.randint(1, 4),
+        random.choice(["ab", "ab", "aab", "abc", "abab"] * 2 + ["aa"]),
+    )
 
     def planted() -> dict[str, int]:
         return {str(s): random.choice(TIMES) for s in range(shards) if random.random() < 0.5}
@@ -52,6 +61,10 @@ def generate(random: Random) -> Scenario:
         duplicates=(0.0,),
     )
     plan = draw.draw_plan(random, swarm) if random.random() < 0.6 else Plan()
-    shape = {"shards": shards, "racks": racks, "config": {"hedge_burst": random.choice([3, 5, 8])}}
+    config = {
+        name: random.choice(values) for name, values in SETTINGS.items() if random.random() < 0.3
+    }
+    config["hedge_burst"] = random.choice([3, 5, 8])
+    shape = {"shards": shards, "racks": racks, "config": config}
     ordered = tuple(sorted(calls, key=lambda call: call.at))
     return Scenario(ordered, plan, draw.draw_noise(random, swarm), shape)

@@ -7,7 +7,7 @@ from random import Random
 from distlab.core import MS
 from distlab.faults import Delay, Drop, Noise
 from distlab.grade.scenario import Call, Scenario
-from distlab.grade.schedules import Planned, crash, from_steps, nth
+from distlab.grade.schedules import Planned, crash, from_steps, jump_clock, nth
 from distlab.grade.smaller import Smaller
 from grading.lab8_tail.queues.schedules import BOTH, query, tied
 
@@ -50,7 +50,19 @@ def _fault(random: Random) -> Planned:
 def generate(random: Random) -> Scenario:
     calls = [_queries(random, f"q{number + 1}") for number in range(random.randint(2, 6))]
     faults = [_fault(random) for _ in range(random.randint(0, 5))]
+    limit, leaf = random.choice([1_000, 1_000, 3_000]), random.choice(BOTH)
+    if (
+        random.random() < 0.3
+    ):  # A query arrives almost as late as it may, perhaps after a jump of the clock.
+        faults.append((nth("root", leaf, "Query", random.randint(1, 5)), Delay((limit - 300) * MS)))
+    if random.random() < 0.3:
+        faults.append(jump_clock(random.randrange(200), leaf, random.choice([-5_000, 5_000])))
     noise = Noise(seed=random.getrandbits(30), delay=(1 * MS, random.choice([1, 3]) * MS))
     return from_steps(
-        tied(0, "a"), *calls, *faults, noise=noise, batch_every=random.choice([2, 3, 5])
+        tied(0, "a"),
+        *calls,
+        *faults,
+        noise=noise,
+        batch_every=random.choice([2, 3, 5]),
+        max_reordering=limit * MS,
     )
