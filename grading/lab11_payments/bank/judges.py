@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from distlab.check import Entry, Verdict, broken, never
 from distlab.core import Address
-from distlab.grade.facts import for_each, ids, ms, stated
+from distlab.faults import Pause, SlowDisk, SlowNode
+from distlab.grade.facts import for_each, ids, ms
 from distlab.grade.lab import Run, Situation
 from distlab.grade.situations import died
 from grading.lab11_payments.bank.facts import Case, facts
@@ -79,8 +80,9 @@ def every_charge_ends(run: Run, entry: Entry) -> Iterator[Verdict]:
 @for_each(each_case)
 def gives_the_bank_time(run: Run, case: Case) -> Iterator[Verdict]:
     failure = next((reply for reply in case.replies if not reply.what.is_executed), None)
-    if failure is None or case.arrival is None or died("gateway")(run):
+    if failure is None or case.arrival is None or failure.incarnation != case.arrival.incarnation:
         return
+    is_held = any(isinstance(f.do, Pause | SlowDisk | SlowNode) for f in run.scenario.plan.faults)
     config = run.cluster.members[Address("gateway")].config
     assert isinstance(config, GatewayConfig)
     if not case.instructions:
@@ -95,7 +97,7 @@ def gives_the_bank_time(run: Run, case: Case) -> Iterator[Verdict]:
             expected = f"an Enquiry after at least {ms(config.patience)}"
             yield broken(reason, case.arrival.id, enquiry.id, expected=expected, got=ms(waited))
         sent = [event for event in facts(run).instructions[reference] if event.id < enquiry.id]
-        if len(sent) == 1 and stated(run, "is_punctual"):
+        if len(sent) == 1 and not is_held:
             reason = (
                 f"One lost instruction made {case.key} fail, because the gateway did not resend it."
             )

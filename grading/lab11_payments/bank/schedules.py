@@ -68,7 +68,6 @@ SCHEDULES = (
         charge(5, "k1"),
         (nth("gateway", "bank", "Instruction"), Drop()),
         heal_at=100 * MS,
-        is_punctual=True,
     ),
     schedule(
         "the bank's replies are lost for a long time",

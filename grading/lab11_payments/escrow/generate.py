@@ -30,6 +30,8 @@ def requests(random: Random, cards: Sequence[str] = CARDS) -> tuple[Call, ...]:
             chosen = random.sample(orders, random.randint(1, len(orders)))
             prices = {order: random.choice([40, 70, 100]) for order in chosen}
             buyer, discount = random.choice(["ann", "ann", "ben"]), random.choice([0, 0, 7, 25])
+            if chosen == ["o2"] and random.random() < 0.5:  # A seller spends its payout.
+                buyer = "books"
             calls.append(pay(at, key, buyer, random.choice(cards), discount, **prices))
         elif kind == "refund":
             calls.append(

@@ -21,4 +21,6 @@ def generate(random: Random) -> Scenario:
     services = ["orders", "dispatcher", "accounts", "gateway", "bank", "loyalty"]
     targets = ["dispatcher", "dispatcher", "dispatcher", "accounts", *services]
     scenario = with_faults(random, calls, ["shop", *services], targets)
+    if random.random() < 0.1:  # Only runs without faults limit the use of BUSY.
+        scenario = Scenario(scenario.calls)
     return replace(scenario, shape={"write_time": write_time, "buyers": len(peak)})

@@ -30,9 +30,13 @@ def plant(key: str, cause: Cause | None, amount: int, time: int, lag: int, windo
         case Cause.MISSING_AT_BANK:
             return Planted((ours,), (), Difference(key, cause, -amount), (time + window) // DAY)
         case Cause.MISSING_IN_JOURNAL:
-            return Planted((), (ours,), Difference(key, cause, amount), (time + window) // DAY)
+            copies = 2 if lag < 0 else 1
+            difference = Difference(key, cause, copies * amount)
+            return Planted((), (ours,) * copies, difference, (time + window) // DAY)
         case Cause.DUPLICATE:
-            return Planted((ours,), (theirs, theirs), Difference(key, cause, amount), both_booked)
+            extras = [(amount,), (amount, amount), (amount + 1,), (amount, -amount)][time % 4]
+            statement = (theirs, *(Booking(key, extra, theirs.time) for extra in extras))
+            return Planted((ours,), statement, Difference(key, cause, sum(extras)), both_booked)
         case Cause.WRONG_AMOUNT:
             wrong = Booking(key, -amount if time % 2 else amount + 1, theirs.time)
             difference = Difference(key, cause, wrong.amount - amount)
