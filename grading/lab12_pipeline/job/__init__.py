@@ -30,7 +30,10 @@ PART = Part(
             "right-totals",
             judge=judges.totals_are_right,
             needs=(judges.EMITTED, RESTORED),
-            unit_tests=(unit_test("repeated events", unit_tests.skips_repeated_events, "job"),),
+            unit_tests=(
+                unit_test("repeated events", unit_tests.skips_repeated_events, "job"),
+                unit_test("a safe watermark", unit_tests.watermark_is_safe, "job"),
+            ),
         ),
         Promise(
             "EO-S2",
@@ -45,6 +48,7 @@ PART = Part(
             10,
             "closed-windows",
             judge=judges.emits_every_closed_window,
+            unit_tests=(unit_test("the highest watermark", unit_tests.watermark_keeps_up, "job"),),
             needs=(judges.EMITTED, RESTORED),
         ),
         Promise(

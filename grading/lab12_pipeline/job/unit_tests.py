@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from operator import ge, le
 from typing import Any
 
 from hypothesis import strategies as st
@@ -33,6 +35,46 @@ def skips_repeated_events(solution: Solution) -> None:
         require(new == log[seen:end], reason, log[seen:end], new, steps=steps)
         position, reason = source.position("p"), "The position must follow the last event."
         require(position == max(seen, end), reason, max(seen, end), position, steps=steps)
+
+
+def _check_watermarks(
+    solution: Solution, is_right: Callable[[int, int], bool], reason: str
+) -> None:
+    """Feed a source single events and restore it at times. ``is_right`` gets its watermark and the exact one."""
+    reads = st.tuples(st.sampled_from("pq"), ORDERS | RULES | st.builds(Tick, TIMES), st.booleans())
+
+    @law(st.lists(reads, max_size=8), st.sampled_from([3, 0, 12]), examples=40)
+    def check(plan: list[tuple[str, Event, bool]], disorder: int) -> None:
+        new, config = solution.module("job").Source, JobConfig(window=10, disorder=disorder)
+        source, steps = (
+            new(config, ["p", "q"], None),
+            [f"read p and q with a disorder of {disorder}"],
+        )
+        times = {"p": [0], "q": [0]}
+        for partition, event, restores in plan:
+            if event.time < max(times[partition]) - disorder:
+                continue
+            offset = len(times[partition]) - 1
+            steps.append(f"receive({partition!r}, {offset}, [{event}])")
+            list(source.receive(partition, offset, [event]))
+            times[partition].append(event.time)
+            if restores:
+                steps.append("take a snapshot, and restore it")
+                source = new(config, ["p", "q"], source.snapshot())
+            exact, got = max(0, min(map(max, times.values())) - disorder), source.watermark()
+            require(is_right(max(0, got), exact), reason, exact, got, steps=steps)
+
+    check()
+
+
+def watermark_is_safe(solution: Solution) -> None:
+    _check_watermarks(
+        solution, le, "The watermark is above the time of an event that can still come."
+    )
+
+
+def watermark_keeps_up(solution: Solution) -> None:
+    _check_watermarks(solution, ge, "The watermark is lower than the input allows.")
 
 
 def prices_by_event_time(solution: Solution) -> None:

@@ -114,8 +114,12 @@ def _stalls(
             random.choice([50, *range(300, 600, 40)]) * MS,
             random.randrange(300, 800) * MS,
         )
-        when = random.choice([At(start), At(start), Doing(to, "send", "", random.randint(1, 12))])
-        faults.append(Fault(when, Clog(source, to, lasts)))
+        whens: list[At | Doing] = [
+            At(start),
+            At(start),
+            Doing(to, "send", "", random.randint(1, 12)),
+        ]
+        faults.append(Fault(random.choice(whens), Clog(source, to, lasts)))
         if random.random() < 0.6:
             crash = Crash(
                 random.choice([to, to, "coordinator"]),
