@@ -40,6 +40,16 @@ class TestLeading:
         assert sent(solo.deliver(produce(1, "orders-0", 1, lab.sealed("a"))), lab.brokers.Produced)
         assert not sent(solo.deliver(produce(2, "orders-0", 0, lab.sealed("b"))))
 
+    @pytest.mark.parametrize(("min_insync", "committed"), [(1, 1), (2, 0)])
+    def test_a_new_leader_without_followers_commits_its_log_at_once(
+        self, lab: Modules, min_insync: int, committed: int
+    ) -> None:
+        solo = broker(lab, min_insync=min_insync)
+        solo.deliver(state(lab, "b1", 0, ("b1", "b2"), 0), "controller")
+        solo.deliver(lab.brokers.Produce(1, "orders-0", 1, lab.sealed("a")))
+        solo.deliver(state(lab, "b1", 1, ("b1",), 1), "controller")
+        assert solo.node.probe().of("orders-0").high_watermark == committed
+
     def test_too_few_in_sync(self, lab: Modules) -> None:
         solo = leading(lab, ("b1",))
         produce = lab.brokers.Produce(1, "orders-0", lab.brokers.ALL, lab.sealed("a"))

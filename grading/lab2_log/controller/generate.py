@@ -39,7 +39,7 @@ from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab2_log.controller.cluster import CONTROLLERS, IN_TIME, PARTITION, brokers, client_of
 from grading.lab2_log.replication.cluster import append, drain, poll
-from grading.lab2_log.shared.drawing import apart, blackout, near, on_link
+from grading.lab2_log.shared.drawing import apart, blackout, clock_jumps, near, on_link
 from labs.lab2_log.brokers import ALL
 
 FIRST = 350 * MS
@@ -165,8 +165,20 @@ def draw(random: Random) -> Scenario:
         calls += [elsewhere(random.randrange(FIRST // MS, HORIZON // MS), n) for n in range(4)]
     calls.sort(key=lambda call: call.at)
     if random.random() < 0.5:
-        return _without_healing(random, Scenario(tuple(calls), plan, noise, shape))
-    return Scenario((*calls, *ending(HORIZON)), plan, noise, shape)
+        return _with_jumps(
+            random, _without_healing(random, Scenario(tuple(calls), plan, noise, shape))
+        )
+    return _with_jumps(random, Scenario((*calls, *ending(HORIZON)), plan, noise, shape))
+
+
+def _with_jumps(random: Random, scenario: Scenario) -> Scenario:
+    """Let clocks jump when other faults begin. A broker's clock orders its incarnations, so it jumps only forward."""
+    faults = scenario.plan.faults
+    moments = [fault.when.time for fault in faults if isinstance(fault.when, At)] or [FIRST]
+    jumps = clock_jumps(random, CONTROLLERS, moments)
+    if "untouched" not in scenario.shape:
+        jumps += clock_jumps(random, brokers(scenario.shape), moments, (400 * MS, 5_000 * MS))
+    return scenario.with_faults((*faults, *jumps))
 
 
 def _without_healing(random: Random, scenario: Scenario) -> Scenario:
@@ -188,8 +200,6 @@ def _without_healing(random: Random, scenario: Scenario) -> Scenario:
         ]
     noise = msgspec.structs.replace(scenario.noise, loss=0.0, straggle=0.0)
     shape = {**scenario.shape, "well_from": (HORIZON + FIRST) // MS, "rest": 0}
-    # A leader without followers updates its high watermark only at the next append, and none comes here.
-    shape["min_insync"] = 2
     return Scenario(scenario.calls, Plan(tuple(faults)), noise, shape)
 
 
@@ -206,9 +216,8 @@ def _with_healthy_brokers(random: Random) -> Scenario:
         faults.append(Fault(At(at * MS), random.choice(kinds)))
     calls = tuple(sorted(traffic(random), key=lambda call: call.at))
     shape = {"brokers": 3, "untouched": True, "until": 2_600}
-    return Scenario(
-        calls, Plan(tuple(faults), 2_300 * MS), Noise(seed=random.getrandbits(30)), shape
-    )
+    plan, noise = Plan(tuple(faults), 2_300 * MS), Noise(seed=random.getrandbits(30))
+    return _with_jumps(random, Scenario(calls, plan, noise, shape))
 
 
 def draw_calm(random: Random) -> Scenario:

@@ -23,7 +23,15 @@ from distlab.grade.draw import (
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab2_log.replication.cluster import HORIZON, IN_TIME, append, brokers, drain, poll
-from grading.lab2_log.shared.drawing import Route, apart, blackout, mishaps, near, on_link
+from grading.lab2_log.shared.drawing import (
+    Route,
+    apart,
+    blackout,
+    clock_jumps,
+    mishaps,
+    near,
+    on_link,
+)
 from labs.lab2_log.brokers import ALL
 
 LOGS: tuple[dict[str, Any], ...] = ({}, {"segment_bytes": 300, "index_interval": 100})
@@ -170,6 +178,7 @@ def _drawn(
     calls.sort(key=lambda call: call.at)
     # A run without the ending is much shorter, and still tests safety.
     ending = _ending(HORIZON // MS) if random.random() < 0.6 else ()
+    faults += clock_jumps(random, brokers(shape), [call.at for call in calls])
     return Scenario((*calls, *ending), Plan(tuple(faults), HORIZON), noise, shape)
 
 

@@ -19,6 +19,7 @@ from distlab.faults import (
     Drop,
     Duplicate,
     Fault,
+    JumpClock,
     Nth,
     Partition,
 )
@@ -28,6 +29,7 @@ Route = tuple[str, str, str]
 """The sender, the receiver and the class name of a message."""
 Incident = Callable[[Random, Swarm], AnyAction | list[AnyAction]]
 """Draws a fault, or several that begin at the same time."""
+JUMPS = (-60_000 * MS, -5_000 * MS, -400 * MS, 400 * MS, 5_000 * MS, 60_000 * MS)
 
 
 def on_link(*links: tuple[str, str]) -> Kind:
@@ -69,6 +71,19 @@ def near(
         drawn = random.choice(kinds)(random, swarm)
         faults += [Fault(when, do) for do in (drawn if isinstance(drawn, list) else [drawn])]
     return sorted(faults, key=lambda fault: getattr(fault.when, "time", 0))
+
+
+def clock_jumps(
+    random: Random, nodes: Sequence[str], moments: Sequence[int], steps: Sequence[int] = JUMPS
+) -> list[Fault]:
+    """Return no faults, or one jump of the wall clock at most of the nodes, each soon after one of ``moments``."""
+    if random.random() < 0.6:
+        return []
+    return [
+        Fault(At(random.choice(moments) + random.randrange(30 * MS)), JumpClock(node, by))
+        for node, by in zip(nodes, random.choices(steps, k=len(nodes)), strict=True)
+        if random.random() < 0.8
+    ]
 
 
 def mishaps(

@@ -8,7 +8,18 @@ from random import Random
 from typing import Any
 
 from distlab.core import MS
-from distlab.faults import AnyAction, At, Crash, FailRead, Fault, FillDisk, Noise, Plan, Survival
+from distlab.faults import (
+    AnyAction,
+    At,
+    Crash,
+    FailRead,
+    Fault,
+    FillDisk,
+    Noise,
+    Plan,
+    Rot,
+    Survival,
+)
 from distlab.grade.draw import (
     Swarm,
     crash,
@@ -20,7 +31,7 @@ from distlab.grade.draw import (
 )
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
-from grading.lab2_log.storage.cluster import HORIZON
+from grading.lab2_log.storage.cluster import CHECKPOINTED, HORIZON
 from labs.lab2_log.brokers import ALL, StorageConfig
 
 
@@ -49,6 +60,8 @@ def draw(random: Random) -> Scenario:
     log.
     """
     log = _log(random)
+    if random.random() < 0.1:
+        return _with_flips(random, log)
     calls: list[Call] = []
     faults, start = [], 0
     for left in reversed(range(random.randint(1, 3))):
@@ -93,6 +106,27 @@ def draw(random: Random) -> Scenario:
     calls.append(Call(end, "client", "Append", {"values": ["last"], "keys": ["last"]}))
     calls.append(Call(end + 30 * MS, "client", "Drain"))
     return Scenario(tuple(calls), Plan(tuple(faults), heal), noise, {"log": log})
+
+
+def _with_flips(random: Random, log: dict[str, Any]) -> Scenario:
+    """Return a scenario in which bits flip in stored records, before more appends, reads and perhaps a crash."""
+    flips = 50 * MS + CHECKPOINTED
+    times = [*range(MS, 40 * MS, 5 * MS), *range(flips + 10 * MS, flips + 50 * MS, 5 * MS)]
+    drawn = (_call(random, log, at, n) for n, at in enumerate(times))
+    calls = [call for call in drawn if call.operation != "LookUp"]
+    for call in calls:
+        if call.operation == "Append":
+            call.arguments["acks"] = ALL
+    faults = [
+        Fault(At(flips + n * MS), Rot("@keeper", random.randrange(60), random.randrange(1 << 16)))
+        for n in range(8)
+    ]
+    end = flips + random.choice([60 * MS, 60 * MS + 2 * TEND])
+    if random.random() < 0.6:
+        faults.append(Fault(At(end), Crash("broker", 2 * MS, random.choice(SURVIVALS))))
+    calls += [Call(end + (30 + n) * MS, "client", "Read", {"offset": n}) for n in range(0, 26, 2)]
+    plan, noise = Plan(tuple(faults), end + 10 * MS), Noise(seed=random.getrandbits(30))
+    return Scenario(tuple(calls), plan, noise, {"log": log})
 
 
 def _log(random: Random) -> dict[str, Any]:

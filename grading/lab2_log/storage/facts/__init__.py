@@ -207,6 +207,8 @@ class LogOracle:
                     code="LOG-S3" if self.crashes and offset <= self.safe else "LOG-S7",
                 )
             return
+        if answer.error == CORRUPT_MESSAGE and self.rotten:
+            return
         if answer.error != NONE:
             raise Wrong(
                 f"The broker replied to a read at offset {offset} with an unexpected error. A read may "
