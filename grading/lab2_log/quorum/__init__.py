@@ -92,15 +92,14 @@ def _names(points: int, *needs: Situation) -> Promise:
 
 
 def _in_time(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
+    answered = liveness.answered_in_time, liveness.answered_during_faults
     return Promise(
         "RF-L1",
         "While a majority of the servers is up and connected, each client command must complete "
         "within ten election timeouts (3 s).",
         points,
         "in-time",
-        judge=judged(
-            "RF-L1", liveness.answered_in_time, liveness.answered_during_faults, liveness.recovers
-        ),
+        judge=judged("RF-L1", *answered, liveness.recovers, liveness.campaigns, follows("grant")),
         needs=needs,
         unit_tests=unit_tests,
     )
@@ -187,7 +186,7 @@ PART_D2 = Part(
     adversary=generate.TARGET_D2,
     schedules=clusters.PART_D2,
     faults=ALL_FAULTS,
-    runs=36,
+    runs=30,
     stress_runs=6,
     smaller=generate.SMALLER,
     promises=(

@@ -5,7 +5,8 @@ members; by default, all servers), ``clients``, ``snapshot_after`` and ``batch``
 judges. ``well_from`` is the time from which a majority is up and connected, in a scenario whose faults never
 heal. ``steady`` is the time after which no election is justified. If ``play`` names a scripted test, mock peers
 replace all servers but one (see fakes/scripted_peers.py). With ``pinned``, client n begins each command at server n.
-With ``optional_changes``, membership changes become reads unless the solution includes part D5.
+With ``optional_changes``, membership changes become reads unless the solution includes part D5. With
+``optional_members``, all servers are then initial members.
 
 Written values are unique, so each read identifies the write that it saw. This makes the linearizability check
 fast.
@@ -79,8 +80,10 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
     """Build a cluster of servers and clients. In a scripted test, all servers but one are mock peers."""
     shape = scenario.shape
     addresses = tuple(map(Address, servers(shape)))
+    is_fixed = "optional_members" in shape and not _has_members(solution)
+    members = addresses if is_fixed else members_of(shape)
     config = ServerConfig(
-        members_of(shape), batch=shape.get("batch", 64), snapshot_after=shape.get("snapshot_after")
+        members, batch=shape.get("batch", 64), snapshot_after=shape.get("snapshot_after")
     )
     program = solution.module("raft").Raft
     cast = {name: Member(program, config, "server") for name in servers(shape)}

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from itertools import product
+from collections.abc import Sequence
+from itertools import permutations, product
 from random import Random
 from typing import Any
 
-import msgspec
 from msgspec.structs import replace
 
 from distlab.core import MS, SECOND, Address
@@ -16,8 +16,11 @@ from distlab.faults import (
     Crash,
     Cut,
     Doing,
+    Duplicate,
     Fault,
+    FillDisk,
     Noise,
+    Nth,
     Partition,
     Pause,
     Plan,
@@ -33,6 +36,7 @@ from distlab.grade.draw import (
     jump_clock,
     logarithmic,
     one_way_cut,
+    outage,
     partition,
     pause,
     power_failure,
@@ -44,7 +48,8 @@ from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab2_log.quorum.cluster import HORIZON, clients, members_of, servers
 from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP, IN_TIME
-from grading.lab2_log.quorum.schedules.calls import add, append, cas, get, put, remove
+from grading.lab2_log.quorum.schedules.calls import add, append, burst, cas, get, put, remove
+from grading.lab2_log.shared.drawing import blackout, clock_jumps, near
 
 # -- client operations -------------------------------------------------------------------------------------------------
 
@@ -58,6 +63,8 @@ def draw_calls(
     calls: list[Call] = []
     values: dict[str, list[str | None]] = {"r1": [None], "r2": [None]}
     times = sorted(random.randrange(horizon) // MS * MS for _ in range(count))
+    if random.random() < 0.4:
+        times = sorted(min(horizon, random.choice(times[::5]) + 3 * n * MS) for n in range(count))
     for number, at in enumerate(times):
         client = random.choice(clients(shape))
         key = random.choice(["r1", "r1", "r2", "l1", "l1"])
@@ -94,7 +101,10 @@ def _swarm(shape: dict[str, Any], kinds: Any, most: int = 8, horizon: int = HORI
 
 
 def _shape(random: Random, **more: Any) -> dict[str, Any]:
-    return {"servers": random.choice([3, 3, 5]), "clients": random.choice([1, 2])} | more
+    return {
+        "servers": random.choice([3, 3, 3, 3, 3, 1, 4, 5, 5, 5]),
+        "clients": random.choice([1, 2]),
+    } | more
 
 
 def two_sides(random: Random, swarm: Swarm) -> AnyAction:
@@ -111,20 +121,17 @@ def two_sides(random: Random, swarm: Swarm) -> AnyAction:
 
 
 def draw_d1(random: Random) -> Scenario:
-    """Return a scenario with leader changes. In a quarter of them, only one follower has faults and the leader must
+    """Return a scenario with leader changes. In a fifth of them, only one follower has faults and the leader must
     stay.
     """
-    if random.random() < 0.25:
+    if (family := random.random()) < 0.2:
         return draw_steady(random)
-    shape = _shape(random)
+    if family < 0.4:
+        return _with_changes(random, **_OPTIONAL)
+    shape = _shape(random, brief=True)
     around = _swarm(shape, [crash, pause, partition, two_sides, one_way_cut, clog, power_failure])
     calls = draw_calls(random, shape, random.randint(0, 6), HORIZON)
-    return Scenario(
-        calls,
-        _with_moments(random, draw_plan(random, around), _BALLOTS),
-        draw_noise(random, around),
-        shape,
-    )
+    return _with_faults(random, around, calls, shape, _BALLOTS)
 
 
 def draw_steady(random: Random) -> Scenario:
@@ -147,6 +154,10 @@ def draw_steady(random: Random) -> Scenario:
         )
         faults.append(Fault(At(at), action))
         at += duration + 400 * MS
+    if random.random() < 0.5:  # All replies are lost, for less than an election timeout.
+        cuts = (Cut(each, "@leader", 120 * MS) for each in (one, *others))
+        faults += [Fault(At(at - 200 * MS), cut) for cut in cuts]
+    faults += clock_jumps(random, servers(shape), [1_100 * MS])
     noise = Noise(
         seed=random.getrandbits(30), delay=random.choice([(1 * MS, 1 * MS), (1 * MS, 5 * MS)])
     )
@@ -156,32 +167,67 @@ def draw_steady(random: Random) -> Scenario:
 
 _BALLOTS = (("send", "VoteReply"), ("send", "RequestVote"), ("sync", ""), ("send", "PreVoteReply"))
 _ENTRIES = (("send", "AppendReply"), ("send", "AppendEntries"), ("sync", ""), ("send", "Reply"))
+_REPEATED = "Request", "AppendEntries", "AppendReply", "InstallSnapshot", "RequestVote", "VoteReply"
+_OPTIONAL = {"optional_changes": True, "optional_members": True, "brief": True}
 
 
-def _with_moments(random: Random, plan: Plan, moments: tuple[tuple[str, str], ...]) -> Plan:
-    """Return ``plan`` with up to three more crashes, each triggered by one of the critical actions in ``moments``."""
-    faults = list(plan.faults)
+def _with_faults(
+    random: Random,
+    around: Swarm,
+    calls: Sequence[Call],
+    shape: dict[str, Any],
+    steps: Sequence[tuple[str, str]] = _ENTRIES,
+) -> Scenario:
+    """Add the swarm's faults, and independently: crashes at ``steps``, a blackout, clock jumps and late duplicates."""
+    names = servers(shape)
+    around = replace(around, outage=random.choice([around.outage] * 2 + [(400 * MS, 1_300 * MS)]))
+    times = [call.at for call in calls if 250 * MS < call.at < HORIZON] or [400 * MS]
+    is_aimed = random.random() < 0.6
+    faults = near(random, around, times) if is_aimed else [*draw_plan(random, around).faults]
+    spans = [(f.when.time, getattr(f.do, "duration", 0)) for f in faults if isinstance(f.when, At)]
+    faults += clock_jumps(random, names, [start for start, _ in spans])
     for _ in range(random.choice([0, 0, 1, 3])):
-        verb, what = random.choice(moments)
-        node = random.choice(["s1", "s2", "s3"])
-        action = Crash(
-            node,
-            random.randint(1, 20) * MS,
-            random.choice([Survival.NOTHING, Survival.SOME, Survival.TORN]),
-        )
-        faults.append(Fault(Doing(node, verb, what, random.randint(1, 12)), action))
-    return msgspec.structs.replace(plan, faults=tuple(faults))
+        node = random.choice(names)
+        action = power_failure(random, replace(around, targets=[node]))
+        faults.append(Fault(Doing(node, *random.choice(steps), random.randint(1, 12)), action))
+    if random.random() < 0.3:  # The servers are repairing their logs when a fault has just ended.
+        at = min(sum(random.choice(spans)) + logarithmic(random, 10, 150) * MS, HORIZON - MS)
+        faults += near(random, replace(around, kinds=(), most=1), [at], blackout(names))
+    for message in random.sample(_REPEATED, random.choice([0, 0, 2, 3])):
+        links = product(clients(shape), names) if message == "Request" else permutations(names, 2)
+        for link in links:
+            first, late = logarithmic(random, 1, 20), Duplicate(random.randrange(20, 900) * MS)
+            numbers = range(1, 12) if message == "Request" else {1, first}
+            faults += [Fault(Nth(*link, n, message), late) for n in numbers]
+    shape = {"brief": random.random() < 0.4} | shape
+    return Scenario(tuple(calls), Plan(tuple(faults), HORIZON), draw_noise(random, around), shape)
 
 
 def draw_d2(random: Random) -> Scenario:
     """Return a scenario with lost, delayed and duplicated messages, isolated leaders and some crashes."""
-    shape = _shape(random, batch=random.choice([1, 3, 64, 64]))
+    if (family := random.random()) > 0.74:
+        return draw_light_load(random) if family > 0.9 else _with_burst(random)
+    shape = _shape(
+        random, batch=random.choice([1, 3, 64, 64]), snapshot_after=random.choice([None, None, 2])
+    )
     around = _swarm(
         shape, [two_sides, two_sides, partition, one_way_cut, clog, pause, crash, slow_node]
     )
     calls = draw_calls(random, shape, int(logarithmic(random, 4, 40)), HORIZON)
-    scenario = Scenario(calls, draw_plan(random, around), draw_noise(random, around), shape)
-    return draw_light_load(random) if random.random() < 0.1 else scenario
+    return _with_faults(random, around, calls, shape)
+
+
+def _with_burst(random: Random) -> Scenario:
+    """Return a burst of writes that must keep its pace, or that a follower misses and must get from a new leader."""
+    seed, first = random.getrandbits(30), put(600 * MS, "r1", "v")
+    if random.random() < 0.5:
+        noise = Noise(seed=seed, delay=(5 * MS, 5 * MS), loss=0.1)
+        shape = {"pace": {"skip": 1, "rtt": 10 * MS}}
+        return Scenario((first, burst(SECOND, "p", 200, 5 * MS)), noise=noise, shape=shape)
+    away, crashed = Crash("@follower", None), Crash("@leader", None)
+    plan = Plan.of((At(700 * MS), away), (At(HORIZON - 50 * MS), crashed), heal_at=HORIZON)
+    calls = first, burst(800 * MS, "p", random.randint(80, 100), 4 * MS)
+    return Scenario(calls, plan, Noise(seed=seed, delay=(15 * MS, 15 * MS)))
 
 
 def draw_light_load(random: Random) -> Scenario:
@@ -196,19 +242,21 @@ def draw_light_load(random: Random) -> Scenario:
     )
 
 
+def _fill_disk(random: Random, swarm: Swarm) -> AnyAction:
+    return FillDisk(random.choice(swarm.targets), outage(random, swarm))
+
+
 def draw_d3(random: Random) -> Scenario:
-    """Return a scenario with power failures, slow disks and failed syncs."""
-    shape = _shape(random, batch=random.choice([1, 64]))
-    if random.random() < 0.3:
-        shape["snapshot_after"] = random.choice([2, 8])
+    """Return a scenario with power failures, slow or full disks and failed syncs."""
+    shape = _shape(random, batch=random.choice([1, 64]), brief=True)
+    shape["snapshot_after"] = random.choice([None, None, None, 2, 8])
     around = _swarm(
         shape,
-        [power_failure, power_failure, power_failure, crash, fail_sync, slow_disk, two_sides],
+        [*[power_failure, two_sides] * 3, crash, fail_sync, slow_disk, _fill_disk],
         most=10,
     )
     calls = draw_calls(random, shape, int(logarithmic(random, 4, 30)), HORIZON)
-    plan = _with_moments(random, draw_plan(random, around), (*_BALLOTS, *_ENTRIES))
-    return Scenario(calls, plan, draw_noise(random, around), shape)
+    return _with_faults(random, around, calls, shape, (*_BALLOTS, *_ENTRIES))
 
 
 def draw_d4(random: Random) -> Scenario:
@@ -216,47 +264,36 @@ def draw_d4(random: Random) -> Scenario:
     shape = _shape(
         random, snapshot_after=random.choice([1, 3, 8, 20]), batch=random.choice([1, 4, 64])
     )
-    around = _swarm(
-        shape,
-        [
-            two_sides,
-            two_sides,
-            partition,
-            one_way_cut,
-            power_failure,
-            crash,
-            pause,
-            clog,
-            jump_clock,
-        ],
-    )
+    kinds = [two_sides, two_sides, partition, one_way_cut, power_failure, crash, pause, clog]
+    around = _swarm(shape, [*kinds, jump_clock])
     calls = draw_calls(
         random, shape, int(logarithmic(random, 6, 45)), HORIZON, reads=random.choice([0.2, 0.6])
     )
-    return Scenario(calls, draw_plan(random, around), draw_noise(random, around), shape)
+    return _with_faults(random, around, calls, shape)
 
 
 def draw_d5(random: Random) -> Scenario:
     """Return a scenario that adds and removes servers, including the leader, during writes and partitions."""
-    shape: dict[str, Any] = {"servers": 5, "members": random.choice([3, 3, 4, 5]), "clients": 2}
-    if random.random() < 0.3:
-        shape["snapshot_after"] = random.choice([2, 8])
+    return _with_changes(random)
+
+
+def _with_changes(random: Random, **more: Any) -> Scenario:
+    """Return arbitrary membership changes, some without effect, or changes that replace the initial members."""
+    shape = {"servers": 5, "members": random.choice([3, 3, 3, 1, 4, 5]), "clients": 2} | more
+    shape["snapshot_after"] = random.choice([None, None, 2, 8])
     around = _swarm(shape, [two_sides, two_sides, partition, power_failure, crash, pause, clog], 5)
     calls = list(draw_calls(random, shape, int(logarithmic(random, 3, 15)), HORIZON))
-    members = set(members_of(shape))
-    for at in sorted(
-        random.randrange(300 * MS, HORIZON) // MS * MS for _ in range(random.randint(1, 5))
-    ):
-        server = random.choice(servers(shape))
-        client = random.choice(clients(shape))
-        if server not in members:
-            members.add(Address(server))
-            calls.append(add(at, server, client))
-        elif len(members) > 2:
-            members.discard(Address(server))
-            calls.append(remove(at, server, client))
-    plan, noise = draw_plan(random, around), draw_noise(random, around)
-    return Scenario(tuple(sorted(calls, key=lambda call: call.at)), plan, noise, shape)
+    names, first = servers(shape), members_of(shape)
+    changes = [(add, name) for name in names[len(first) :]]
+    changes += [(remove, name) for name in random.sample(first, random.randint(1, len(first)))]
+    if random.random() < 0.5:
+        changes = random.choices(
+            [*product((add, remove), names), *changes * 2], k=random.randint(2, 6)
+        )
+    times = sorted(random.randrange(300, HORIZON // MS) * MS for _ in changes)
+    for at, (change, name) in zip(times, changes, strict=True):
+        calls.append(change(at, name, random.choice(clients(shape))))
+    return _with_faults(random, around, sorted(calls, key=lambda call: call.at), shape)
 
 
 def load(n: int) -> Scenario:

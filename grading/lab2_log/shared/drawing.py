@@ -76,14 +76,10 @@ def near(
 def clock_jumps(
     random: Random, nodes: Sequence[str], moments: Sequence[int], steps: Sequence[int] = JUMPS
 ) -> list[Fault]:
-    """Return no faults, or one jump of the wall clock at most of the nodes, each soon after one of ``moments``."""
-    if random.random() < 0.6:
-        return []
-    return [
-        Fault(At(random.choice(moments) + random.randrange(30 * MS)), JumpClock(node, by))
-        for node, by in zip(nodes, random.choices(steps, k=len(nodes)), strict=True)
-        if random.random() < 0.8
-    ]
+    """Return no faults, or one jump of each node's wall clock, all soon after the same one of ``moments``."""
+    when, two = At(random.choice(moments) + random.randrange(30 * MS)), random.choices(steps, k=2)
+    jumps = [Fault(when, JumpClock(node, random.choice(two))) for node in nodes]
+    return jumps if random.random() < 0.4 else []
 
 
 def mishaps(

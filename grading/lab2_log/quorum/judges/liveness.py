@@ -5,17 +5,24 @@ from __future__ import annotations
 from distlab.check import Entry as Call
 from distlab.check import Verdict, broken, kept, unknown
 from distlab.core import MS, Address
+from distlab.faults import SlowDisk, SlowNode
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.grade.runs.connectivity import stalled_since
+from distlab.grade.runs.connectivity import is_connected, stalled_since
 from distlab.grade.stability import has_settled, healed_at
-from distlab.trace import Kind
+from distlab.trace import Event, Kind
 from grading.lab2_log.quorum.facts import facts
+from grading.lab2_log.quorum.judges.rules import is_checked
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (
     AddServer,
+    AppendReply,
+    NotLeader,
+    PreVote,
+    PreVoteReply,
     Put,
     RemoveServer,
+    Request,
     RequestVote,
     Status,
 )
@@ -24,6 +31,8 @@ ELECTION = 300 * MS
 """The maximum election timeout, which is the same in every scenario."""
 IN_TIME = 10 * ELECTION
 """The time within which a command must complete while a majority is up and connected (RF-L1)."""
+SILENT = 2 * ELECTION + 100 * MS
+"""The time within which a server without a leader must ask for votes, even if its first timeout only ends a role."""
 ENOUGH = 100
 """The minimum number of commands for which throughput is checked."""
 SETTLED = 1_000 * MS
@@ -38,7 +47,7 @@ def _majority_from(run: Run) -> int:
 
 
 def answered_in_time(run: Run) -> Verdict:
-    """Check RF-L1: a command that starts after the last fault ends must complete within ten election timeouts."""
+    """Check RF-L1: a command must complete within ten election timeouts of its start or of the last fault's end."""
     if "play" in run.scenario.shape:
         return kept()
     well = _majority_from(run)
@@ -46,7 +55,8 @@ def answered_in_time(run: Run) -> Verdict:
         deadline = max(call.began, well) + IN_TIME
         if call.is_ok and call.ended is not None and call.ended <= deadline:
             continue
-        if call.began >= well and run.time >= deadline:
+        is_retried = call.ended is None or call.ended > deadline
+        if (call.began >= well or is_retried) and run.time >= deadline:
             return broken(
                 f"The client command {call.operation!r} did not complete within ten election timeouts, "
                 "although a majority of the servers was up and connected.",
@@ -74,6 +84,33 @@ def answered_during_faults(run: Run) -> Verdict:
                 expected=f"a reply by {(since + IN_TIME) / 1000:.0f} ms",
                 got="no reply by then",
             )
+    return kept()
+
+
+def campaigns(run: Run) -> Verdict:
+    """Check RF-L1: a member that hears only from clients and pre-candidates must time out, again and again."""
+    found = facts(run)
+    removed = {_moved(call) for call in run.history.of_type(RemoveServer)}
+    members = {*found.initial} - removed
+    is_slow = any(isinstance(e.what, SlowDisk | SlowNode) for e in run.trace.of(Kind.FAULT))
+    if not is_checked(run) or is_slow or len(members) < 2:
+        return kept()
+    joins = {(at, found.committed[at].term): {*now} - removed for at, now in found.rosters.items()}
+    last: dict[str, Event] = {}
+    for event in run.trace.of(Kind.START, Kind.SEND, Kind.DELIVER, Kind.SYNCED):
+        node, what, before = event.node, event.what, last.get(event.node)
+        is_late = before is not None and node in members and event.time > before.time + SILENT
+        if before and is_late and is_connected(run, node, node, before.time, event.time):
+            reason = (
+                f"Member {node} had no leader for {(event.time - before.time) // MS} ms, but asked for no "
+                "pre-votes. It must ask after each election timeout, and a PreVote must not reset its timer."
+            )
+            return broken(reason, before.id, event.id, expected="a PreVote", got="no PreVote")
+        if isinstance(what, AppendReply) and event.kind == Kind.SEND and what.success:
+            members |= {node} & joins.get((what.match, what.term), set())
+        ignored = (PreVote, Request) if event.kind == Kind.DELIVER else (PreVoteReply, NotLeader)
+        if not isinstance(what, ignored):
+            last[node] = event
     return kept()
 
 

@@ -33,13 +33,13 @@ CHECKS: dict[type, list[Any]] = {
 def violations(run: Run) -> dict[str, Wrong]:
     """Return the first violation of each rule, by the rule's name."""
     first: dict[str, Wrong] = {}
-    if _is_checked(run):
+    if is_checked(run):
         for wrong in _violations(run):
             first.setdefault(wrong.rule, wrong)
     return first
 
 
-def _is_checked(run: Run) -> bool:
+def is_checked(run: Run) -> bool:
     """Scripted tests have their own checks, and a run without faults is judged only by its results.
 
     The rules also need the exact order of events, which only the simulator records, and timers that do not fire early.

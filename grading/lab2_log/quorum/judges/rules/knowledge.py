@@ -50,7 +50,7 @@ class Knowledge:
         self.leader_commits = defaultdict[int, int](int)
         self.pre_votes = defaultdict[int, set[str]](set)
         self.votes = defaultdict[int, set[str]](set)
-        self.voted_in: set[int] = set()
+        self.voted_in: dict[int, str] = {}
         self.claims: dict[tuple[type, str, int], tuple[tuple[int, int], int]] = {}
         """For each kind of vote, candidate and term: the best log end that it claimed, and the event ID."""
         self.matches = defaultdict[int, dict[str, int]](dict)
@@ -69,6 +69,8 @@ class Knowledge:
         """A lower bound on the end of the log in memory, and the ID of the event that showed it."""
         self.contact: Event | None = None
         """The latest message from a leader whose term was not outdated."""
+        self.last_heard: int | None = None
+        """The time of this incarnation's first delivery, or of the latest one that may show a leader."""
         self._last_delivery: Event | None = None
 
     def answered_by(self, send: Event) -> Event | None:
@@ -134,6 +136,8 @@ class Knowledge:
     def note_received(self, event: Event) -> None:
         message, peer = event.what, event.peer
         self.last_event, self._last_delivery = event.id, event
+        if self.last_heard is None or not isinstance(message, Request | PreVote | PreVoteReply):
+            self.last_heard = event.time
         if isinstance(message, Request):
             if isinstance(operation := message.command.operation, AddServer | RemoveServer):
                 self.changes.add(operation)
@@ -204,4 +208,4 @@ class Knowledge:
             case RequestVote(_, index, last_term) if term > leader_term:
                 self.log_end, self.log_end_from = (last_term, index), event.id
             case VoteReply(_, True):
-                self.voted_in.add(term)
+                self.voted_in[term] = event.peer
