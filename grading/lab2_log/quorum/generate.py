@@ -252,7 +252,7 @@ def draw_d3(random: Random) -> Scenario:
     shape["snapshot_after"] = random.choice([None, None, None, 2, 8])
     around = _swarm(
         shape,
-        [*[power_failure, two_sides] * 3, crash, fail_sync, slow_disk, _fill_disk],
+        [*[power_failure, two_sides, fail_sync] * 3, crash, slow_disk, _fill_disk],
         most=10,
     )
     calls = draw_calls(random, shape, int(logarithmic(random, 4, 30)), HORIZON)
