@@ -345,7 +345,7 @@ PART_C = (
             ),
             heal_at=1310 * MS,
             auto=True,
-            min_insync=1,
+            min_insync=2,
             lag=150,
         )
         for n in (1, 6, 12, 20)
