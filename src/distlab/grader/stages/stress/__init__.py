@@ -29,7 +29,8 @@ class StressRuns(SearchStage):
 
     def __init__(self, subject: Subject, reference_passes: Callable[[Scenario], bool]) -> None:
         self._subject, self._reference_passes = subject, reference_passes
-        self._count = math.ceil(subject.part.stress_runs * subject.share)
+        can_draw = subject.part.generate is not None and subject.runs > 0
+        self._count = math.ceil(subject.part.stress_runs * subject.share) if can_draw else 0
         self._targets = OneMoreFault.of(subject.lab, subject.part).targets_in
 
     def planned(self, seed: int) -> int:
