@@ -32,7 +32,7 @@ def generate(random: Random) -> Scenario:
     word = random.choice(["ping", ""])
     texts = [word if same else f"{random.choice(WORDS)} {n}" for n in range(count)]
     calls = tuple(Call(n * gap, "asker", "Ask", {"text": texts[n]}) for n in range(count))
-    harm = random.choice([0.0, 0.2, 0.5, 0.8])
+    harm = random.choice([0.0, 0.0, 0.2, 0.5, 0.8])
     shape: dict[str, Any] = {
         way: {
             str(n): [_damage(random) for _ in range(random.choice([1, 1, 2]))]
@@ -46,7 +46,7 @@ def generate(random: Random) -> Scenario:
         Fault(
             Nth(*random.choice(links), n=random.randint(1, count)), Flip(random.randrange(8 * 80))
         )
-        for _ in range(random.choice([0, 0, 2, 8]))
+        for _ in range(random.choice([0, 0, 2, 8] if harm else [0, 0, 0, 2]))
     )
     noise = Noise(
         seed=random.getrandbits(30),

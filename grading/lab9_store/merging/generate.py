@@ -59,15 +59,18 @@ def generate(random: Random) -> Scenario:
         losses=(0.0, 0.0, 0.1),
         delays=((MS, MS), (MS, 5 * MS)),
     )
-    drops, padding = random.choice([0, 0.1, 0.3]), "x" * random.choice([0, 0, 0, 60, 300])
+    drops, padding = random.choice([0, 0.1, 0.3, 0.4]), "x" * random.choice([0, 0, 0, 60, 300])
     span = random.choice([100, HORIZON - 50])
     times = sorted(random.randrange(1, span) for _ in range(random.randint(4, 14)))
     calls = [_call(random, number, time, drops, padding) for number, time in enumerate(times)]
     plan, noise = draw.draw_plan(random, swarm), draw.draw_noise(random, swarm)
     crash = draw.crash(random, replace(swarm, targets=replicas[:1]))
     faults = [*plan.faults, Fault(Doing(replicas[0], "sync", n=random.randint(1, 20)), crash)]
+    longest_step = random.choice([1, 15, 30])
     if random.random() < 0.6:  # brief faults of one kind, each just after a call
-        kind = random.choice([draw.kill_job, draw.crash])
+        kind = random.choice([draw.kill_job, draw.kill_job, draw.crash])
+        if kind is draw.kill_job:  # only a slow merge is still running after the next calls
+            longest_step = 30
         brief = replace(swarm, outage=(MS, 20 * MS))
         soon = (time + random.randint(2, 8) for time in times if random.random() < 0.5)
         faults = [Fault(At(time * MS), kind(random, brief)) for time in soon]
@@ -80,6 +83,6 @@ def generate(random: Random) -> Scenario:
     return Scenario(
         tuple(calls),
         replace(plan, faults=tuple(faults)),
-        replace(noise, job_step=(MS, random.choice([1, 15, 30]) * MS)),
+        replace(noise, job_step=(MS, longest_step * MS)),
         {"replicas": len(replicas), "config": config},
     )

@@ -9,7 +9,6 @@ The added faults could exceed what a handout allows. A failure therefore counts 
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Mapping
 from functools import partial
 
@@ -29,8 +28,7 @@ class StressRuns(SearchStage):
 
     def __init__(self, subject: Subject, reference_passes: Callable[[Scenario], bool]) -> None:
         self._subject, self._reference_passes = subject, reference_passes
-        can_draw = subject.part.generate is not None and subject.runs > 0
-        self._count = math.ceil(subject.part.stress_runs * subject.share) if can_draw else 0
+        self._count = subject.stress_runs
         self._targets = OneMoreFault.of(subject.lab, subject.part).targets_in
 
     def planned(self, seed: int) -> int:
