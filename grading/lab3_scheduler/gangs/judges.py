@@ -60,6 +60,10 @@ class GangOracle(FairnessOracle):
                     self.wants.pop((who, single(ask)), None)
         super().observe(who, what, answer, now)
         self.wants = {key: count for key, count in self.wants.items() if count}
+        # A reservation ends with its node or application, even if that returns before the next round.
+        self.reserved = tuple(
+            r for r in self.reserved if r.node in self.nodes and r.app in self.apps
+        )
 
     def refusal(self, who: str, what: Deed, container: int) -> str:
         return ""

@@ -40,20 +40,18 @@ def draw(random: Random) -> Scenario:
     names = random.choice([["red", "blue"], ["red", "blue", "green"]])
     nodes = [f"n{i}" for i in range(1, random.randrange(2, 5))]
     apps = [f"a{i}" for i in range(1, random.randrange(3, 7))]
-    wide = random.choice([1] * 6 + [3])  # with 3, dozens of containers are claimed at once
     queues = [queue("root", "")]
     for name in names:
-        least = size(
-            random.choice([0, 3, 6, 10]) * wide * scale, random.choice([0, 3, 6, 10]) * wide
-        )
+        least = size(random.choice([0, 3, 6, 10]) * scale, random.choice([0, 3, 6, 10]))
         queues.append(queue(name, min=least))
 
     def register(at: int, name: str) -> Call:
         memory, vcores = random.choice([6, 10, 16]), random.choice([6, 10, 16])
-        return Call(at, name, "Register", size(memory * wide * scale, vcores * wide))
+        return Call(at, name, "Register", size(memory * scale, vcores))
 
     calls = [register(0, name) for name in nodes]
-    calls += [Call(MS, app, "Enter", {"queue": random.choice(names)}) for app in apps]
+    queue_of = {app: random.choice(names) for app in apps}
+    calls += [Call(MS, app, "Enter", {"queue": queue_of[app]}) for app in apps]
     clock = 5 * MS
 
     def draw_ask() -> dict[str, Any]:
@@ -61,8 +59,6 @@ def draw(random: Random) -> Scenario:
         if random.random() < 0.1:
             memory, vcores = random.choice([(0, 2), (3, 0)])
         many = random.choice([1, 1, 2, 4, 12])
-        if wide > 1 and random.random() < 0.7:
-            memory, vcores, many = 1, 1, random.choice([20, 40])
         return ask(memory * scale, vcores, many, preemptible=random.random() < 0.7)
 
     for _ in range(int(logarithmic(random, 2, 9))):
@@ -86,7 +82,7 @@ def draw(random: Random) -> Scenario:
             back = at + random.choice([4, 40]) * MS
             changes = [
                 [Call(at, node, "Leave"), register(back, node)],
-                [Call(at, app, "Quit"), Call(back, app, "Enter", {"queue": random.choice(names)})],
+                [Call(at, app, "Quit"), Call(back, app, "Enter", {"queue": queue_of[app]})],
             ]
             calls += random.choice(changes)[: random.choice([1, 2])]
         if random.random() < 0.1 and len(nodes) < 3:

@@ -21,6 +21,11 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
         "broker": Member(solution.module("txmsg_broker").Broker, BROKER_CONFIG, "broker"),
         "consumer": Member(Listener, None, "consumer"),
     }
-    last = max((c.at + c.arguments.get("think", 0) for c in scenario.calls), default=0)
-    until = max(scenario.plan.heal_at or 0, last) + IN_TIME + SECOND // 2
+    healed = (
+        scenario.plan.heal_at or 0
+    )  # faults may keep a local transaction from starting until then
+    last = max(
+        (max(c.at, healed) + c.arguments.get("think", 0) for c in scenario.calls), default=healed
+    )
+    until = last + IN_TIME + SECOND // 2
     return Stage(cluster=Cluster(members), operations=(Sell,), until=until, settle=None)

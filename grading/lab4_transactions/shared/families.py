@@ -143,6 +143,10 @@ class Family:
         fate: Any = random.choice(
             [f.Drop(), f.Drop(), f.Delay(by), f.Duplicate(by), f.Duplicate(by)]
         )
+        if isinstance(
+            fate, f.Drop
+        ):  # drops also strike after healing, and a client may back off after each
+            count = min(count, 2)
         chosen = product(
             dict.fromkeys(k for k in self.links if k[part] == link[part]), range(count)
         )

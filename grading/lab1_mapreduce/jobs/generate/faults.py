@@ -85,6 +85,13 @@ def with_faults(
         killing = replace(swarm, targets=workers(shape), kinds=[draw.kill_job])
         faults += draw.streak(random, killing, ATTEMPT_STEPS, (1, 2, 2, 4, 12))
     noise = replace(noise, job_step=random.choice([(1 * MS, 1 * MS), (1 * MS, 8 * MS)]))
+    if (
+        len(shape.get("poison", ())) > 2
+    ):  # each costs two attempts, which must fit into the time limit
+        noise, slow = (
+            replace(noise, job_step=(MS, MS), sync=(2 * MS, 2 * MS), delay=(MS, 2 * MS)),
+            0,
+        )
     if random.random() < slow:
         noise = _with_long_tasks(random, shape, spec, noise)
     return job(shape, plan=Plan(tuple(faults), plan.heal_at), noise=noise, **spec)
@@ -139,7 +146,7 @@ def for_good(random: Random, scenario: Scenario) -> Scenario:
     shape = scenario.shape
     roles = (workers(shape), WORKER_STEPS), (all_masters(shape), MASTER_STEPS)
     spare = [(nodes[0], steps) for nodes, steps in roles if len(nodes) > 1]
-    if not spare:
+    if not spare or len(shape.get("poison", ())) > 1:
         return scenario
     node, steps = random.choice(spare)
     faults = [Fault(Doing(node, *random.choice(steps), random.choice([1, 1, 2])), Crash(node))]
@@ -149,8 +156,12 @@ def for_good(random: Random, scenario: Scenario) -> Scenario:
         when = random.choice([faults[0].when, At(random.randrange(300 * MS))])
         faults += [Fault(when, restart)] * (nodes[-1] != node)
     least, most = scenario.noise.delay
+    # The time limit begins at once, so the job must be short enough to run twice.
+    shape = shape | {"batch": max(60, shape["batch"]), "memory": max(4000, shape["memory"])}
     noise = replace(scenario.noise, loss=0.0, straggle=0.0, delay=(least, min(most, 9 * MS)))
-    return replace(scenario, plan=Plan(tuple(faults)), noise=noise)
+    return replace(
+        scenario, plan=Plan(tuple(faults)), noise=replace(noise, sync=(2 * MS, 2 * MS)), shape=shape
+    )
 
 
 def with_failover(random: Random, scenario: Scenario) -> Scenario:

@@ -20,6 +20,7 @@ from grading.lab1_mapreduce.jobs.facts import (
     phase_of,
     was_killed,
 )
+from labs.lab1_mapreduce.attempts import ReduceAttempt
 from labs.lab1_mapreduce.protocol import (
     Ask,
     Fetch,
@@ -207,7 +208,7 @@ def fetches_few(run: Run) -> Verdict:
     """Check that reducers do not send too many ``Fetch`` requests (MR-C4).
 
     The limit is 10, plus three per piece, three per lost message, and one per 20 ms of injected pause or delay.
-    In 250 random runs, our solutions reach at most 64% of the limit.
+    The pieces count again for each reduce attempt that was killed.
     """
     faults = [fault.do for fault in run.scenario.plan.faults]
     silence = sum(do.duration for do in faults if isinstance(do, Pause))
@@ -223,6 +224,8 @@ def fetches_few(run: Run) -> Verdict:
         for r in reports
         for size in r.sizes
     )
+    ends = run.trace.of(Kind.JOB_END)
+    needed *= 1 + sum(was_killed(end) and isinstance(end.what[0], ReduceAttempt) for end in ends)
     lost = sum(isinstance(e.what[0], (Fetch, Gone, Piece)) for e in run.trace.of(Kind.DROP))
     asked = len(run.trace.sent(Fetch))
     most = 3 * needed + 3 * lost + silence // (20 * MS) + 10
