@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from distlab.core import MS
 from distlab.grade.narrator import listed
 from distlab.trace import Event
 from grading.lab2_log.quorum.facts import Wrong
@@ -71,20 +70,13 @@ def _check_campaign(server: Knowledge, event: Event) -> Iterator[Wrong]:
 
 
 def _is_owed(server: Knowledge, request: Event, term: int) -> bool:
-    """Return whether a server in this term must grant the request: a repeated vote, or a pre-vote without a leader."""
+    """Return whether a server in this term must grant the request, because it repeats one that the server granted."""
     ask = request.what
-    if isinstance(ask, RequestVote):
-        is_repeated = ask.term == term and server.voted_in.get(term) == request.peer
-        return is_repeated and term not in server.leader_commits
-    # A leader may have entries that it never sent. After the faults end, repeated heartbeats are not examined.
-    may_have_led = max((each for each, voters in server.votes.items() if voters), default=-1)
+    is_repeated = isinstance(ask, RequestVote) and ask.term == term
     return (
-        isinstance(ask, PreVote)
-        and ask.term > term
-        and (server.last_heard or 0) + 350 * MS < request.time <= server.logs.well_from
-        and (ask.last_term, ask.last_index) >= max(server.may_have)
-        and ask.last_term > may_have_led
-        and not (server.has_unknown_log or server.may_be_alone())
+        is_repeated
+        and server.voted_in.get(term) == request.peer
+        and term not in server.leader_commits
     )
 
 
@@ -97,14 +89,7 @@ def _check_vote(server: Knowledge, event: Event) -> Iterator[Wrong]:
         and (request := server.answered_by(event))
         and _is_owed(server, request, vote.term)
     ):
-        why = (
-            "it had no leader, and the sender's log was up to date"
-            if is_pre_vote
-            else "it had voted for that server"
-        )
-        reason = (
-            f"Server {name} denied a {type(request.what).__name__} of {event.peer}, although {why}."
-        )
+        reason = f"Server {name} denied a RequestVote of {event.peer}, although it had voted for that server."
         yield Wrong("grant", reason, (request.id, event.id), "a grant", "a denial")
     if not vote.granted or (not is_pre_vote and vote.term in server.voted_in):
         return

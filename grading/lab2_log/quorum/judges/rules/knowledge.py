@@ -69,8 +69,6 @@ class Knowledge:
         """A lower bound on the end of the log in memory, and the ID of the event that showed it."""
         self.contact: Event | None = None
         """The latest message from a leader whose term was not outdated."""
-        self.last_heard: int | None = None
-        """The time of this incarnation's first delivery, or of the latest one that may show a leader."""
         self._last_delivery: Event | None = None
 
     def answered_by(self, send: Event) -> Event | None:
@@ -136,8 +134,6 @@ class Knowledge:
     def note_received(self, event: Event) -> None:
         message, peer = event.what, event.peer
         self.last_event, self._last_delivery = event.id, event
-        if self.last_heard is None or not isinstance(message, Request | PreVote | PreVoteReply):
-            self.last_heard = event.time
         if isinstance(message, Request):
             if isinstance(operation := message.command.operation, AddServer | RemoveServer):
                 self.changes.add(operation)

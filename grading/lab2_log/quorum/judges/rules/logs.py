@@ -45,7 +45,6 @@ class Logs:
     def __init__(self, run: Run, facts: Facts) -> None:
         self.facts, self.initial = facts, frozenset(facts.initial)
         self.has_changes = bool(run.history.of_type(AddServer) or run.history.of_type(RemoveServer))
-        self.well_from = run.well_from
         self.has_snapshots = run.scenario.shape.get("snapshot_after") is not None
         self.first_requests: dict[tuple[str, int], tuple[int, object]] = {}
         """For each command's session and number: the ID of the event that first sent it, and its operation."""
