@@ -205,6 +205,12 @@ def _answered_twice(run: Run) -> bool:
     return len(arrived) != len(set(arrived))
 
 
+def _lost_a_packet(run: Run) -> bool:
+    """Return whether the network lost a packet, or the switch lost the first query or response."""
+    firsts = (run.scenario.shape.get(way, {}).get("0", ()) for way in ("queries", "responses"))
+    return any(run.trace.of(Kind.DROP)) or any({"type": "Lose"} in damages for damages in firsts)
+
+
 def _left_open(run: Run) -> bool:
     return any(
         entry.is_open and any(e.is_ok and e.began > entry.began for e in run.history)
@@ -221,5 +227,5 @@ DAMAGED_RESPONSE = Situation(
 SWAPPED_WORDS = Situation("two 16-bit words of a query were swapped", _words_swapped)
 OVERTAKEN = Situation("responses arrived out of order", _overtaken)
 ANSWERED_TWICE = Situation("a response arrived twice", _answered_twice)
-LOST = Situation("a packet was lost", lambda run: any(run.trace.of(Kind.DROP)))
+LOST = Situation("a packet was lost", _lost_a_packet)
 LEFT_OPEN = Situation("a query remained unanswered while a later one was answered", _left_open)

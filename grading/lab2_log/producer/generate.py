@@ -125,11 +125,10 @@ def _idle(random: Random, shape: dict[str, Any]) -> Scenario:
 
 
 def _one_broker_down(random: Random, shape: dict[str, Any]) -> Scenario:
-    """Return a scenario in which the first partition's leader crashes and never returns."""
+    """Return a scenario in which the only partition's leader crashes and never returns."""
     at = random.randrange(100, 250)
-    shape |= {"min_insync": shape["brokers"] - 1, "well": at + 500}
-    # An idle partition drops the broker from its ISR only some time after the next append.
-    shape["producer"] |= {"delivery_timeout": 1500, "request_timeout": 100}
+    shape |= {"partitions": 1, "min_insync": shape["brokers"] - 1, "well": at + 500}
+    shape["producer"] |= {"delivery_timeout": 700, "request_timeout": 100}
     calls = [send(60, "first", partition=0), *_traffic(random, shape, 300)]
     plan = Plan((Fault(At(at * MS), Crash("b1")),))
     return Scenario(
