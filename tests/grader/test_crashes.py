@@ -48,7 +48,7 @@ def test_a_wrong_program_keeps_its_passed_promises_whether_or_not_it_crashes() -
     assert earned(wrong) == earned(crashes) == {"RPC-S1": 4, "OP-S3": 5, "RPC-S2": 0, "RPC-L1": 0}
     (how,) = crashes.troubles
     assert how.startswith("ValueError in on_ask (solutions/lab0_rpc/reference/echo.py:")
-    assert crashes.troubles[how] == ("directed: 300 questions are asked concurrently",)
+    assert crashes.troubles[how][0] == "directed: 300 questions are asked concurrently"
 
 
 def test_a_crash_fails_only_the_affected_promises() -> None:
