@@ -4,7 +4,7 @@ The stage knows nothing about a lab except ``Part.faults``, so it also suits des
 :mod:`.plans` adds faults before a run starts. :mod:`.messages`, :mod:`.echoes` and :mod:`.effects` choose faults during
 the run, and :mod:`.recording` turns them into an ordinary scenario. :mod:`.recipes` combines these means.
 
-The added faults could exceed what a handout allows. A failure therefore counts only if the reference passes the scenario.
+The added faults could exceed what a handout allows, so a failure counts only if the reference passes the scenario.
 """
 
 from __future__ import annotations
