@@ -24,7 +24,7 @@ def trials(number, code, count, name="reference", **changes):
     return part, solution, [stage.trial(7, n) for n in range(1, count + 1)]
 
 
-def calm(number, code):
+def without_faults(number, code):
     generate = load_lab(number).part(code).generate
     return lambda random: generate(random).with_faults(())
 
@@ -48,12 +48,12 @@ def test_a_stress_run_replays_exactly(part):
     ],
 )
 def test_only_the_faults_of_the_part_are_added(kind, actions):
-    _, _, made = trials("10", "C", 40, faults=frozenset([kind]), generate=calm("10", "C"))
+    _, _, made = trials("10", "C", 40, faults=frozenset([kind]), generate=without_faults("10", "C"))
     assert {type(fault.do) for trial in made for fault in trial.scenario.plan.faults} == actions
 
 
 def test_added_faults_end_before_the_plan_heals():
-    _, _, made = trials("10", "C", 40, generate=calm("10", "C"))
+    _, _, made = trials("10", "C", 40, generate=without_faults("10", "C"))
     for trial in made:
         heal_at = trial.scenario.plan.heal_at
         assert all(
@@ -85,7 +85,7 @@ def test_a_failure_does_not_count_if_the_reference_fails_too():
 
 def test_stress_runs_find_a_bug_in_a_part_whose_generator_draws_no_faults():
     lab = load_lab("4")
-    part = replace(lab.part("D"), generate=calm("4", "D"), stress_runs=150)
+    part = replace(lab.part("D"), generate=without_faults("4", "D"), stress_runs=150)
     solution = load_solution(lab, part, "mutant:turns-in-memory")
     assert not Grading(lab, part, solution, keep=False).first_failure(RandomRuns)
     assert (

@@ -68,19 +68,19 @@ def draw_faults(
     """
     ordered = tuple(sorted(calls, key=lambda call: call.at))
     last = ordered[-1].at
-    family = random.choice(["calm", *["scattered", "lasting"] * 2, *["aimed"] * 3])
+    family = random.choice(["fault-free", *["scattered", "lasting"] * 2, *["aimed"] * 3])
     end = last + (random.choice([100, longest, longest]) if family == "lasting" else 100) * MS
     kinds = (*draw.BASIC_KINDS, draw.power_failure, *[draw.jump_clock] * has_clocks)
     swarm = draw.Swarm(
         nodes=nodes, targets=nodes, kinds=kinds, horizon=end, most=8, outage=(10 * MS, end)
     )
     noise = draw.draw_noise(random, replace(swarm, delays=(*QUICK, (1 * MS, 10 * MS))))
-    if is_quick or family == "calm" or random.random() < 0.4:
-        loss = 0.0 if family == "calm" else random.choice([0.0, 0.0, 0.0, 0.3])
+    if is_quick or family == "fault-free" or random.random() < 0.4:
+        loss = 0.0 if family == "fault-free" else random.choice([0.0, 0.0, 0.0, 0.3])
         noise = replace(
             noise, delay=random.choice(QUICK), sync=(2 * MS, 2 * MS), loss=loss, straggle=0.0
         )
-    if family == "calm":
+    if family == "fault-free":
         return Scenario(ordered, Plan(heal_at=end), replace(noise, duplicate=0.0))
     faults = list(draw.draw_plan(random, swarm).faults) if family == "scattered" else []
     steps = list(_aimed(random, ordered, nodes, noise.delay[1])) if family == "aimed" else []

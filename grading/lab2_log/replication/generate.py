@@ -171,7 +171,7 @@ def _drawn(
         draw_noise(random, around), sync=random.choice([(2 * MS, 2 * MS), (1 * MS, 10 * MS)])
     )
     if sum(len("".join(call.arguments.get("values", ()))) for call in calls) > 2_500:
-        # On a slow network, a follower could not fetch so much data within the time allowed for recovery.
+        # On a slow network, a follower could not fetch these records within the time allowed for recovery.
         noise = structs.replace(noise, delay=(1 * MS, 3 * MS), sync=(2 * MS, 2 * MS))
     if random.random() < 0.3:
         faults += mishaps(random, _routes(brokers(shape)), 300 * MS)

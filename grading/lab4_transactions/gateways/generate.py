@@ -29,7 +29,7 @@ def generate(random: Random) -> Scenario:
     family, rms = Family(random, HORIZON, longest=4_000 * MS, rough=1.7), names(shape, "rm", 2)
     times = family.times(20, 5, 40)
     is_looking = family.name != "storm" and random.random() > 0.85
-    is_forcing = family.name != "calm" and not is_looking and random.random() < 0.6
+    is_forcing = family.name != "fault-free" and not is_looking and random.random() < 0.6
     if is_looking or random.random() < 0.6:  # a crowd, which causes queues and deadlocks
         count = random.randint(2, 6) + 3 * is_looking
         times = sorted(times[0] + random.randrange(15) * MS for _ in range(count))

@@ -69,10 +69,12 @@ def generate_coordinating(random: Random) -> Scenario:
     family = Family(random, HORIZON, longest=HORIZON, rough=1.3)
     timeouts = {name: random.choice([TIMEOUT, 2 * TIMEOUT]) for name in APPLICATIONS}
     calls = [_draw_transaction(random, n, at) for n, at in enumerate(family.times(12, 10, 40))]
-    if family.name in ("calm", "one loss") and random.random() < 0.8:  # producers take turns
+    if family.name in ("fault-free", "one loss") and random.random() < 0.8:  # producers take turns
         calls, at, before = calls[:5], calls[0].at, ""
         for n, call in enumerate(calls):
-            think = random.choice([0, timeouts[call.client] - 100 * MS]) * (family.name == "calm")
+            think = random.choice([0, timeouts[call.client] - 100 * MS]) * (
+                family.name == "fault-free"
+            )
             options = call.arguments | {"think": think, "init": call.client != before}
             calls[n] = structs.replace(call, at=at, arguments=options)
             at, before = at + think + 200 * MS, call.client

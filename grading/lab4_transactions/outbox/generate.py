@@ -29,8 +29,8 @@ def order(at: int, value: int, customer: str = "ann", think: int = 0, fails: boo
 def generate(random: Random) -> Scenario:
     """Return a scenario with orders, some of which overlap, run for seconds or are rolled back."""
     family = Family(random, HORIZON)
-    times, crowd = family.times(40, 10, 39), 40 if family.name == "calm" else 150
-    if random.random() < {"calm": 0.3, "outage": 0.4, "aimed": 0.1}.get(family.name, 0):
+    times, crowd = family.times(40, 10, 39), 40 if family.name == "fault-free" else 150
+    if random.random() < {"fault-free": 0.3, "outage": 0.4, "aimed": 0.1}.get(family.name, 0):
         times = [times[0] + n // 20 * MS for n in range(crowd)]
     customers, calls = random.choice([["ann"], ["ann", "bob", "cat"]]), []
     thinks = random.choice([[0], [0, 1, 5, 30, 150], [0, 1, 5, 30, 150, 2_500], range(100)])

@@ -18,7 +18,7 @@ TIMED = "timed"
 """The key in ``Scenario.shape`` that marks a drawn scenario. Its value says whether nodes and disks stay fast."""
 FAMILIES = {
     "storm": (5, (8, 1, 2, 0, 0)),
-    "calm": (5, (2, 1, 5, 3, 2)),
+    "fault-free": (5, (2, 1, 5, 3, 2)),
     "one loss": (3, (1, 3, 2, 2, 4)),
     "outage": (3, (1, 3, 3, 1, 2)),
     "aimed": (8, (2, 8, 6, 1, 0.3)),
@@ -89,7 +89,7 @@ class Family:
         elif self.name == "restarts":
             end, crash = calls[-1].at + 500 * MS, f.Crash(own[0], 20 * MS, f.Survival.NOTHING)
             plan = f.Plan.of((f.At(end), crash), (f.At(end + 99 * MS), crash), heal_at=end + SECOND)
-        elif self.name != "calm":
+        elif self.name != "fault-free":
             longest = self.longest if len(calls) < 5 else min(self.longest, 2_200 * MS)
             length = min(longest, random.choice([150, 350, 700, 700, 2_500, 11_000, 11_000]) * MS)
             faults = [self._outage(targets, start, length)] * (

@@ -44,7 +44,7 @@ def troubled(
 ) -> Scenario:
     """Return a scenario that runs these calls with random faults and network noise."""
     plan, noise = draw.draw_plan(random, faults), draw.draw_noise(random, faults)
-    if calls and random.random() < 0.4:  # faults strike while a call is under way
+    if calls and random.random() < 0.4:  # faults strike while a call is pending
         times = (
             min(random.choice(calls).at + draw.logarithmic(random, MS, 30 * MS), faults.horizon - 1)
             for _ in plan.faults

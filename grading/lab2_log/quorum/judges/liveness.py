@@ -88,7 +88,7 @@ def answered_during_faults(run: Run) -> Verdict:
 
 
 def campaigns(run: Run) -> Verdict:
-    """Check RF-L1: a member that hears only from clients and pre-candidates must time out, again and again."""
+    """Check RF-L1: a member that receives only client requests and pre-vote messages must keep timing out."""
     found = facts(run)
     removed = {_moved(call) for call in run.history.of_type(RemoveServer)}
     members = {*found.initial} - removed
