@@ -13,6 +13,7 @@ from distlab.grade.loading.withholding import withholding
 from distlab.grade.runs.perform import judge
 from distlab.grade.solution import load_solution
 from distlab.grader.failures.recording import record
+from distlab.grader.failures.story import tell
 from distlab.trace.files import Head
 from distlab.trace.phrases import counted
 from distlab.trace.steps import roles, steps, to_html
@@ -39,12 +40,15 @@ def broken_run() -> str:
         return f"<p>A recorded failure appears here with {escape(str(embargo))}.</p>"
     promise = next(one for one in part.promises if one.code == PROMISE)
     scenario = next(one.scenario for one in part.schedules if one.name == SCHEDULE)
-    recording = record(part, load_solution(lab, part, BUG), scenario)
+    solution = load_solution(lab, part, BUG)
+    recording = record(part, solution, scenario)
     run = recording.performance.run
     assert run is not None
     verdict = judge(promise, recording.performance)
     nodes = tuple(run.cluster.addresses())
-    head = Head(nodes=nodes, evidence=verdict.events, about={"states": recording.states})
+    story = tell(lab, part, solution, recording, PROMISE, verdict)
+    marked = tuple(row.event for row in story.rows if row.is_decisive)
+    head = Head(nodes=nodes, evidence=marked, about={"states": recording.states})
     names = roles(run.trace)
     columns = {str(node): names[node] for node in nodes}
     return to_html(steps(run.trace, head, HIDDEN), columns, promise.title, verdict.reason)

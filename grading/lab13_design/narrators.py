@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable, Iterator
-from functools import cached_property
 from itertools import zip_longest
 from typing import Any
 
 from msgspec import Struct
 
-from distlab.grade.narrator import ProtocolNarrator, first_of_each, labeled, listed, summarized
+from distlab.grade.narrator import DesignNarrator, first_of_each, labeled, summarized
 from distlab.trace import Event, Kind
 from grading.lab13_design.replication.cluster import CLIENT
 from labs.lab13_design.causal_protocol import Get, Put
@@ -35,42 +33,21 @@ def _strings(value: Any) -> Iterator[str]:
             yield from _strings(item)
 
 
-class AnyDesign(ProtocolNarrator):
+class AnyDesign(DesignNarrator):
     """Part A: shows the messages behind each conflicting reply."""
+
+    state_steps = 13
 
     def operation(self, operation: Any) -> str:
         if isinstance(operation, Append):
             return f"begins to append {operation.value!r} to {operation.key!r}"
         return f"begins to read {operation.key!r}"
 
-    def name(self, message: Any) -> str:
-        """Show the message's fields. If long ones are abbreviated, say which of the disputed values they hold."""
-        text = summarized(message)
-        hidden = [v for v in self._disputed() if repr(v) not in text and v in _strings(message)]
-        return f"{text} with {listed([*map(repr, hidden)])}" if hidden else text
-
-    def phrase(self, event: Event) -> str:
-        """Show a message's fields only once: where it is sent, to all of its receivers."""
-        if event.kind == Kind.SEND:
-            copies = (e for e in self.run.trace.of(Kind.SEND) if e.cause == event.cause)
-            peers = dict.fromkeys(copy.peer for copy in copies if copy.what == event.what)
-            return f"sends {self.name(event.what)} to {listed([*peers])}"
-        if event.kind == Kind.DELIVER and event.cause in self._proof:
-            return f"receives {type(event.what).__name__} from {event.peer}"
-        return super().phrase(event)
-
     def proof(self) -> Iterable[Event]:
-        return self._proof.values()
-
-    @cached_property
-    def _proof(self) -> dict[int, Event]:
-        return {event.id: event for event in self._behind_replies()}
-
-    def _behind_replies(self) -> Iterator[Event]:
         returns = [event for event in self.evidence if event.kind == Kind.RETURN]
         replies = [self.events[self.events[event.cause].cause] for event in returns]
         # A later reply merely repeats a value. The first one with it shows how the value was chosen.
-        for value in self._disputed():
+        for value in self.disputed():
             replies += [e for e in self.find(Kind.SEND, Reply) if value in e.what.values][:1]
         for reply in replies:
             chain = self._chain(reply)
@@ -78,12 +55,14 @@ class AnyDesign(ProtocolNarrator):
             for send in chain:
                 if send.kind == Kind.SEND and send.node == reply.node:
                     yield from self._round(send, reply)
-            yield from self._rarest_round(reply, chain)
 
-    def _disputed(self) -> list[str]:
-        """Return the values at the first position in which the two cited replies differ."""
+    def disputed(self) -> list[str]:
+        """Return the values at the first position in which two cited replies differ, or else those of the verdict."""
         lists = [event.what[1].value for event in self.evidence if event.kind == Kind.RETURN]
-        pairs = zip_longest(*lists) if len(lists) == 2 else ()
+        if len(lists) != 2:
+            keys = {entry.operation.key for entry in self.run.history}
+            return [value for value in super().disputed() if value not in keys]
+        pairs = zip_longest(*lists)
         return [value for value in next((p for p in pairs if p[0] != p[1]), ()) if value]
 
     def _chain(self, event: Event) -> list[Event]:
@@ -115,21 +94,11 @@ class AnyDesign(ProtocolNarrator):
         for chain in earlier.values():
             yield from chain
 
-    def _rarest_round(self, reply: Event, chain: list[Event]) -> list[Event]:
-        """Return the replying server's latest round of its rarest other message, which is often an election."""
-        known = {type(event.what) for event in chain}
-        sends = self.find(Kind.SEND, node=reply.node, until=reply.id)
-        counts = Counter(type(send.what) for send in sends)
-        timed = (s for s in reversed(sends) if self.events[s.cause].kind == Kind.TIMER)
-        latest = first_of_each(timed, lambda send: type(send.what).__name__)
-        others = (send for send in latest if type(send.what) not in known)
-        for send in sorted(others, key=lambda send: counts[type(send.what)])[:1]:
-            return [*self._round(send, reply)]
-        return []
 
-
-class CausalStore(ProtocolNarrator):
+class CausalStore(DesignNarrator):
     """Part B: shows the cited operations, and how the values of their keys reached their replicas."""
+
+    state_steps = 4
 
     def operation(self, operation: Any) -> str:
         if isinstance(operation, Put):

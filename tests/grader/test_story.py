@@ -8,7 +8,7 @@ import pytest
 import labs  # noqa: F401
 from distlab.check import broken
 from distlab.cli.views.story import state_lines, story_lines
-from distlab.grade.narrator import Narrator
+from distlab.grade.narrator import DesignNarrator, Narrator
 from distlab.grade.solution import find_mutant, load_lab, load_solution
 from distlab.grader.failures import story as telling
 from distlab.grader.failures.recording import record
@@ -79,7 +79,8 @@ def test_the_narrators_of_a_lab_tell_short_stories(name):
         chosen = Random(1).sample(witnessed, min(3, len(witnessed)))
         stories = [in_copy(story_of, name, mutant) for mutant in chosen]
         sizes += [len(story.rows) for story in stories if story is not None]
-    assert 2 <= statistics.median(sizes) <= 12
+    is_designed = issubclass(telling.narrator_of(lab, lab.parts[0]), DesignNarrator)
+    assert 2 <= statistics.median(sizes) <= (25 if is_designed else 15)
 
 
 def test_a_change_of_a_long_value_shows_the_items_that_differ_whole():

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from distlab.grade.narrator import ProtocolNarrator, listed
+from distlab.grade.narrator import DesignNarrator, listed
 from distlab.grade.runs.connectivity import is_connected
 
 
-class LeaderlessNarrator(ProtocolNarrator):
+class LeaderlessNarrator(DesignNarrator):
     def view(self, node: str, probe: Any) -> Mapping[str, str]:
         """Show the nodes that this node cannot reach, if it is running."""
         is_final = self.at not in self.events or (self.verdict.is_absence and self.at >= self.end)

@@ -27,6 +27,8 @@ MOST_CALLS = 4
 class StoreNarrator(ProtocolNarrator):
     """Tells a run as the clients' operations and the entries that the groups' logs commit."""
 
+    state_steps = 4
+
     @cached_property
     def partitions(self) -> list[int]:
         """Return the partitions that the evidence names or, if there are none, those of the scenario's keys."""

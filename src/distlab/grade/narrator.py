@@ -11,7 +11,9 @@ any program, so it may use only the trace, the provided classes and what ``probe
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Hashable, Iterable, Mapping
+from functools import cached_property
 from typing import Any
 
 from distlab.check import Verdict
@@ -27,6 +29,11 @@ from distlab.trace.phrases import summarized as summarized
 class Narrator:
     """Explains one failed run. Every method has a default that works for any protocol."""
 
+    state_steps = 2
+    """The number of steps that the story adds because they produced the state on which the failure depends."""
+    is_detailed = False
+    """Whether a step names every field that it changed, and stuck nodes show their fields and last messages."""
+
     def __init__(self, run: Run, promise: str, verdict: Verdict) -> None:
         self.run = run
         self.promise = promise
@@ -39,6 +46,8 @@ class Narrator:
         """The ID of the last event that the story covers. It is set after :meth:`proof` has been called."""
         self.at = 0
         """While :meth:`view` is called: the ID of the last event that the view should reflect."""
+        self.told: set[int] = set()
+        """The IDs of the events that the story shows. It is set before :meth:`phrase` is called."""
         self.is_example = False
         """Whether the run is an example in a handout. Its view should cover the whole run, not only the violation."""
 
@@ -65,6 +74,14 @@ class Narrator:
         causal predecessors of the evidence instead.
         """
         return ()
+
+    def disputed(self) -> Iterable[str]:
+        """Return the values that the failure is about. The story prefers the steps that store or lose them."""
+        return dict.fromkeys(re.findall(r"(?<!\w)'([^' ]+)'", self.verdict.reason))
+
+    def is_notable(self, effect: Event) -> bool:
+        """Return whether to mention this effect of a step that the story shows, although it is not in the proof."""
+        return False
 
     def why(self) -> str:
         """Return one sentence about the cause if the run proves it, such as "s2 voted twice in that term." """
@@ -173,6 +190,63 @@ class ProtocolNarrator(Narrator):
             if member is not None and type(value) in member.program.handlers:
                 names.append(member.program.handlers[type(value)][0])
         return names
+
+
+class DesignNarrator(ProtocolNarrator):
+    """A narrator for messages that the student designs. It cannot know what matters, so it shows more."""
+
+    state_steps = 10
+    is_detailed = True
+
+    @cached_property
+    def _disputed(self) -> list[str]:
+        return list(self.disputed())
+
+    def name(self, message: Any) -> str:
+        return summarized(message, self._disputed)
+
+    def is_notable(self, effect: Event) -> bool:
+        return effect.kind in (Kind.SEND, Kind.WRITE, Kind.SYNC, Kind.RETURN)
+
+    def phrase(self, event: Event) -> str:
+        """Show a broadcast as one phrase, and likewise the writes to a file and their sync."""
+        match event.kind:
+            case Kind.SEND:
+                copies = self._of_step(event, Kind.SEND)
+                peers = dict.fromkeys(copy.peer for copy in copies if copy.what == event.what)
+                return f"sends {self.name(event.what)} to {listed([*peers])}"
+            case Kind.DELIVER:
+                is_known = event.cause in self.told and self._is_latest(event)
+                name = type(event.what).__name__ if is_known else self.name(event.what)
+                earlier = self.find(Kind.DELIVER, node=event.node, peer=event.peer, until=event.id)
+                first = next(each for each in earlier if each is event or each.what == event.what)
+                return f"receives {name} from {event.peer}{' again' * (first.cause != event.cause)}"
+            case Kind.WRITE if event.what[0] == "append":
+                path = event.what[1]
+                is_synced = any(
+                    path in sync.what
+                    for sync in self._of_step(event, Kind.SYNC)
+                    if sync.id > event.id
+                )
+                return "" if is_synced else f"writes {path!r} without a sync"
+            case Kind.SYNC:
+                writes = [e for e in self._of_step(event, Kind.WRITE) if e.id < event.id]
+                paths = [
+                    repr(p) for p in event.what if any(e.what[:2] == ("append", p) for e in writes)
+                ]
+                return f"writes and syncs {listed(paths)}" if paths else phrase(event)
+            case Kind.TIMER:
+                return phrase(event)
+        return super().phrase(event)
+
+    def _of_step(self, effect: Event, kind: str) -> list[Event]:
+        return [event for event in self.run.trace.of(kind) if event.cause == effect.cause]
+
+    def _is_latest(self, delivery: Event) -> bool:
+        """Return whether the sender has sent no other message of this class to the receiver in the meantime."""
+        link = {"node": delivery.peer, "peer": delivery.node}
+        sends = self.find(Kind.SEND, type(delivery.what), until=delivery.id, **link)
+        return bool(sends) and sends[-1].id == delivery.cause
 
 
 def first_of_each(events: Iterable[Event], key: Callable[[Event], Hashable]) -> list[Event]:

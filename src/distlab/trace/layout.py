@@ -32,6 +32,7 @@ from distlab.trace.labels import (
     plain,
 )
 from distlab.trace.relevance import REPEATED, TIMER, Relevance
+from distlab.trace.story import Story
 
 _Moment = tuple[int, int]
 """A (time, event ID) pair, which orders marks and lifeline changes."""
@@ -118,14 +119,17 @@ def compose(
     evidence: Iterable[int] = (),
     rows: int = 0,
     writes: bool = False,
+    story: Story | None = None,
 ) -> Scene:
     """Lay out a run in at most ``rows`` rows, or in full if ``rows`` is 0.
 
     ``evidence`` holds the IDs of the events that show the violation, ending with the one that reveals it.
-    ``nodes`` gives the order of the columns.
+    ``nodes`` gives the order of the columns. Each step of ``story`` gets a row with its number, time and caption.
     """
     composer = _Composer(trace.events, tuple(evidence), writes)
     marks = composer.marks()
+    if story is not None and story.rows:
+        marks = _with_story(marks, story, composer.by_id)
     everyone = list(dict.fromkeys([*nodes, *(e.node for e in trace.events if e.node)]))
     shown = _select(marks, rows) if rows and len(marks) > rows else marks
     touched = {n for m in shown for n in (m.node, m.source)} | composer.relevance.nodes()
@@ -136,6 +140,26 @@ def compose(
         tuple(_with_lives(shown, lives)),
         tuple(n for n in everyone if n not in touched),
     )
+
+
+def _with_story(marks: list[Mark], story: Story, events: dict[int, Event]) -> list[Mark]:
+    """Label the story's steps, and add a point for each that has no mark. Only the story decides what is decisive."""
+    known = {mark.event: mark for mark in marks}
+    told = {}
+    for number, row in enumerate(story.rows, 1):
+        if event := events.get(row.event):
+            symbol = "fault" if row.is_fault else ""
+            point = Mark(
+                event=event.id, time=event.time, shape=Shape.POINT, node=event.node, symbol=symbol
+            )
+            told[event.id] = msgspec.structs.replace(
+                known.get(event.id, point),
+                said=f"{number}. {row.caption}",
+                decisive=row.is_decisive,
+                rank=0 if row.is_decisive else _EVIDENCE_RANK,
+            )
+    others = (msgspec.structs.replace(m, decisive=False) for m in marks if m.event not in told)
+    return sorted([*told.values(), *others], key=lambda mark: (mark.time, mark.event))
 
 
 def _select(marks: list[Mark], rows: int) -> list[Mark]:

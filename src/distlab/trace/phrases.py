@@ -5,6 +5,7 @@ A phrase has no subject, so several can share one: "s1 *receives Ping from s2* a
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Any
 
 from msgspec import Struct
@@ -16,22 +17,25 @@ LONG_FIELD = 48
 """A field whose value is longer than this is summarized. The page of the run shows it in full."""
 
 
-def summarized(value: Any) -> str:
-    """Format a message, timer or operation with its class name and its non-default fields."""
+def summarized(value: Any, keep: Collection[str] = ()) -> str:
+    """Format a message, timer or operation with its class name and its non-default fields.
+
+    Of a long collection, only the first items that contain one of the strings ``keep`` are shown.
+    """
     if not isinstance(value, Struct):
-        return _field(value)
+        return _field(value, keep)
     names = value.__struct_fields__
     defaults = dict(zip(reversed(names), reversed(value.__struct_defaults__), strict=False))
     fields = [
-        f"{name}={_field(getattr(value, name))}"
+        f"{name}={_field(getattr(value, name), keep)}"
         for name in names
         if name not in defaults or getattr(value, name) != defaults[name]
     ]
     return type(value).__name__ + (f"({', '.join(fields)})" if fields else "")
 
 
-def _field(value: Any) -> str:
-    text = summarized(value) if isinstance(value, Struct) else written(value)
+def _field(value: Any, keep: Collection[str]) -> str:
+    text = summarized(value, keep) if isinstance(value, Struct) else written(value)
     if len(text) <= LONG_FIELD:
         return text
     match value:
@@ -40,12 +44,21 @@ def _field(value: Any) -> str:
         case str():
             return f"<{len(value)} characters>"
         case tuple() if names := getattr(value, "_fields", None):
-            fields = (f"{name}={_field(item)}" for name, item in zip(names, value, strict=True))
+            fields = (
+                f"{name}={_field(item, keep)}" for name, item in zip(names, value, strict=True)
+            )
             return f"{type(value).__name__}({', '.join(fields)})"
         case tuple() | list() if len(value) == 1:
-            return f"[{_field(value[0])}]"
+            return f"[{_field(value[0], keep)}]"
         case tuple() | list() | dict() | set() | frozenset():
-            return f"<{counted(len(value), 'item')}>"
+            items = value.items() if isinstance(value, dict) else value
+            if isinstance(value, set | frozenset):
+                items = sorted(value, key=written)
+            kept = [item for item in items if any(repr(each) in written(item) for each in keep)]
+            shown = [_field(item, keep) for item in kept[:2]]
+            if len(shown) == len(value):
+                return f"[{', '.join(shown)}]"
+            return f"<{counted(len(value), 'item')}{', with ' * bool(shown)}{listed(shown)}>"
     return text
 
 

@@ -20,6 +20,7 @@ from msgspec import Struct
 from distlab.trace.event import Trace
 from distlab.trace.labels import cut, milliseconds
 from distlab.trace.layout import Life, Mark, Scene, Shape, compose
+from distlab.trace.story import Story
 
 WIDEST, NARROWEST = 13, 7
 """The maximum and minimum number of characters between two lifelines."""
@@ -63,9 +64,10 @@ def diagram(
     width: int = 80,
     ascii_only: bool = False,
     writes: bool = False,
+    story: Story | None = None,
 ) -> list[Line]:
     """Return the lines of the diagram. ``rows`` limits the number of events shown, and 0 means no limit."""
-    scene = compose(trace, nodes=nodes, evidence=evidence, rows=rows, writes=writes)
+    scene = compose(trace, nodes=nodes, evidence=evidence, rows=rows, writes=writes, story=story)
     lines = _Drawing(scene, width).lines()
     if ascii_only:
         lines = [Line(line.text.translate(_ASCII), line.style) for line in lines]
@@ -145,6 +147,9 @@ class _Drawing:
             return [Line("".join(row).rstrip(), "gap")]
         _put(row, 0, ">" if mark.decisive else " ")
         _put(row, 0, f"{'>' if mark.decisive else ' '}{self._time(mark):>{self.left - 2}}")
+        if mark.shape is Shape.BAR and mark.said:
+            _put(row, self.left + 1, "═" * (self.notes_at - self.left - 2))
+            return self._with_note(row, mark, mark.said)
         if mark.shape is Shape.BAR:
             self._bar(row, mark)
             return [Line("".join(row).rstrip(), "fault")]
@@ -230,7 +235,7 @@ class _Drawing:
         is_important = mark.faults or mark.symbol in ("return", "crash", "start")
         most = EVIDENCE_LINES if mark.is_evidence else 2 if is_important else 1
         most = max(most, len(wrap(named, room, break_long_words=False)))
-        if len(lines) > most:
+        if len(lines) > most and not mark.said:
             last = lines[most - 1]
             lines[most - 1 :] = [f"{last} …" if len(last) + 2 <= room else f"{last}…"]
         return [line.replace("\xa0", " ") for line in lines]

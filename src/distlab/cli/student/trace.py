@@ -27,6 +27,7 @@ from distlab.trace import Trace
 from distlab.trace.files import Head, lines, read
 from distlab.trace.perfetto import to_perfetto
 from distlab.trace.shiviz import PATTERN, to_shiviz
+from distlab.trace.story import story_of
 from distlab.trace.text import diagram
 
 
@@ -51,7 +52,12 @@ def trace(name: str, kind: str, file: str | None, output: str | None) -> int:
     if kind == "text" and output is None:
         screen = Screen()
         for line in diagram(
-            events, nodes=head.nodes, evidence=head.evidence, width=screen.width, writes=True
+            events,
+            nodes=head.nodes,
+            evidence=head.evidence,
+            width=screen.width,
+            writes=True,
+            story=story_of(head),
         ):
             screen.lines([styled(line.text, line.style)])
         return PASSED
@@ -76,7 +82,10 @@ _FORMATS: dict[str, tuple[str, bytes, Callable[[Trace, Head], str | bytes]]] = {
         ".txt",
         b"    ms  ",
         lambda t, h: (
-            "\n".join(x.text for x in diagram(t, nodes=h.nodes, evidence=h.evidence)) + "\n"
+            "\n".join(
+                x.text for x in diagram(t, nodes=h.nodes, evidence=h.evidence, story=story_of(h))
+            )
+            + "\n"
         ),
     ),
     "shiviz": (".shiviz.log", b'": 1}\n', lambda t, h: to_shiviz(t)),

@@ -75,6 +75,32 @@ def take_probes(
     return probes if performance.digest == digest else Probes()
 
 
+def fields_read(
+    part: Part, solution: Solution, scenario: Scenario, steps: Collection[int]
+) -> dict[int, set[str]]:
+    """Run the scenario again, and return the names of the attributes that the handler of each of these steps reads."""
+    reads: dict[int, set[str]] = {}
+    current: set[str] = set()
+
+    def noting(node: Node, name: str) -> Any:
+        current.add(name)
+        return object.__getattribute__(node, name)
+
+    def watch(node: Node, event: int, handle: Callable[[], None]) -> None:
+        nonlocal current
+        watched: Any = type(node)  # a subclass that exists only for this run
+        if watched.__getattribute__ is object.__getattribute__:
+            watched.__getattribute__ = noting
+        outer, current = current, reads.setdefault(event, set()) if event in steps else set()
+        try:
+            handle()
+        finally:
+            current = outer
+
+    perform(with_watched_handlers(part, watch), solution, scenario)
+    return reads
+
+
 def view_history(
     part: Part, solution: Solution, narrator: Narrator, digest: int
 ) -> Iterator[NodeView]:
@@ -104,34 +130,65 @@ def _probe(node: Node) -> Any:
     return None
 
 
-def changes(before: Mapping[str, str], after: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+def changes(
+    before: Mapping[str, str], after: Mapping[str, str], disputed: Collection[str] | None = None
+) -> Iterator[tuple[str, str]]:
     """Yield the name of each changed value with a description of the change. Skip changes too large to show."""
     for name, new in after.items():
         old = before.get(name)
         if old is None:
             if len(new) <= LONG_VALUE:
                 yield name, new
-        elif old != new and (change := difference(old, new)):
+        elif old != new and (change := difference(old, new, disputed)):
             yield name, change
 
 
-def difference(old: str, new: str) -> str:
+def difference(old: str, new: str, disputed: Collection[str] | None = None) -> str:
     """Describe the change, or return an empty string if it is too large to show.
 
-    For long collections and objects, only the items that differ are shown, each in full.
+    For long collections and objects, only the items that differ are shown. If ``disputed`` is given, they may be
+    abridged, and those with one of these values are preferred.
 
     >>> difference("[1, 2, 3, 4, 5, 6, 7, 8, 9, 10]", "[1, 2, 3, 4, 5, 6, 7, 8, 9, 10, (11, 12)]")
     'adds (11, 12)'
     """
     if len(old) + len(new) <= LONG_VALUE or old[-1:] not in ")]}" or old[-1:] != new[-1:]:
-        return f"{old} -> {new}" if max(len(old), len(new)) <= LONG_VALUE else ""
+        return f"{old} -> {new}" if len(old) + len(new) <= 2 * LONG_VALUE else ""
     before, after = Counter(_items(old)), Counter(_items(new))
-    removed, added = (", ".join(items) for items in (before - after, after - before))
-    if max(len(removed), len(added)) > LONG_VALUE:
+    lost, gained = [*(before - after).elements()], [*(after - before).elements()]
+    if len(lost) == len(gained) == 1 and max(len(lost[0]), len(gained[0])) > LONG_VALUE:
+        head, other = (re.split(r"[(\[{]", items[0])[0] for items in (lost, gained))
+        if head == other and (inner := difference(lost[0], gained[0], disputed)):
+            name = re.match(r"(.*?)(=|: )", head)
+            return f"in {name[1]}, {inner}" if name else inner
+    removed, added = _some(lost, disputed), _some(gained, disputed)
+    if bool(lost) != bool(removed) or bool(gained) != bool(added):
         return ""
     if removed and added:
         return f"{removed} -> {added}"
     return f"adds {added}" if added else f"removes {removed}" if removed else ""
+
+
+def abridged(text: str, disputed: Collection[str]) -> str:
+    """Return a value, or some of its items if it is long."""
+    return text if len(text) <= LONG_VALUE else _some([*_items(text)], disputed) or "(long)"
+
+
+def _some(items: list[str], disputed: Collection[str] | None) -> str:
+    """List as many whole items as fit, and count the others. Return an empty string if none fits."""
+    if disputed is None:
+        return text if len(text := ", ".join(items)) <= LONG_VALUE else ""
+    shown: list[int] = []
+    length = 0
+    for is_other, place in sorted(
+        (not any(value in item for value in disputed), place) for place, item in enumerate(items)
+    ):
+        length += len(items[place]) + 2
+        if length > LONG_VALUE * (1 if is_other and shown else 2.5):
+            break
+        shown.append(place)
+    text, more = ", ".join(items[place] for place in sorted(shown)), len(items) - len(shown)
+    return f"{text} and {more} more" if text and more else text
 
 
 def _items(text: str) -> Iterator[str]:

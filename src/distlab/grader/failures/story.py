@@ -6,33 +6,40 @@ The lab's :class:`~distlab.grade.narrator.Narrator` supplies the protocol-specif
 from __future__ import annotations
 
 import importlib
-from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from importlib.util import find_spec
+from itertools import islice
 
 from msgspec.structs import replace
 
 from distlab.check import Verdict, broken
-from distlab.core import Address
-from distlab.faults import Cut, Delay, Drop, Duplicate, Flip, Partition
+from distlab.core import MS
+from distlab.faults import Crash, Redeliver
 from distlab.grade.lab import Lab, Part, Promise, Run
-from distlab.grade.narrator import Narrator
+from distlab.grade.narrator import Narrator, first_of_each
 from distlab.grade.runs.perform import judge
 from distlab.grade.solution import Solution
 from distlab.grader.failures.failure_location import last_news, troubled_by
 from distlab.grader.failures.recording import Recording
-from distlab.grader.failures.state_changes import Probes, changes, take_probes
-from distlab.grader.failures.story_events import EFFECTS, FAULTS, chosen_steps, faults, step_of
-from distlab.grader.failures.story_fields import students_fields
+from distlab.grader.failures.story_events import (
+    EFFECTS,
+    FAULTS,
+    Steps,
+    handler_of,
+    marked_event,
+    step_of,
+)
+from distlab.grader.failures.story_faults import consequence, fault_caption, faults
+from distlab.grader.failures.story_state import StoryState
 from distlab.grader.reports.result import State
 from distlab.trace import Event, Kind
 from distlab.trace.labels import milliseconds
-from distlab.trace.phrases import counted, fault_sentence, listed, summarized
-from distlab.trace.story import Row, Story, state_table
+from distlab.trace.phrases import listed, summarized
+from distlab.trace.story import Row, Story
 
-MOST_CHANGES = 4
-"""The maximum number of changes to a node's fields that one step shows."""
 MOST_WAITING = 4
+LATE = 10 * MS
+"""A caption says when a message was sent if it took longer than this."""
 
 
 def tell(
@@ -102,27 +109,58 @@ class _Telling:
         also: Sequence[int],
     ) -> None:
         self._recording, self._narrator, self._run = recording, narrator, narrator.run
-        self._part, self._solution = part, solution
-        events, evidence = self._run.trace.events, narrator.evidence
-        self._is_absence = narrator.verdict.is_absence or not evidence
+        self._events = narrator.events
+        self._is_absence = narrator.verdict.is_absence or not narrator.evidence
         """Whether the failure is that something never happened. Then the whole run matters, not one step."""
-        proof = list(narrator.proof())
-        shown = [*evidence]
+        self._state = StoryState(part, solution, recording, narrator)
+        self._injected: set[int] = set()
+        """The deliveries that are faults themselves."""
+        self._fillers: set[int] = set()
+        """Those of them that only add load. They are listed without their effects."""
+        self._decisive = 0
+        self._steps = self._choose(also).in_order()
+        narrator.told = {event.id for step in self._steps.values() for event in step}
+        self._state.probe(self._steps)
+
+    def _choose(self, also: Sequence[int]) -> Steps:
+        narrator, trace, steps = self._narrator, self._run.trace, Steps(self._events)
+        proof, shown = list(narrator.proof()), [*narrator.evidence]
+        if narrator.is_detailed and narrator.verdict.is_absence:
+            proof += _last_exchanges(self._run)
         # In a minimized run, later faults matter too, such as a crash that loses an acknowledged write.
-        struck = [event for event in faults(events) if not narrator.is_routine(event)]
-        last = events if self._is_absence else (*shown, *proof, *struck)
-        self._end = max((event.id for event in last), default=0)
-        narrator.end = self._end
+        struck = [event for event in faults(trace.events) if not narrator.is_routine(event)]
+        last = trace.events if self._is_absence else (*shown, *proof, *struck)
+        narrator.end = max((event.id for event in last), default=0)
         if not shown and not proof:  # the judge found only a wrong final state
-            shown = [*self._run.trace.of(Kind.RETURN)][-MOST_WAITING:] or last_news(self._run)
-        shown += [narrator.events[n] for n in also if n in narrator.events and n <= self._end]
-        self._steps = chosen_steps(events, shown, proof, struck, self._end)
-        self._decisive = 0 if self._is_absence else step_of(evidence[-1])
-        self._probes = Probes()
-        if type(narrator).view is not Narrator.view and not solution.is_sandboxed:
-            steps = {step_of(step[-1]) for step in self._steps}
-            digest = recording.performance.digest
-            self._probes = take_probes(part, solution, self._run.scenario, steps, self._end, digest)
+            shown = [*trace.of(Kind.RETURN)][-MOST_WAITING:] or last_news(self._run)
+        shown += [self._events[n] for n in also if n in self._events and n <= narrator.end]
+        steps.add(*(event for event in (*shown, *proof) if not isinstance(event.what, Crash)))
+        steps.add_calls(shown)
+        if not self._is_absence and (marked := marked_event(narrator.evidence, self._events)):
+            steps.add(marked)
+            self._decisive = steps.beginning(marked).id
+        flow = self._state.dataflow()
+        for fault in struck:
+            result = consequence(fault, trace, flow.changed)
+            if result is not None and isinstance(fault.what, Redeliver):
+                self._injected.add(result.id)
+                if result.id not in steps and self._state.is_filler(result):
+                    self._fillers.add(result.id)
+                narrator.end = max(narrator.end, result.id)
+            else:
+                steps.add(fault)
+            if result is not None and result.id <= narrator.end:
+                steps.add(result)
+        if not proof:
+            steps.add_causes(shown, narrator.end)
+        roots = [handler_of(event, self._events).id for event in (*shown, *proof)]
+        nearest = flow.nearest(roots, with_final_state=self._is_absence)
+        others = (self._events[n] for n in nearest if n not in steps and n <= narrator.end)
+        steps.add(*islice(others, narrator.state_steps))
+        effects = (event for event in trace.of(*EFFECTS) if event.id <= narrator.end)
+        detailed = steps.in_order().keys() - self._fillers
+        steps.add(*(e for e in effects if step_of(e) in detailed and narrator.is_notable(e)))
+        return steps
 
     def story(self) -> Story:
         rows = tuple(map(self._row, self._steps))
@@ -132,149 +170,75 @@ class _Telling:
             waiting = [*self._narrator.waiting()] or [*_waiting(self._run)][:MOST_WAITING]
         moment = "at the end of the run" if self._is_absence else f"after step {len(rows)}"
         return Story(
-            self._narrator.why(), rows, tuple(waiting), f"State {moment}:", self._state_view()
+            self._narrator.why(), rows, tuple(waiting), f"State {moment}:", self._state.table()
         )
 
-    def _row(self, step: Sequence[Event]) -> Row:
-        last = step[-1]
-        number = step_of(last)
-        is_fault = last.kind in FAULTS
-        changed = () if is_fault else tuple(self._changes(last.node, number))
-        return Row(
-            number, last.time, self._caption(step), changed, is_fault, number == self._decisive
-        )
+    def _row(self, number: int) -> Row:
+        step, first = self._steps[number], self._events[number]
+        is_fault = step[-1].kind in FAULTS
+        is_brief = is_fault or number in self._fillers
+        changed = () if is_brief else tuple(self._state.changes(step[-1].node, number))
+        caption = self._caption(step, first)
+        is_fault |= number in self._injected
+        return Row(number, first.time, caption, changed, is_fault, number == self._decisive)
 
-    def _caption(self, step: Sequence[Event]) -> str:
-        event = step[0]
+    def _caption(self, step: Sequence[Event], first: Event) -> str:
+        event, narrator = step[0], self._narrator
         if others := [e for e in step if e.node != event.node]:  # one script drives all mock peers
             own = [e for e in step if e.node == event.node]
-            is_silent = not any(map(self._narrator.phrase, own))
-            return " ".join(map(self._caption, [others] if is_silent else [own, others]))
+            groups = [own, others] if any(map(narrator.phrase, own)) else [others]
+            return " ".join(self._caption(group, first) for group in groups)
         match event.kind:
             case Kind.HEAL:
                 return "All faults end."
             case Kind.FAULT:
-                return f"{self._fault(event)}."
+                return f"{fault_caption(event, narrator)}."
             case Kind.CRASH:
                 losses = self._recording.performance.losses.get(event.id)
                 return f"{event.node} crashes" + (
                     f" and loses {listed([*losses])}." if losses else "."
                 )
-        phrases = [*dict.fromkeys(filter(None, map(self._narrator.phrase, step)))]
-        phrases = phrases or [Narrator.phrase(self._narrator, event)]
+        phrases = self._phrases(step) or {Narrator.phrase(narrator, event): event}
         if (
             len(step) == 1
             and event.kind in (Kind.DELIVER, Kind.TIMER)
-            and step_of(event) == self._decisive
+            and event.id == self._decisive
         ):
-            effects = (
-                e
-                for e in self._run.trace.events
-                if e.kind in EFFECTS - {Kind.LOG} and (e.cause, e.node) == (event.id, event.node)
-            )
-            phrases += [*dict.fromkeys(filter(None, map(self._narrator.phrase, effects)))][:2]
-        return f"{event.node} {listed(phrases)}."
+            effects = self._run.trace.of(*EFFECTS - {Kind.LOG})
+            own = [e for e in effects if (e.cause, e.node) == (event.id, event.node)]
+            phrases.update(islice(self._phrases(own).items(), 2))
+        timed = [text + self._timing(each, first) for text, each in phrases.items()]
+        subject = f"A job on {event.node}" if self._is_of_job(first) else event.node
+        return f"{subject} {listed(timed)}."
 
-    def _fault(self, event: Event) -> str:
-        """Describe a fault and the messages that it affects."""
-        trace = self._run.trace
-        if isinstance(event.what, Drop | Delay | Duplicate | Flip):
-            sent = [e for e in trace.of(Kind.SEND) if e.node == event.node and e.id < event.id]
-            if sent:
-                message = (
-                    f"{self._narrator.name(sent[-1].what)} from {event.node} to {sent[-1].peer}"
-                )
-                return fault_sentence(event.what, message)
-        action = event.what
-        duration = getattr(action, "duration", None)
-        if duration and event.time + duration > self._narrator.events[self._end].time:
-            action = replace(action, duration=None)  # the fault outlasts the steps that are shown
-        sentence = fault_sentence(action)
-        if isinstance(event.what, Partition | Cut):
-            lost = Counter(
-                type(drop.what[0]).__name__
-                for drop in trace.of(Kind.DROP)
-                if event.id < drop.id <= self._end
-                and drop.what[1] == "partition"
-                and _separates(event, drop)
-            )
-            if lost:
-                sentence += f", which loses {counted(lost.total(), 'message')} ({', '.join(lost)})"
-        return sentence
+    def _is_of_job(self, event: Event) -> bool:
+        return event.kind in EFFECTS and self._events.get(event.cause, event).kind == Kind.JOB
 
-    def _changes(self, node: str, step: int) -> Iterator[str]:
-        """Yield a step's changes to the node's row in the state table, and then the changes to its other fields."""
-        old, new = self._probes.around.get(step, (None, None))
-        shown = dict(
-            changes(self._view(node, old, step - 1), self._view(node, new, self._last_of(step)))
-        )
-        yield from (f"{name}: {change}" for name, change in shown.items())
-        said = {change.replace("'", "") for change in shown.values()}
-        program = self._run.cluster.members[Address(node)].program
-        fields = students_fields(program, self._part, self._solution)
-        before, after = self._recording.states.get(str(step), ({}, {}))
-        if self._narrator.events[step].kind == Kind.START:
-            before = self._state_before_restart(node, step) or after
-        own = [
-            (name, change)
-            for name, change in changes(before, after)
-            if name in fields and name not in shown and change.replace("'", "") not in said
-        ]
-        # Fields that change in every step, such as the time of the last heartbeat, explain the least.
-        often = self._change_counts(node)
-        own.sort(key=lambda item: often[item[0]])
-        yield from (
-            f"self.{name}: {change}" for name, change in own[: max(2, MOST_CHANGES - len(shown))]
-        )
+    def _phrases(self, events: Sequence[Event]) -> dict[str, Event]:
+        """Return the distinct phrases for these events, each with its first event."""
+        phrases: dict[str, Event] = {}
+        for event in events:
+            if text := self._narrator.phrase(event):
+                phrases.setdefault(text, event)
+        return phrases
 
-    def _state_before_restart(self, node: str, start: int) -> dict[str, str]:
-        """Return the node's fields after the last step of its previous incarnation, or {} if there was none."""
-        steps = (e.id for e in reversed(self._run.trace.events) if e.node == node and e.id < start)
-        states = self._recording.states
-        return next((states[str(step)][1] for step in steps if str(step) in states), {})
-
-    def _change_counts(self, node: str) -> Counter[str]:
-        events = self._narrator.events
-        return Counter(
-            name
-            for step, (before, after) in self._recording.states.items()
-            if int(step) in events and events[int(step)].node == node
-            for name in after
-            if before.get(name) != after[name]
-        )
-
-    def _last_of(self, number: int) -> int:
-        """Return the ID of the last event in the step that contains event ``number``."""
-        events = self._narrator.events
-        step = step_of(events[number]) if number in events else number
-        return max((n for n, event in events.items() if step_of(event) == step), default=number)
-
-    def _view(self, node: str, probe: object, at: int) -> Mapping[str, str]:
-        self._narrator.at = at
-        return self._narrator.view(node, probe)
-
-    def _state_view(self) -> tuple[tuple[str, ...], ...]:
-        views: dict[str, Mapping[str, str]] = {
-            node: self._view(node, self._probes.last.get(node), self._last_of(self._end))
-            for node in self._run.cluster.addresses()
-        }
-        is_down = {
-            event.node: event.kind != Kind.START
-            for event in self._run.trace.of(Kind.START, Kind.CRASH, Kind.STOP)
-            if event.id <= self._end
-        }
-        return state_table(views, {node for node in is_down if is_down[node]})
+    def _timing(self, event: Event, first: Event) -> str:
+        """Return a remark if the message is late or a copy, or if the effect happened after its handler had run."""
+        if event.kind == Kind.DELIVER and (send := self._events.get(event.cause)):
+            arrivals = (e for e in self._run.trace.of(Kind.DELIVER) if e.cause == send.id)
+            if next(arrivals).id != event.id:
+                return f" (a duplicate of the message sent at {milliseconds(send.time)} ms)"
+            is_late = event.time - send.time > LATE or event.id in self._injected
+            return f" (sent at {milliseconds(send.time)} ms)" * is_late
+        between = (self._events[n] for n in self._steps if first.id < n < event.id)
+        matters = event.kind != Kind.SEND or any(each.kind in FAULTS for each in between)
+        return f" (at {milliseconds(event.time)} ms)" * (event.time != first.time and matters)
 
 
-def _separates(fault: Event, drop: Event) -> bool:
-    """Return whether this partition or link failure separated the dropped message's sender and receiver."""
-    action = fault.what
-    if action.duration is not None and drop.time > fault.time + action.duration:
-        return False
-    if isinstance(action, Cut):
-        return (action.source, action.to) == (drop.peer, drop.node)
-    ends = {Address(drop.node), Address(drop.peer)}
-    return not any(ends <= set(group) for group in action.groups)
+def _last_exchanges(run: Run) -> list[Event]:
+    """Return the last delivery of each message class near the end of the run, which shows who ignores what."""
+    late = [event for event in run.trace.of(Kind.DELIVER) if event.time > run.time * 0.8]
+    return first_of_each(reversed(late), lambda event: type(event.what).__name__)[:MOST_WAITING]
 
 
 def _waiting(run: Run) -> Iterator[str]:

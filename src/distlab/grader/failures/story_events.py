@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from distlab.trace import Event, Kind
 from distlab.trace.causality import past
@@ -16,7 +16,21 @@ NEAREST_CAUSES = 4
 EFFECTS = frozenset(
     (Kind.SEND, Kind.WRITE, Kind.SYNC, Kind.JOB, Kind.STORE, Kind.RETURN, Kind.LOG, Kind.STOP)
 )
+HANDLED = frozenset(
+    (
+        Kind.START,
+        Kind.CALL,
+        Kind.DELIVER,
+        Kind.TIMER,
+        Kind.JOB_END,
+        Kind.CONNECT,
+        Kind.DISCONNECT,
+        Kind.SYNC_FAILED,
+    )
+)
+"""The kinds of events for which a node runs a handler."""
 FAULTS = frozenset((Kind.FAULT, Kind.CRASH, Kind.HEAL, Kind.DROP, Kind.SYNC_FAILED))
+_OUTCOMES = (Kind.SYNCED, Kind.DROP)
 
 
 def step_of(event: Event) -> int:
@@ -25,51 +39,69 @@ def step_of(event: Event) -> int:
     return event.cause if is_effect and event.cause else event.id
 
 
-def chosen_steps(
-    events: Sequence[Event],
-    evidence: Sequence[Event],
-    proof: Sequence[Event],
-    struck: Sequence[Event],
-    end: int,
-) -> list[list[Event]]:
-    """Return the steps to show, in order, each as a list of its chosen events. ``struck`` has the faults.
-
-    No cause after event ``end`` is added.
-    """
-    by_id = {event.id: event for event in events}
-    steps: dict[int, dict[int, Event]] = {}
-
-    def add(event: Event) -> None:
-        step = steps.setdefault(step_of(event), {})
-        trigger = by_id.get(step_of(event), event)
-        step.update({each.id: each for each in (trigger, event) if each.node == event.node})
-
-    for event in (*evidence, *proof, *struck, *_calls(events, evidence)):
-        if event.kind != Kind.PROBE:
-            add(event)
-    for event in () if proof else _causes(events, evidence):
-        if (
-            len(steps) < ENOUGH_STEPS
-            and event.id <= end
-            and event.kind not in (Kind.FAULT, Kind.LOG)
-        ):
-            add(event)
-    return sorted((sorted(step.values()) for step in steps.values()), key=lambda step: step[-1].id)
+def handler_of(event: Event, events: Mapping[int, Event]) -> Event:
+    """Return the event whose handler led to this effect, completed sync or lost message. Others return themselves."""
+    while event.cause in events and (step_of(event) != event.id or event.kind in _OUTCOMES):
+        event = events[event.cause]
+    return event
 
 
-def faults(events: Iterable[Event]) -> Iterator[Event]:
-    """Yield the injected faults, and the restarts and failed syncs that follow from them. A crash appears once."""
-    for event in events:
-        is_restart = event.kind == Kind.START and event.incarnation > 0
-        is_fault = event.kind == Kind.FAULT and type(event.what).__name__ != "Crash"
-        if is_restart or is_fault or event.kind in (Kind.CRASH, Kind.SYNC_FAILED, Kind.STOP):
-            yield event
+def marked_event(evidence: Sequence[Event], events: Mapping[int, Event]) -> Event | None:
+    """Return the last piece of evidence for which code ran. A sync or a lost message counts where it was requested."""
+    for event in reversed(evidence):
+        if handler_of(event, events).kind in HANDLED:
+            return events[event.cause] if event.kind in _OUTCOMES else event
+    return None
 
 
-def _calls(events: Iterable[Event], evidence: Iterable[Event]) -> Iterator[Event]:
-    """Yield the invocations of the operations whose outcomes are in the evidence."""
-    tickets = {event.what[0] for event in evidence if event.kind == Kind.RETURN}
-    return (event for event in events if event.kind == Kind.CALL and event.what[0] in tickets)
+class Steps:
+    """The chosen events of a story, by step. A job runs between handlers, so each of its moments is a step."""
+
+    def __init__(self, events: Mapping[int, Event]) -> None:
+        self._events = events
+        self._chosen: dict[int, dict[int, Event]] = {}
+        self._moments: dict[tuple[int, int], int] = {}
+        for event in events.values():
+            if (job := events.get(step_of(event))) and job.kind == Kind.JOB:
+                self._moments.setdefault((job.id, event.time), event.id)
+
+    def __len__(self) -> int:
+        return len(self._chosen)
+
+    def __contains__(self, step: int) -> bool:
+        return step in self._chosen
+
+    def beginning(self, event: Event) -> Event:
+        """Return the first event of this event's step."""
+        step = step_of(event)
+        return self._events.get(self._moments.get((step, event.time), step), event)
+
+    def add(self, *events: Event) -> None:
+        for event in events:
+            if event.kind != Kind.PROBE:
+                first = self.beginning(event)
+                step = self._chosen.setdefault(first.id, {})
+                step[event.id] = event
+                if first.node == event.node and first.kind not in EFFECTS:
+                    step[first.id] = first
+
+    def add_calls(self, evidence: Sequence[Event]) -> None:
+        """Add the invocations of the operations whose outcomes are in the evidence."""
+        tickets = {event.what[0] for event in evidence if event.kind == Kind.RETURN}
+        self.add(
+            *(e for e in self._events.values() if e.kind == Kind.CALL and e.what[0] in tickets)
+        )
+
+    def add_causes(self, evidence: Sequence[Event], end: int) -> None:
+        """Add the causal predecessors of the evidence, up to the event ``end``, until there are enough steps."""
+        for event in _causes([*self._events.values()], evidence):
+            is_step = event.kind not in (Kind.FAULT, Kind.LOG)
+            if len(self) < ENOUGH_STEPS and event.id <= end and is_step:
+                self.add(event)
+
+    def in_order(self) -> dict[int, list[Event]]:
+        """Return the chosen events by the ID of their step's beginning. This order puts causes before effects."""
+        return {first: sorted(step.values()) for first, step in sorted(self._chosen.items())}
 
 
 def _causes(events: Sequence[Event], evidence: Sequence[Event]) -> Iterator[Event]:

@@ -3,7 +3,7 @@
 // No symbol relies on color alone: each kind of event has its own shape, faults are numbered, and the decisive event is circled.
 
 let ROW = 30; // The row height in pixels. It is larger when captions are placed below their rows.
-const GUTTER = 78, LEAST = 54, MOST = 150, NOTES = 260, WIDE = 7.2;
+const GUTTER = 78, LEAST = 54, MOST = 150, NOTES = 260, WIDE = 7.2, LINE = 15;
 
 const escaped = (text) => String(text).replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
 const milliseconds = (time) => (time % 1000 ? (time / 1000).toFixed(1) : String(time / 1000));
@@ -16,7 +16,8 @@ const cutTo = (text, pixels) => {
 function layout(run, width) {
   const columns = Math.max(1, run.columns.length);
   const withNotes = width >= GUTTER + columns * LEAST + NOTES;
-  const room = width - GUTTER - (withNotes ? NOTES : 8);
+  const wanted = run.marks.some((mark) => mark.said) ? Math.max(NOTES, width * 0.45) : NOTES;
+  const room = width - GUTTER - (withNotes ? wanted : 8);
   const step = Math.max(LEAST, Math.min(MOST, room / columns));
   const x = run.columns.map((_, place) => GUTTER + step * (place + 0.5));
   const end = GUTTER + step * columns;
@@ -26,8 +27,12 @@ function layout(run, width) {
 function draw(run, rows, frame) {
   ROW = frame.notes ? 30 : 56;
   const y = new Map();
-  rows.forEach((row, n) => y.set(row.place ?? -1 - n, ROW * (n + 0.5) + 8));
-  const height = ROW * rows.length + 20;
+  let height = 8;
+  rows.forEach((row, n) => {
+    y.set(row.place ?? -1 - n, height + ROW / 2);
+    height += ROW + (row.gap ? 0 : LINE * (captionOf(run.marks[row.place], frame).length - 1));
+  });
+  height += 12;
   const pieces = [lifelines(run, rows, frame, y, height)];
   rows.forEach((row, n) => {
     const at = y.get(row.place ?? -1 - n);
@@ -83,22 +88,33 @@ function markRow(run, rows, n, place, y, frame, places) {
   } else if (mark.at < 0) drawn = "";
   else if (mark.shape === "point" || mark.from === mark.at) drawn = point(mark, frame.x[mark.at], y, style);
   else drawn = arrow(run, rows, n, mark, y, style, frame, places);
-  const note = frame.notes
-    ? `<text class="${style}" x="${frame.notes}" y="${y + 4}">${escaped(cutTo(words, (frame.width - frame.notes) * (mark.decisive ? 0.92 : 1)))}</text>`
-    : `<text class="label ${style || "dim"}" x="14" y="${y + 23}">${escaped(cutTo(words, frame.width - 14))}</text>`;
+  const lines = captionOf(mark, frame);
+  const look = frame.notes ? style : `label ${style || "dim"}`;
+  const note = lines
+    .map((line, k) => `<text class="${look}" x="${frame.notes || 14}" y="${y + (frame.notes ? 4 : 23) + k * LINE}">${escaped(line)}</text>`)
+    .join("");
   return (
     `<g class="row" data-place="${place}"><title>${escaped(words)}</title>` +
-    `<rect class="back" x="0" y="${y - ROW / 2}" width="${frame.width}" height="${ROW}"/>` +
+    `<rect class="back" x="0" y="${y - ROW / 2}" width="${frame.width}" height="${ROW + LINE * (lines.length - 1)}"/>` +
     `<text class="side" x="3" y="${y + 4}"></text><text class="dim" x="${GUTTER - 16}" y="${y + 4}" text-anchor="end">${milliseconds(mark.time)}</text>` +
     `<g class="ink">${drawn}${note}</g></g>`
   );
 }
 
 // Return a row's caption: a description of the event, its fault numbers and, for a message, its fields.
-function noteOf(mark) {
-  const said = mark.name ? mark.fields.map(([name, text]) => `${name}=${text}`).join(" ") : "";
+function noteOf(mark, withFields = true) {
+  if (mark.said) return mark.said;
+  const said = mark.name && withFields ? mark.fields.map(([name, text]) => `${name}=${text}`).join(" ") : "";
   const numbers = mark.faults.length ? `(fault ${mark.faults.join(", ")})` : "";
   return [`${mark.words} ${numbers}`.trim(), said].filter(Boolean).join(", ");
+}
+
+// Return the lines of a row's caption. A step of the story is wrapped; another message shows its fields only if they fit.
+function captionOf(mark, frame) {
+  const room = (frame.width - (frame.notes || 14)) * (mark.decisive ? 0.92 : 1);
+  const words = noteOf(mark), most = Math.max(8, Math.floor(room / WIDE) - 1);
+  if (mark.said) return words.match(new RegExp(`\\S.{0,${most - 1}}(?=\\s|$)|\\S{${most}}`, "g"));
+  return [cutTo(words.length <= most ? words : noteOf(mark, false) || mark.name, room)];
 }
 
 const cross = (x, y) => `M${x - 6} ${y - 6} l12 12 m0 -12 l-12 12`;

@@ -54,16 +54,15 @@ def as_plain(run: Run) -> dict[str, Any]:
     """
     trace, head = run.trace, run.head
     draw = partial(compose, trace, nodes=head.nodes, evidence=head.evidence)
-    scene = draw(writes=True)
+    story = story_of(head)
+    scene = draw(writes=True, story=story)
     first = {(mark.event, mark.time, mark.words) for mark in draw(rows=ROWS).marks}
     known = trace.by_id()
-    if (story := story_of(head)) is not None and story.rows:
+    if story is not None and story.rows:
         told = {row.event for row in story.rows}
-        told |= {event.id for event in trace.events if event.cause in told}  # the steps' effects
-        told |= {
-            e.id for e in trace.events if e.cause in told and e.kind in (Kind.DELIVER, Kind.DROP)
-        }
-        marks = (mark for mark in scene.marks if mark.event in told or mark.decisive or mark.faults)
+        sent = {event.id for event in trace.of(Kind.SEND) if event.cause in told}
+        told |= {e.id for e in trace.of(Kind.DELIVER, Kind.DROP) if e.cause in sent}
+        marks = (mark for mark in scene.marks if mark.event in told or mark.faults)
         first = {(mark.event, mark.time, mark.words) for mark in marks}
     lines = head.about.get("lines", {})
     return {
@@ -92,13 +91,19 @@ def as_plain(run: Run) -> dict[str, Any]:
 
 def set_beside(one: dict[str, Any], other: dict[str, Any]) -> None:
     """Align two runs: show the same rows of both up to their first difference, and the rows that follow it."""
-    pairs = zip_longest(one["marks"], other["marks"])
+    # A story adds points without words of their own, which the other run does not have.
+    ours, theirs = ([m for m in run["marks"] if m["words"] or m["name"]] for run in (one, other))
+    pairs = zip_longest(ours, theirs)
     place = next((n for n, (a, b) in enumerate(pairs) if _said(a) != _said(b)), None)
-    one["differs"] = other["differs"] = place
-    alike = len(other["marks"]) if place is None else place
-    for n, mark in enumerate(other["marks"]):
-        mark["first"] = one["marks"][n]["first"] if n < alike else n < alike + _AFTERWARDS
-    for mark in one["marks"][alike : alike + 1]:
+    for run, marks in ((one, ours), (other, theirs)):
+        if place is not None:
+            run["differs"] = (
+                run["marks"].index(marks[place]) if marks[place:] else len(run["marks"])
+            )
+    alike = len(theirs) if place is None else place
+    for n, mark in enumerate(theirs):
+        mark["first"] = ours[n]["first"] if n < alike else n < alike + _AFTERWARDS
+    for mark in ours[alike : alike + 1]:
         mark["first"] = True
 
 
@@ -121,6 +126,7 @@ def _mark(mark: Mark, scene: Scene, known: dict[int, Event]) -> dict[str, Any]:
         "name": mark.name,
         "symbol": mark.symbol,
         "words": mark.words,
+        "said": mark.said,
         "fields": _fields(event),
         "faults": mark.faults,
         "decisive": mark.decisive,

@@ -108,7 +108,7 @@ function tell(view) {
   const mark = run.marks[chosen];
   const node = run.columns[mark.at] ?? "";
   const from = run.columns[mark.from];
-  const title = mark.name ? `${mark.name}${from && from !== node ? ` from ${from} to ${node}` : ""}` : mark.words;
+  const title = mark.name ? `${mark.name}${from && from !== node ? ` from ${from} to ${node}` : ""}` : mark.words || mark.said;
   const said = [
     `<h2>${escaped(title)}</h2>`,
     `<p>${escaped(node || "the environment")}, ${milliseconds(mark.time)} ms, event ${chosen + 1} of ${run.marks.length}${mark.decisive ? ", <b>the decisive event</b>" : ""}</p>`,

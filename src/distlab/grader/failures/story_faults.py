@@ -1,0 +1,123 @@
+"""Finds the faults of a run and their first consequences, and describes them for a story."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Container, Iterable, Iterator
+
+from msgspec.structs import replace
+
+from distlab.core import Address
+from distlab.faults import (
+    Clog,
+    Crash,
+    Cut,
+    Delay,
+    Drop,
+    Duplicate,
+    FailRead,
+    FillDisk,
+    Flip,
+    JumpClock,
+    KillJob,
+    Partition,
+    Pause,
+    Redeliver,
+    Release,
+    SlowDisk,
+    SlowNode,
+)
+from distlab.grade.narrator import Narrator
+from distlab.grader.failures.story_events import HANDLED
+from distlab.trace import Event, Kind, Trace
+from distlab.trace.phrases import counted, fault_sentence
+
+
+def faults(events: Iterable[Event]) -> Iterator[Event]:
+    """Yield the injected faults, and the restarts and failed syncs that follow from them. A crash appears once."""
+    for event in events:
+        is_restart = event.kind == Kind.START and event.incarnation > 0
+        is_fault = event.kind == Kind.FAULT and not isinstance(event.what, Crash)
+        if is_restart or is_fault or event.kind in (Kind.CRASH, Kind.SYNC_FAILED, Kind.STOP):
+            yield event
+
+
+def consequence(fault: Event, trace: Trace, changing: Container[int]) -> Event | None:
+    """Return the first event that the fault affected, preferably one of the steps ``changing``.
+
+    Lost messages and lost data have no such event, because the fault's own caption names them.
+    """
+    affected = [event for event in _affected(fault, trace) if event.id > fault.id]
+    return next((e for e in affected if e.id in changing), affected[0] if affected else None)
+
+
+def _affected(fault: Event, trace: Trace) -> list[Event]:
+    action = fault.what
+    match action:
+        case Delay() | Flip() | Duplicate() if send := _message_of(fault, trace):
+            arrivals = [e for e in trace.of(Kind.DELIVER, Kind.DROP) if e.cause == send.id]
+            return arrivals[isinstance(action, Duplicate) :]
+        case Redeliver() | Release():
+            arrivals = [e for e in trace.of(Kind.DELIVER) if e.id > fault.id and _is_on(action, e)]
+            return [e for e in arrivals[:1] if e.time == fault.time]
+        case Clog():
+            until = fault.time + (action.duration or trace.events[-1].time)
+            held = {e.id for e in trace.of(Kind.SEND) if e.time <= until}
+            return [e for e in trace.of(Kind.DELIVER) if e.cause in held and _is_on(action, e)]
+        case KillJob():
+            return _next(fault, trace, Kind.JOB_END)
+        case SlowDisk():
+            return _next(fault, trace, Kind.SYNCED)
+        case Pause() | SlowNode() | JumpClock() | FillDisk() | FailRead():
+            return _next(fault, trace, *HANDLED)
+    return []
+
+
+def _next(fault: Event, trace: Trace, *kinds: str) -> list[Event]:
+    """Return the next events of these kinds on the fault's node. There are several if they happen at one time."""
+    later = [e for e in trace.of(*kinds) if e.node == fault.node and e.id > fault.id]
+    return [event for event in later if event.time == later[0].time]
+
+
+def _message_of(fault: Event, trace: Trace) -> Event | None:
+    sent = (e for e in trace.of(Kind.SEND) if e.node == fault.node and e.id < fault.id)
+    return max(sent, default=None)
+
+
+def _is_on(link: Cut | Clog | Redeliver | Release, arrival: Event) -> bool:
+    is_local = arrival.peer == arrival.node and "*" in (link.source, link.to)
+    return not is_local and link.source in ("*", arrival.peer) and link.to in ("*", arrival.node)
+
+
+def fault_caption(fault: Event, narrator: Narrator) -> str:
+    """Describe a fault and the messages that it affects."""
+    trace, action = narrator.run.trace, fault.what
+    if isinstance(action, Drop | Delay | Duplicate | Flip) and (send := _message_of(fault, trace)):
+        return fault_sentence(action, f"{narrator.name(send.what)} from {send.node} to {send.peer}")
+    duration = getattr(action, "duration", None)
+    if duration and fault.time + duration > narrator.events[narrator.end].time:
+        action = replace(action, duration=None)  # the fault outlasts the steps that are shown
+    sentence = fault_sentence(action)
+    if isinstance(action, Partition | Cut):
+        lost = Counter(
+            type(drop.what[0]).__name__
+            for drop in trace.of(Kind.DROP)
+            if fault.id < drop.id <= narrator.end
+            and drop.what[1] == "partition"
+            and _separates(fault, drop)
+        )
+        if lost:
+            sentence += f", which loses {counted(lost.total(), 'message')} ({', '.join(lost)})"
+    return sentence
+
+
+def _separates(fault: Event, drop: Event) -> bool:
+    """Return whether this partition or link failure separated the dropped message's sender and receiver."""
+    action = fault.what
+    if action.duration is not None and drop.time > fault.time + action.duration:
+        return False
+    if isinstance(action, Cut):
+        return _is_on(action, drop)
+    ends = {Address(drop.node), Address(drop.peer)}
+    groups = [set(group) for group in action.groups]
+    return ends <= set().union(*groups) and not any(ends <= group for group in groups)

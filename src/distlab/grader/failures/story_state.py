@@ -1,0 +1,151 @@
+"""Supplies the node state that a story shows: the changes of each step, and the final table."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping
+
+from distlab.grade.lab import Part
+from distlab.grade.narrator import Narrator
+from distlab.grade.solution import Solution
+from distlab.grader.failures.recording import Recording
+from distlab.grader.failures.state_changes import (
+    Probes,
+    abridged,
+    changes,
+    fields_read,
+    take_probes,
+)
+from distlab.grader.failures.story_dataflow import Dataflow, states_from_messages
+from distlab.grader.failures.story_events import step_of
+from distlab.grader.failures.story_fields import students_fields
+from distlab.trace import Event, Kind
+from distlab.trace.story import state_table
+
+MOST_CHANGES = 4
+"""The maximum number of changes to a node's fields that one step shows."""
+SHORT_CHANGE = 60
+"""If a step names every changed field, it describes one change that is longer than this, or two after a restart."""
+
+
+class StoryState:
+    """The student's fields and the narrator's views during one recorded run."""
+
+    def __init__(
+        self, part: Part, solution: Solution, recording: Recording, narrator: Narrator
+    ) -> None:
+        self._part, self._solution, self._narrator = part, solution, narrator
+        self._run, self._events = narrator.run, narrator.events
+        self._digest = recording.performance.digest
+        self._disputed = [repr(value) for value in narrator.disputed()]
+        self._probes = Probes()
+        self._last_events = {step_of(event): event.id for event in self._events.values()}
+        fields: dict[str, set[str]] = {
+            node: students_fields(member.program, part, solution)
+            for node, member in self._run.cluster.members.items()
+        }
+        self._states = {
+            event.id: [{k: v for k, v in each.items() if k in fields[event.node]} for each in pair]
+            for event in self._events.values()
+            if (pair := recording.states.get(str(event.id))) and fields.get(event.node)
+        }
+        self._often = Counter(
+            (self._events[step].node, name)
+            for step, (before, after) in self._states.items()
+            for name in after
+            if before.get(name) != after[name]
+        )
+
+    def dataflow(self) -> Dataflow:
+        if self._solution.is_sandboxed:
+            states = states_from_messages(self._events.values())
+            return Dataflow(self._events, states, {}, self._disputed)
+        reads = fields_read(self._part, self._solution, self._run.scenario, self._states)
+        return Dataflow(self._events, self._states, reads, self._disputed)
+
+    def probe(self, steps: Collection[int]) -> None:
+        """Collect what the narrator's view needs around these steps."""
+        if type(self._narrator).view is not Narrator.view and not self._solution.is_sandboxed:
+            scenario, end = self._run.scenario, self._narrator.end
+            self._probes = take_probes(
+                self._part, self._solution, scenario, steps, end, self._digest
+            )
+
+    def changes(self, node: str, step: int) -> Iterator[str]:
+        """Yield a step's changes to the node's row in the state table, and then the changes to its other fields."""
+        old, new = self._probes.around.get(step, (None, None))
+        shown = dict(
+            changes(self._view(node, old, step - 1), self._view(node, new, self._last_of(step)))
+        )
+        yield from (f"{name}: {change}" for name, change in shown.items())
+        said = {change.replace("'", "") for change in shown.values()}
+        before, after = self._states.get(step, ({}, {}))
+        is_start = self._events[step].kind == Kind.START
+        if is_start:
+            before = self._fields(node, step - 1) or after
+        is_detailed = self._narrator.is_detailed
+        own = [
+            (name, change)
+            for name, change in changes(before, after, self._disputed if is_detailed else None)
+            if name not in shown and change.replace("'", "") not in said
+        ]
+        # Fields that change in every step, such as the time of the last heartbeat, explain the least.
+        own.sort(key=lambda item: self._often[node, item[0]])
+        chosen = dict(own[: max(2, MOST_CHANGES - len(shown))])
+        if is_detailed:
+            long = [item for item in own if len(item[1]) > SHORT_CHANGE]
+            long.sort(key=lambda item: self._weight(item[1]), reverse=True)
+            chosen = dict(item for item in own if item not in long[1 + is_start :])
+        yield from (f"self.{name}: {change}" for name, change in chosen.items())
+        others = [n for n in after if before.get(n) != after[n] and n not in {*chosen, *shown}]
+        if others and is_detailed:
+            yield f"also changed: {', '.join(others)}"
+
+    def _weight(self, change: str) -> tuple[int, bool]:
+        """Rank a change by its disputed values, and then by whether it overwrites something."""
+        return sum(value in change for value in self._disputed), " -> " in change
+
+    def is_filler(self, delivery: Event) -> bool:
+        """Return whether this is a message from provided code, such as a client, without any disputed value."""
+        is_provided = not self._fields(delivery.peer, delivery.id) and bool(self._states)
+        return is_provided and bool(self._disputed) and not self._weight(repr(delivery.what))[0]
+
+    def table(self) -> tuple[tuple[str, ...], ...]:
+        """Return the state table for the end of the story."""
+        narrator = self._narrator
+        views: dict[str, dict[str, str]] = {
+            node: dict(self._view(node, self._probes.last.get(node), self._last_of(narrator.end)))
+            for node in self._run.cluster.addresses()
+        }
+        for node in self._stuck_nodes() if narrator.is_detailed else ():
+            for name, text in self._fields(node, narrator.end).items():
+                views[node][f"self.{name}"] = abridged(text, self._disputed)
+        is_down = {
+            event.node: event.kind != Kind.START
+            for event in self._run.trace.of(Kind.START, Kind.CRASH, Kind.STOP)
+            if event.id <= narrator.end
+        }
+        return state_table(views, {node for node in is_down if is_down[node]})
+
+    def _stuck_nodes(self) -> list[str]:
+        """Return the node that raised an exception or, if progress stopped, the nodes whose last state is recorded."""
+        narrator = self._narrator
+        if not narrator.promise:
+            return [event.node for event in narrator.evidence[-1:] if event.id in self._states]
+        last = {event.node: event.id for event in self._run.trace.of(Kind.DELIVER, Kind.TIMER)}
+        return [node for node in last if last[node] in self._states and narrator.verdict.is_absence]
+
+    def _fields(self, node: str, until: int) -> Mapping[str, str]:
+        """Return the node's fields after its last step up to the event ``until``, or {} if there was none."""
+        steps = (n for n in reversed(self._states) if n <= until and self._events[n].node == node)
+        return next((self._states[step][1] for step in steps), {})
+
+    def _last_of(self, number: int) -> int:
+        """Return the ID of the last event in the step that contains event ``number``."""
+        return (
+            self._last_events[step_of(self._events[number])] if number in self._events else number
+        )
+
+    def _view(self, node: str, probe: object, at: int) -> Mapping[str, str]:
+        self._narrator.at = at
+        return self._narrator.view(node, probe)

@@ -1,0 +1,70 @@
+"""Every known bug's story puts causes first, marks a handler, shows every fault, and agrees with its diagram."""
+
+import pytest
+
+from distlab.faults import Crash, Redeliver
+from distlab.grade.solution import find_mutant, lab_names, load_lab, load_solution
+from distlab.grader.failures.recording import record
+from distlab.grader.failures.story import with_story
+from distlab.grader.planted.witnesses import load_witness
+from distlab.grader.sandbox.copies import in_copy
+from distlab.trace import Kind
+from distlab.trace.layout import compose
+
+
+def flaws(story, recording):
+    trace = recording.performance.run.trace
+    events, rows = trace.by_id(), story.rows
+    place = {row.event: number for number, row in enumerate(rows)}
+    for number, row in enumerate(rows):
+        if any(place.get(cause.id, 0) > number for cause in trace.story(row.event)):
+            yield f"before its cause: {row.caption}"
+        if number and row.time < rows[number - 1].time:
+            yield f"goes back in time: {row.caption}"
+        if row.is_decisive and not runs_code(events[row.event], events):
+            yield f"marked, but no handler: {row.caption}"
+    marks = [m for m in compose(trace, story=story).marks if m.said or m.decisive]
+    table = [(r.time, f"{n}. {r.caption}", r.is_decisive) for n, r in enumerate(rows, 1)]
+    if [(mark.time, mark.said, mark.decisive) for mark in marks] != table:
+        yield "the diagram differs"
+    times = {row.time for row in rows if row.is_fault}
+    for fault in trace.of(Kind.FAULT):
+        is_its_delivery = isinstance(fault.what, Redeliver) and fault.time in times
+        if not (fault.id in place or is_its_delivery or isinstance(fault.what, Crash)):
+            yield f"omitted: {fault.what}"
+
+
+def runs_code(event, events):
+    inputs = (
+        "start",
+        "call",
+        "deliver",
+        "timer",
+        "job_end",
+        "connect",
+        "disconnect",
+        "sync_failed",
+    )
+    return event.kind in inputs or Kind.JOB in (event.kind, events.get(event.cause, event).kind)
+
+
+def flaws_of_mutant(lab_name, name):
+    lab = load_lab(lab_name)
+    witness = load_witness(lab, find_mutant(lab, name))
+    part = lab.part(witness.part)
+    solution = load_solution(lab, part, f"mutant:{name}")
+    promise = next((p for p in part.promises if p.code == witness.promise), None)
+    recording = with_story(lab, part, solution, record(part, solution, witness.scenario), promise)
+    if recording.story is None:
+        return [] if recording.performance.problem else ["no story"]
+    return [*flaws(recording.story, recording)]
+
+
+@pytest.mark.parametrize("name", lab_names())
+def test_the_stories_of_the_known_bugs_are_in_order(name, sample):
+    lab = load_lab(name)
+    load_solution(lab, lab.parts[0], "reference")
+    witnessed = [mutant.name for mutant in lab.mutants() if load_witness(lab, mutant)]
+    found = {bug: in_copy(flaws_of_mutant, name, bug) for bug in sample.share(witnessed)}
+    assert found
+    assert not {bug: each for bug, each in found.items() if each}
