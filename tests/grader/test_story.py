@@ -54,6 +54,41 @@ def test_figure_8_shows_the_logs_and_names_the_cause():
     assert "commit: 1 -> 2" in text_of(story)
 
 
+def test_a_cited_sync_marks_the_handler_that_requested_it():
+    (marked,) = (row for row in story_of("0", "no-table").rows if row.is_decisive)
+    assert marked.caption.startswith("s0 receives request")
+    assert "balances: {'a': 1} -> {'a': 2}" in marked.changes
+
+
+def test_the_election_that_chose_a_wrong_value_is_found_without_knowing_the_protocol():
+    captions = [row.caption for row in story_of("13", "ignores-accepted-values").rows]
+    leaders = {c.split()[0] for c in captions if "sends Reply" in c}
+    assert len(leaders) == 2
+    assert leaders <= {c.split()[0] for c in captions if "receives Promise" in c}
+
+
+def test_a_late_acknowledgement_is_shown_with_the_hint_that_it_clears():
+    late = [
+        row for row in story_of("10", "any-reply-drops-the-hint").rows if "(sent at" in row.caption
+    ]
+    assert any("-> hints=()" in change for row in late for change in row.changes)
+
+
+def test_a_duplicate_is_shown_when_it_arrives():
+    assert "(a duplicate of the message sent at" in text_of(story_of("0", "forgets-the-bound"))
+
+
+def test_an_abridged_change_keeps_the_disputed_item():
+    new = str([f"a long value with the number {n}" for n in range(9)])
+    assert not difference("[]", new)
+    assert "number 7' and" in difference("[]", new, ["number 7"])
+
+
+def test_a_change_deep_in_a_long_value_is_shown_with_its_path():
+    old = f"{{'x': Row(text='{'a' * 80}', votes={{1: '{'b' * 80}'}})}}"
+    assert difference(old, old.replace("{1", "{2: 'c', 1")) == "at ['x'].votes, adds 2: 'c'"
+
+
 def test_a_crash_names_what_it_destroyed():
     assert "(its directory entry was not synced)" in text_of(story_of("0", "name-not-synced"))
 

@@ -156,17 +156,33 @@ def difference(old: str, new: str, disputed: Collection[str] | None = None) -> s
         return f"{old} -> {new}" if len(old) + len(new) <= 2 * LONG_VALUE else ""
     before, after = Counter(_items(old)), Counter(_items(new))
     lost, gained = [*(before - after).elements()], [*(after - before).elements()]
-    if len(lost) == len(gained) == 1 and max(len(lost[0]), len(gained[0])) > LONG_VALUE:
-        head, other = (re.split(r"[(\[{]", items[0])[0] for items in (lost, gained))
-        if head == other and (inner := difference(lost[0], gained[0], disputed)):
-            name = re.match(r"(.*?)(=|: )", head)
-            return f"in {name[1]}, {inner}" if name else inner
+    is_long = max(len(", ".join(items)) for items in (lost, gained)) > LONG_VALUE
+    if is_long and [*map(_key, lost)] == [*map(_key, gained)]:
+        inner = [_within(*pair, disputed) for pair in zip(lost, gained, strict=True)]
+        if text := _some([*filter(None, inner)], disputed):
+            return text
     removed, added = _some(lost, disputed), _some(gained, disputed)
     if bool(lost) != bool(removed) or bool(gained) != bool(added):
         return ""
     if removed and added:
         return f"{removed} -> {added}"
     return f"adds {added}" if added else f"removes {removed}" if removed else ""
+
+
+def _key(item: str) -> str:
+    """Return the item's field name with ``=``, or its dictionary key with ``: ``, or else an empty string."""
+    found = re.match(r"\w+=|(?:'[^']*'|[\w.-]+|\w*\([^()]*\)): ", item)
+    return found[0] if found else ""
+
+
+def _within(old: str, new: str, disputed: Collection[str] | None) -> str:
+    """Describe the change of one item with its path, as in ``at ['a'].size, 1 -> 2``."""
+    key = _key(old)
+    change = difference(old.removeprefix(key), new.removeprefix(key), disputed)
+    if not key or not change:
+        return change
+    path = f".{key[:-1]}" if key.endswith("=") else f"[{key[:-2]}]"
+    return f"at {path}{change[3:]}" if change.startswith("at ") else f"at {path}, {change}"
 
 
 def abridged(text: str, disputed: Collection[str]) -> str:

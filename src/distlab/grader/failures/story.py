@@ -231,7 +231,9 @@ class _Telling:
             is_late = event.time - send.time > LATE or event.id in self._injected
             return f" (sent at {milliseconds(send.time)} ms)" * is_late
         between = (self._events[n] for n in self._steps if first.id < n < event.id)
-        matters = event.kind != Kind.SEND or any(each.kind in FAULTS for each in between)
+        matters = event.kind != Kind.SEND or any(
+            each.kind in (*FAULTS, Kind.SYNCED) for each in between
+        )
         return f" (at {milliseconds(event.time)} ms)" * (event.time != first.time and matters)
 
 

@@ -45,7 +45,7 @@ class StoryState:
             for node, member in self._run.cluster.members.items()
         }
         self._states = {
-            event.id: [{k: v for k, v in each.items() if k in fields[event.node]} for each in pair]
+            event.id: [_readable(each, fields[event.node]) for each in pair]
             for event in self._events.values()
             if (pair := recording.states.get(str(event.id))) and fields.get(event.node)
         }
@@ -99,7 +99,7 @@ class StoryState:
         yield from (f"self.{name}: {change}" for name, change in chosen.items())
         others = [n for n in after if before.get(n) != after[n] and n not in {*chosen, *shown}]
         if others and is_detailed:
-            yield f"also changed: {', '.join(others)}"
+            yield f"{'also ' * bool(chosen)}changed: {', '.join(others)}"
 
     def _weight(self, change: str) -> tuple[int, bool]:
         """Rank a change by its disputed values, and then by whether it overwrites something."""
@@ -149,3 +149,8 @@ class StoryState:
     def _view(self, node: str, probe: object, at: int) -> Mapping[str, str]:
         self._narrator.at = at
         return self._narrator.view(node, probe)
+
+
+def _readable(state: Mapping[str, str], names: Collection[str]) -> dict[str, str]:
+    """Return these fields, except objects without a ``__repr__``, whose addresses differ between runs."""
+    return {name: text for name, text in state.items() if name in names and " at 0x" not in text}
