@@ -8,97 +8,109 @@ site_dir: site
 
 nav:
   - Home: index.md
-  - Start here: start.md
-  - Tutorial: tutorial.md
-  - Test with pytest: testing.md
-  - Debugging: debugging.md
-  - Check your system: check.md
-  - Test a Maelstrom node: maelstrom.md
+  - Start:
+      - Start here: start.md
+      - Tutorial: tutorial.md
+      - Debugging: debugging.md
+      - Test with pytest: testing.md
   - Labs:
       - labs/index.md
       - labs/assignments.md
-      - labs/lab0.md
-      - labs/lab1.md
-      - labs/lab2.md
-      - labs/lab2-quorum.md
-      - labs/lab2-controller.md
-      - labs/lab2-producer.md
-      - labs/lab2-groups.md
-      - labs/lab2-clients.md
-      - labs/lab3.md
-      - labs/lab3-allocation.md
-      - labs/lab3-offers.md
-      - labs/lab4.md
-      - labs/lab4-patterns.md
-      - labs/lab4-log.md
-      - labs/lab5.md
-      - labs/lab5-time.md
-      - labs/lab5-state.md
-      - labs/lab5-checkpoints.md
-      - labs/lab5-ends.md
-      - labs/lab6.md
-      - labs/lab6-recipes.md
-      - labs/lab6-patterns.md
-      - labs/lab6-clients.md
-      - labs/lab7.md
-      - labs/lab7-cluster.md
-      - labs/lab7-ray.md
-      - labs/lab8.md
-      - labs/lab8-load.md
-      - labs/lab8-experiments.md
-      - labs/lab8-http.md
-      - labs/lab9.md
-      - labs/lab9-sharding.md
-      - labs/lab9-integrity.md
-      - labs/lab9-operations.md
-      - labs/lab9-drill.md
-      - labs/lab9-redis.md
-      - labs/lab9-experiments.md
-      - labs/lab10.md
-      - labs/lab10-quorums.md
-      - labs/lab10-dynamo.md
-      - labs/lab10-paxos.md
-      - labs/lab11.md
-      - labs/lab11-peak.md
-      - labs/lab11-live.md
-      - labs/lab12.md
-      - labs/lab12-deployment.md
-      - labs/lab12-live.md
-      - labs/lab13.md
-      - labs/lab13-causal.md
+      - "0 RPC":
+          - labs/lab0.md
+          - labs/lab0-warmup.md
+      - "1 MapReduce":
+          - labs/lab1.md
+          - labs/lab1-warmup.md
+      - "2 Replicated log":
+          - labs/lab2.md
+          - labs/lab2-quorum.md
+          - labs/lab2-controller.md
+          - labs/lab2-producer.md
+          - labs/lab2-groups.md
+          - labs/lab2-clients.md
+          - labs/lab2-warmup.md
+      - "3 Cluster scheduler":
+          - labs/lab3.md
+          - labs/lab3-allocation.md
+          - labs/lab3-offers.md
+          - labs/lab3-warmup.md
+      - "4 Transactions":
+          - labs/lab4.md
+          - labs/lab4-patterns.md
+          - labs/lab4-log.md
+          - labs/lab4-warmup.md
+      - "5 Streaming runtime":
+          - labs/lab5.md
+          - labs/lab5-time.md
+          - labs/lab5-state.md
+          - labs/lab5-checkpoints.md
+          - labs/lab5-ends.md
+          - labs/lab5-warmup.md
+      - "6 Coordination":
+          - labs/lab6.md
+          - labs/lab6-recipes.md
+          - labs/lab6-patterns.md
+          - labs/lab6-clients.md
+          - labs/lab6-warmup.md
+      - "7 Tasks and actors":
+          - labs/lab7.md
+          - labs/lab7-cluster.md
+          - labs/lab7-ray.md
+          - labs/lab7-warmup.md
+      - "8 Tail latency":
+          - labs/lab8.md
+          - labs/lab8-load.md
+          - labs/lab8-experiments.md
+          - labs/lab8-http.md
+          - labs/lab8-warmup.md
+      - "9 A sharded store":
+          - labs/lab9.md
+          - labs/lab9-sharding.md
+          - labs/lab9-integrity.md
+          - labs/lab9-operations.md
+          - labs/lab9-drill.md
+          - labs/lab9-redis.md
+          - labs/lab9-experiments.md
+          - labs/lab9-warmup.md
+      - "10 Leaderless replication":
+          - labs/lab10.md
+          - labs/lab10-quorums.md
+          - labs/lab10-dynamo.md
+          - labs/lab10-paxos.md
+          - labs/lab10-warmup.md
+      - "11 Payments at peak":
+          - labs/lab11.md
+          - labs/lab11-peak.md
+          - labs/lab11-live.md
+      - "12 An exactly-once pipeline":
+          - labs/lab12.md
+          - labs/lab12-deployment.md
+          - labs/lab12-live.md
+      - "13 Design your own protocol":
+          - labs/lab13.md
+          - labs/lab13-causal.md
+          - labs/lab13-warmup.md
       - labs/own-tests.md
       - labs/kill-matrix.md
-      - Warm-ups:
-          - labs/lab0-warmup.md
-          - labs/lab1-warmup.md
-          - labs/lab2-warmup.md
-          - labs/lab3-warmup.md
-          - labs/lab4-warmup.md
-          - labs/lab5-warmup.md
-          - labs/lab6-warmup.md
-          - labs/lab7-warmup.md
-          - labs/lab8-warmup.md
-          - labs/lab9-warmup.md
-          - labs/lab10-warmup.md
-          - labs/lab13-warmup.md
-  - Bug museum:
-      - museum/index.md
-      - museum/lab0.md
-      - museum/lab1.md
-      - museum/lab2.md
-      - museum/lab3.md
-      - museum/lab4.md
-      - museum/lab5.md
-      - museum/lab6.md
-      - museum/lab7.md
-      - museum/lab8.md
-      - museum/lab9.md
-      - museum/lab10.md
-      - museum/lab11.md
-      - museum/lab12.md
-      - museum/lab13.md
   - Concepts:
       - concepts/index.md
+      - Bug museum:
+          - museum/index.md
+          - museum/lab0.md
+          - museum/lab1.md
+          - museum/lab2.md
+          - museum/lab3.md
+          - museum/lab4.md
+          - museum/lab5.md
+          - museum/lab6.md
+          - museum/lab7.md
+          - museum/lab8.md
+          - museum/lab9.md
+          - museum/lab10.md
+          - museum/lab11.md
+          - museum/lab12.md
+          - museum/lab13.md
       - concepts/models.md
       - concepts/consistency.md
       - concepts/linearizable.md
@@ -119,6 +131,8 @@ nav:
       - reference/index.md
       - glossary.md
       - reference/commands.md
+      - Check your system: check.md
+      - Test a Maelstrom node: maelstrom.md
       - reference/node.md
       - reference/core.md
       - reference/faults.md
@@ -126,26 +140,26 @@ nav:
       - reference/explore.md
       - reference/api.md
       - architecture.md
-  - Benchmarks:
-      - benchmarks/index.md
-      - benchmarks/graders.md
-      - benchmarks/waiting.md
-      - benchmarks/simulator.md
-      - benchmarks/explorer.md
-      - benchmarks/mapreduce.md
-      - benchmarks/quorum.md
-      - benchmarks/log.md
-      - benchmarks/scheduler.md
-      - benchmarks/transactions.md
-      - benchmarks/streaming.md
-      - benchmarks/coordination.md
-      - benchmarks/tasks.md
-      - benchmarks/ray-paper.md
-      - benchmarks/tail.md
-      - benchmarks/store.md
-      - benchmarks/payments.md
-      - benchmarks/checkers.md
-      - benchmarks/real-systems.md
+      - Benchmarks:
+          - benchmarks/index.md
+          - benchmarks/graders.md
+          - benchmarks/waiting.md
+          - benchmarks/simulator.md
+          - benchmarks/explorer.md
+          - benchmarks/mapreduce.md
+          - benchmarks/quorum.md
+          - benchmarks/log.md
+          - benchmarks/scheduler.md
+          - benchmarks/transactions.md
+          - benchmarks/streaming.md
+          - benchmarks/coordination.md
+          - benchmarks/tasks.md
+          - benchmarks/ray-paper.md
+          - benchmarks/tail.md
+          - benchmarks/store.md
+          - benchmarks/payments.md
+          - benchmarks/checkers.md
+          - benchmarks/real-systems.md
   - Instructors:
       - instructors/index.md
       - instructors/choosing.md
@@ -165,7 +179,6 @@ theme:
     - content.code.copy
     - navigation.footer
     - navigation.indexes
-    - navigation.sections
     - navigation.tabs
     - search.highlight
     - search.suggest

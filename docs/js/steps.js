@@ -1,24 +1,42 @@
 // Steps through a run (src/distlab/trace/steps.py) one event at a time, ending with the broken promise.
+// It plays by itself until the reader takes over, unless the reader prefers reduced motion.
 for (const run of document.querySelectorAll(".steps")) {
   const rows = [...run.querySelectorAll("g")];
   const told = [...run.querySelectorAll("li")];
   const broken = run.querySelector(".broken");
   const button = (text, by) => {
     const made = Object.assign(document.createElement("button"), { type: "button", textContent: text });
-    made.onclick = () => show(at + by);
+    made.onclick = () => step(by);
     return made;
   };
   const back = button("Previous", -1);
   const on = button("Next", 1);
   const count = document.createElement("span");
   const bar = document.createElement("div");
-  bar.append(back, on, count);
+  const toggle = button("Play", 0);
+  toggle.onclick = () => (timer ? step(0) : play());
+  bar.append(toggle, back, on, count);
   run.append(bar);
   run.querySelector("ol").hidden = false;
 
-  let at = 0;
-  function show(step) {
-    at = Math.max(0, Math.min(step, rows.length - 1));
+  let at = 0, timer = 0;
+  function step(by) {
+    clearTimeout(timer);
+    timer = 0;
+    toggle.textContent = "Play";
+    run.querySelector("ol").ariaLive = "polite";
+    show(at + by);
+  }
+  function play() {
+    toggle.textContent = "Pause";
+    run.querySelector("ol").ariaLive = "off";
+    timer = setTimeout(() => {
+      show((at + 1) % rows.length);
+      play();
+    }, at === rows.length - 1 ? 3500 : 1200);
+  }
+  function show(place) {
+    at = Math.max(0, Math.min(place, rows.length - 1));
     rows.forEach((row, n) => row.classList.toggle("later", n > at));
     rows.forEach((row, n) => row.classList.toggle("at", n === at));
     told.forEach((one, n) => (one.hidden = n !== at));
@@ -31,7 +49,8 @@ for (const run of document.querySelectorAll(".steps")) {
     const by = { ArrowLeft: -1, ArrowRight: 1, Home: -rows.length, End: rows.length }[event.key];
     if (!by) return;
     event.preventDefault();
-    show(at + by);
+    step(by);
   });
-  show(0);
+  show(rows.length - 1);
+  if (!matchMedia("(prefers-reduced-motion: reduce)").matches) play();
 }

@@ -148,10 +148,19 @@ def test_help_lists_exactly_the_available_commands(student: Student) -> None:
         student.types(f"make -n {name}")
 
 
-def test_the_readme_shows_what_make_grade_says(student: Student) -> None:
-    said = student.types("PYTHONIOENCODING=ascii make grade", code=2)
-    (shown,) = student.reads("README.md", "text")
-    assert shown.strip() in said
+def test_make_grade_welcomes_a_student_and_then_suggests_the_next_part(student: Student) -> None:
+    said = " ".join(student.types("PYTHONIOENCODING=ascii make grade", code=2).split())
+    assert "begin make grade LAB=tutorial" in said
+    assert "then make grade LAB=0 PART=a" in said
+    assert 'which make reports as "Error 1"' in said
+    files = [student.folder / "labs/lab0_rpc" / name for name in ("framing.py", "echo.py")]
+    skeletons = {file: file.read_text() for file in files}
+    for file in files:
+        file.write_text((PROJECT / "solutions/lab0_rpc/reference" / file.name).read_text())
+    assert "make grade LAB=0 PART=b" in student.types("make grade LAB=0 PART=a")
+    assert "make grade LAB=0 PART=b" in student.types("make grade", code=2)
+    for file, text in skeletons.items():
+        file.write_text(text)
 
 
 def test_a_student_can_find_and_fix_a_mistake_with_the_documented_commands(

@@ -54,17 +54,17 @@ def test_the_same_values_give_the_same_text(view: View) -> None:
     assert text(view) == text(view)
 
 
-def test_the_overview_has_a_line_for_each_lab_and_says_what_is_next() -> None:
+def test_the_overview_lists_the_labs_in_progress_first_and_says_what_is_next() -> None:
     assert (
         text(Overview(s.REPORT))
         == """\
 distlab  4 labs, seed 1
 
-  lab0 rpc           ██████████      6/6   done
   lab1 mapreduce     ░░░░░░░░░░     0/10   1 promise broken
   lab3 register      █░░░░░░░░░     6/35   3 promises broken, 1 unknown, part C
                                            not started
-  lab4 transactions  ░░░░░░░░░░      0/7   not started
+  lab0 rpc           ██████████      6/6   done
+  not started: lab 4
                                            (labs/lab3_register/register.py)
 
   12/58 points in 14 s.  Next: make grade LAB=1"""

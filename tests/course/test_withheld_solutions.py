@@ -194,9 +194,9 @@ def test_a_shared_module_keeps_only_its_published_blocks() -> None:
     assert not edition.has_second_solution("lab1_mapreduce")
 
 
-def test_the_readme_of_a_course_has_no_sample_report(release: Path) -> None:
+def test_the_readme_of_a_course_leads_to_the_assignments(release: Path) -> None:
     readme = (release / "README.md").read_text()
-    assert "not started" not in readme
+    assert "map of the labs" not in readme
     assert "`make course` lists" in readme
 
 

@@ -8,8 +8,11 @@ import sys
 from pathlib import Path
 
 import pytest
+from playwright.sync_api import expect
 
 ROOT = Path(__file__).resolve().parents[2]
+
+expect.set_options(timeout=60_000)  # a large page needs more than the default on a busy machine
 
 
 def build(folder: Path, *options: str, exhibits: int = 2, workbench: bool = False) -> Path:

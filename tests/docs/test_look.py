@@ -30,6 +30,8 @@ def phone(site: Path, browser: Browser) -> Iterator[Page]:
 def test_the_run_on_the_home_page_is_stepped_to_its_broken_promise(site: Path, phone: Page) -> None:
     phone.goto((site / "index.html").as_uri())
     broken = phone.locator(".steps .broken")
+    assert broken.is_visible()
+    phone.press(".steps button >> text=Play", "Home")
     said = [phone.inner_text(".steps ol")]
     phone.click(".steps button >> text=Next")
     while not broken.is_visible():
@@ -37,7 +39,10 @@ def test_the_run_on_the_home_page_is_stepped_to_its_broken_promise(site: Path, p
         phone.keyboard.press("ArrowRight")
     assert said[0] == "The user asks the client: Add account=a amount=1."
     assert "The front sends Answer to the client, and it is dropped." in said
-    assert said[-1] == "The front sends Call to the server again. balances = {'a': 2}"
+    assert (
+        phone.inner_text(".steps ol")
+        == "The front sends Call to the server again. balances = {'a': 2}"
+    )
     assert (
         broken.inner_text()
         == "Broken Account 'a' has the wrong final balance: the change of +1 was applied twice."
@@ -45,6 +50,23 @@ def test_the_run_on_the_home_page_is_stepped_to_its_broken_promise(site: Path, p
     phone.click(".steps button >> text=Previous")
     assert phone.inner_text(".steps ol") == said[-1]
     assert not broken.is_visible()
+
+
+def test_the_run_plays_until_it_is_paused(site: Path, browser: Browser) -> None:
+    page = browser.new_page()
+    page.clock.install()
+    page.goto((site / "index.html").as_uri())
+    seen = set()
+    for _ in range(8):
+        page.clock.run_for(1000)
+        seen.add(page.inner_text(".steps ol"))
+    assert len(seen) > 2
+    page.click(".steps button >> text=Pause")
+    paused = page.inner_text(".steps ol")
+    page.clock.run_for(5000)
+    assert page.inner_text(".steps ol") == paused
+    assert page.locator(".md-tabs__item").count() == 6
+    page.close()
 
 
 def test_without_a_script_the_run_is_a_still_picture(site: Path, browser: Browser) -> None:
@@ -74,7 +96,7 @@ def test_no_page_is_wider_than_a_phone(site: Path, phone: Page) -> None:
 
 
 @pytest.mark.skipif(shutil.which("npm") is None, reason="axe-core comes with npm")
-@pytest.mark.parametrize("name", ["index", "start", "labs/lab0"])
+@pytest.mark.parametrize("name", ["index", "start", "labs/index", "labs/lab0"])
 def test_a_page_can_be_read_in_both_schemes_and_scrolled_by_keyboard(
     site: Path, phone: Page, name: str
 ) -> None:

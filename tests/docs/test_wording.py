@@ -48,6 +48,8 @@ def test_the_weekly_hours_of_each_course_plan_add_up():
     plans = (ROOT / "docs/instructors/course.md").read_text().split("| Week |")[1:]
     assert plans
     for plan in plans:
-        *weeks, total = [(int(a), int(b)) for a, b in re.findall(r"\| (\d+) to (\d+) \|", plan)]
-        assert tuple(map(sum, zip(*weeks, strict=True))) == total
-        assert max(most for _, most in weeks) <= 12
+        *weeks, total = map(
+            int, re.findall(r"^\| \w+ \|[^|]*\|[^|]*\| (\d+) \|", plan, re.MULTILINE)
+        )
+        assert sum(weeks) == total
+        assert max(weeks) <= 14

@@ -1,10 +1,10 @@
-"""Overview of all labs, for ``make grade``: one line each, and what to do next."""
+"""Overview of all labs, for ``make grade``: one line for each that is started, and what to do next."""
 
 from __future__ import annotations
 
 from rich.text import Text
 
-from distlab.cli.terminal.screen import joined, plural, seconds, styled, wrapped
+from distlab.cli.terminal.screen import View, joined, plural, seconds, styled, wrapped
 from distlab.course.pages.states import (
     broken,
     is_done,
@@ -23,7 +23,11 @@ BAR = 10
 class Overview:
     """View of all labs of a report."""
 
-    def __init__(self, report: Report, took: float | None = None) -> None:
+    def __init__(
+        self, report: Report, took: float | None = None, suggestion: View | None = None
+    ) -> None:
+        self.suggestion = suggestion
+        """What to do next if no part is in progress."""
         self.report = report
         self.took = report.seconds if took is None else took
 
@@ -38,9 +42,15 @@ class Overview:
             Text(),
         ]
         name = max((len(short_name(lab)) for lab in report.labs), default=0) + 2
-        for lab in report.labs:
+        started = [lab for lab in report.labs if is_started(lab)]
+        for lab in sorted(started, key=is_done):
             lines += self._lab(lab, name, width)
+        if others := [lab.argument for lab in report.labs if not is_started(lab)]:
+            text = f"not started: lab{'s' * (len(others) > 1)} {', '.join(others)}"
+            lines += [styled(line, "dim") for line in wrapped(text, width, "  ")]
         points = f"  {report.earned}/{report.points} points in {seconds(self.took)}."
+        if self.suggestion is not None and not any(map(_is_in_progress, started)):
+            return [*lines, Text(), styled(points, "head"), *self.suggestion.render(width)]
         lines += [Text(), joined((points, "head"), f"  {self._next()}")]
         to_do = self._open()
         if to_do is not None and is_graded_apart(report, to_do):
@@ -67,9 +77,20 @@ class Overview:
         """
         labs = self.report.labs
         found = [lab for lab in labs if broken(lab) or failing_together(lab)]
+        found += filter(_is_in_progress, labs)
         found += [lab for lab in labs if not is_done(lab)]
         found += [lab for lab in labs if is_graded_apart(self.report, lab)]
         return found[0] if found else None
+
+
+def is_started(lab: LabResult) -> bool:
+    return not all(part.is_not_started for part in lab.parts)
+
+
+def _is_in_progress(lab: LabResult) -> bool:
+    """Return whether some part is begun but not finished, or the parts fail together."""
+    begun = (part for part in lab.parts if not part.is_not_started)
+    return not all(map(is_done, begun)) or bool(failing_together(lab))
 
 
 def progress_lines(lab: LabResult, left: str, word: str, style: str, width: int) -> list[Text]:

@@ -7,7 +7,17 @@ from datetime import date, datetime
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
-PLANS = ("replication", "data", "raft", "tasks", "tail", "store", "leaderless")
+PLANS = (
+    "classic",
+    "capstone",
+    "replication",
+    "data",
+    "raft",
+    "tasks",
+    "tail",
+    "store",
+    "leaderless",
+)
 
 _FIRST_DAY = date(2027, 1, 11)
 """The first day of week 1 in the files."""

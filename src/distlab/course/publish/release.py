@@ -32,7 +32,7 @@ from distlab.course.publish.release_pages import (
     documentation,
     files_below,
     released,
-    without_sample_report,
+    with_assignments,
 )
 from distlab.course.publish.skeleton import Style, derived_tree, skeleton_of
 from distlab.course.teaching.warmup_cache import recordings
@@ -134,7 +134,7 @@ def release_tree(
             )
             pages[path] = page.encode()
         pages |= edition.handouts(labs, pages)
-        pages["README.md"] = without_sample_report(pages["README.md"].decode()).encode()
+        pages["README.md"] = with_assignments(pages["README.md"].decode()).encode()
     is_complete = edition is None or not edition.withheld
     return with_skeleton_results(project, labs if is_complete else (), tree) | pages
 

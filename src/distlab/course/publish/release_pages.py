@@ -17,7 +17,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from distlab.core.errors import DistlabError
-from distlab.grade.project.layout import draft_names, is_displaced, lab_names
+from distlab.grade.project.layout import draft_names, is_displaced
 from distlab.grade.project.layout import lab_number as lab_number
 
 Tree = dict[str, bytes]
@@ -28,6 +28,7 @@ _NOT_FOR_STUDENTS = (
     "docs/labs/kill-matrix.md",
     "docs/museum/lab",
     "docs/benchmarks/",
+    "docs/map.svg",
 )
 _DEMO_LAB = 2
 """The lab that ``make demo`` runs."""
@@ -50,8 +51,8 @@ def documentation(project: Path, through: int) -> Tree:
         and not is_of_draft(path)
         and not (path.startswith("docs/labs/lab") and lab_number(path.split("/")[2]) > through)
     }
-    count = sum(lab_number(name) <= through for name in lab_names(project=project))
-    tree["README.md"] = _with_labs((project / "README.md").read_text(), through, count).encode()
+    readme = (project / "README.md").read_text()
+    tree["README.md"] = re.sub(r"(?m)^make test .*\n", "", readme).encode()
     for path in [path for path in tree if path.endswith(".md")]:
         text = released(tree[path].decode(), through, path)
         rows = (line for line in text.splitlines(keepends=True) if not _is_of_later(line, through))
@@ -89,24 +90,11 @@ def released(text: str, through: int, name: str) -> str:
     return text
 
 
-def _with_labs(readme: str, through: int, count: int) -> str:
-    """Return the README with only the released labs in its sample output of ``make grade``."""
-    labs = "1 lab" if count == 1 else f"{count} labs"
-    readme = re.sub(r"^distlab  \d+ labs", f"distlab  {labs}", readme, flags=re.MULTILINE)
-    row = re.compile(r"^  (lab(\d+) \w+) +(.*\n)", re.MULTILINE)
-    across = max(len(found[1]) for found in row.finditer(readme) if int(found[2]) <= through)
-
-    def shown(found: re.Match[str]) -> str:
-        return f"  {found[1]:<{across}}  {found[3]}" if int(found[2]) <= through else ""
-
-    return row.sub(shown, readme)
-
-
-def without_sample_report(readme: str) -> str:
-    """Return the README of a course's release. The sample output of ``make grade`` is wrong for any course."""
+def with_assignments(readme: str) -> str:
+    """Return the README of a course's release, whose students follow their assignments instead of the map."""
     return re.sub(
-        r"Until you have written some code,[^\n]*\n\n```text\n(?s:.*?)```\n",
-        "`make course` lists your [assignments](docs/labs/assignments.md) and their deadlines.\n",
+        r"Then follow the \[map.*",
+        "`make course` lists your [assignments](docs/labs/assignments.md) and their deadlines.",
         readme,
     )
 

@@ -1,0 +1,80 @@
+"""The recommended order of the parts: each part's effort from ``listing.toml``, and the tracks of ``route.toml``."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from pathlib import Path
+from typing import Literal
+
+import msgspec
+from msgspec import Struct
+
+from distlab.grade.project.layout import is_displaced, lab_names, lab_number, root
+
+
+class Effort(Struct, frozen=True, forbid_unknown_fields=True):
+    """What one part asks of a student. ``docs/labs/index.md`` states how the hours are estimated."""
+
+    hours: int
+    difficulty: Literal["easy", "medium", "hard"]
+    after: tuple[str, ...] = ()
+    """The parts whose ideas this one builds on, such as ``2D1``."""
+    designs_messages: bool = False
+
+
+class Stage(Struct, frozen=True):
+    title: str
+    parts: tuple[str, ...]
+
+
+class Track(Struct, frozen=True):
+    title: str
+    stages: tuple[Stage, ...]
+
+    @property
+    def parts(self) -> list[str]:
+        return [part for stage in self.stages for part in stage.parts]
+
+
+class _Listing(Struct):
+    parts: dict[str, Effort] = {}
+
+
+def tracks() -> list[Track]:
+    """Return the first afternoon, the core path, and then the tracks that lead on from it."""
+    text = Path(__file__).with_suffix(".toml").read_bytes()
+    return msgspec.toml.decode(text, type=dict[str, list[Track]])["track"]
+
+
+def efforts() -> dict[str, Effort]:
+    """Return the declared efforts by part name. A lab without a valid listing is merely not on the route."""
+    found = {}
+    for name in (name for name in lab_names() if not is_displaced(name)):
+        try:
+            text = (root() / "grading" / name / "listing.toml").read_bytes()
+            listing = msgspec.toml.decode(text, type=_Listing)
+        except (OSError, UnicodeDecodeError, msgspec.DecodeError):
+            continue
+        found |= {f"{lab_number(name)}{code}": each for code, each in listing.parts.items()}
+    return found
+
+
+def next_parts(done: Collection[str], known: Mapping[str, Effort]) -> list[tuple[Track, str]]:
+    """Return the next part of the unfinished track in which most is done. After the core path, several may tie."""
+
+    def first_open(part: str) -> str:
+        missing = (p for p in known[part].after if p in known and p not in done)
+        return next(map(first_open, missing), part)
+
+    afternoon, core, *others = everything = tracks()
+    choices = [
+        (sum(part in done for part in parts), left[0])
+        for parts in (afternoon.parts + core.parts, *(track.parts for track in others))
+        if (left := [part for part in parts if part in known and part not in done])
+    ]
+    most = max((count for count, _ in choices), default=0)
+    best = [part for count, part in choices if count == most]
+    if best and best[0] in afternoon.parts + core.parts:
+        del best[1:]
+    chosen = {first_open(part) for part in best}
+    return [(track, part) for track in everything for part in track.parts if part in chosen]

@@ -1,0 +1,141 @@
+"""Writes everything that shows hours or tracks: the map, each handout's table, and the course plans."""
+
+import re
+from collections.abc import Iterable, Iterator
+from html import escape
+
+from distlab.course.assignments.model import names_that_select
+from distlab.course.assignments.plan import PLANS
+from distlab.course.teaching.route import Stage, Track, efforts, tracks
+from distlab.grade.project.layout import lab_of
+from distlab.grade.solution import lab_names, load_definition, root
+
+POINTS_PER_HOUR = 10
+WIDTH, HEIGHT, GAP = 180, 44, 18
+"""The size of a stage in the README's map, and the space between stages, in pixels."""
+
+_BLOCK = re.compile(r"(?<=<!-- BEGIN ROUTE -->\n).*?(?=<!-- END ROUTE -->)", re.DOTALL)
+_WEEK = re.compile(r"^(\| (\d+|Total) \|[^|]*\|([^|]*)\| )[^|]*(?= \|)", re.MULTILINE)
+
+
+class RoutePages:
+    def __init__(self) -> None:
+        self._efforts, self._tracks = efforts(), tracks()
+        labs = map(load_definition, lab_names())
+        pages = {lab.name_of(part): part.page for lab in labs for part in lab.parts}
+        self._pages = {n: pages[n].removeprefix("labs/").partition("#")[0] for n in self._efforts}
+
+    def hours(self, parts: Iterable[str]) -> int:
+        return sum(self._efforts[part].hours for part in parts if part in self._efforts)
+
+    def update(self, texts: dict[str, str]) -> None:
+        """Update these files' texts, and add the other files that depend on the route."""
+        blocks = {f"docs/labs/{page}": self._table(page) for page in self._pages.values()}
+        blocks |= {"docs/labs/index.md": self._map(), "docs/index.md": self._summary()}
+        for file, lines in blocks.items():
+            before, *after = _BLOCK.split(texts.get(file) or (root() / file).read_text())
+            texts[file] = "\n".join(["", *lines, "", ""]).join([before, *after])
+        texts["docs/map.svg"] = "\n".join([*self._picture(), ""])
+        file = "docs/instructors/course.md"
+        texts[file] = self._with_weekly_hours((root() / file).read_text())
+        for file in (f"src/distlab/course/assignments/plans/{name}.toml" for name in PLANS):
+            texts[file] = self._with_points((root() / file).read_text())
+
+    def _table(self, page: str) -> Iterator[str]:
+        yield "| Part | [Hours](index.md#hours) | Difficulty | Builds on | [Route](index.md) |"
+        yield "|---|---|---|---|---|"
+        for name in (name for name in self._pages if self._pages[name] == page):
+            effort = self._efforts[name]
+            after = ", ".join(f"[{part}]({self._pages[part]})" for part in effort.after)
+            track = next((each.title for each in self._tracks if name in each.parts), "Optional")
+            yield f"| {name} | {effort.hours} | {effort.difficulty} | {after or 'The tutorial'} | {track} |"
+
+    def _summary(self) -> Iterator[str]:
+        afternoon, core, *others = (self.hours(track.parts) for track in self._tracks)
+        yield f"- [First afternoon](tutorial.md) The tutorial, then two parts of lab 0. *About {afternoon} hours*"
+        yield "- [Core path](labs/index.md) MapReduce, a replicated log with Raft, a scheduler, two-phase commit"
+        yield f"  and streaming. *About {core} hours*"
+        yield "- [Then one track, or none](labs/index.md) Consensus, data, databases or the cloud. You may skip"
+        yield f"  everything else. *{min(others)} to {max(others)} hours each*"
+
+    def _about(self, stage: Stage) -> str:
+        return f"{' '.join(stage.parts)} · {self.hours(stage.parts)} h"
+
+    def _map(self) -> Iterator[str]:
+        yield '<div class="map" markdown>'
+        for number, track in enumerate(self._tracks):
+            yield f"<!-- BEGIN UNRELEASED before lab {max(int(lab_of(p)) for p in track.parts)} -->"
+            yield f'<div class="{"common" if number < 2 else "track"}" markdown>\n'
+            yield f"**{track.title}** {self.hours(track.parts)} hours\n"
+            if not number:
+                yield "- [Tutorial](../tutorial.md) *10 minutes*"
+            for stage in track.stages:
+                yield f"- [{stage.title}]({self._pages[stage.parts[0]]}) *{self._about(stage)}*"
+            yield "\n</div>\n<!-- END UNRELEASED -->"
+        yield "</div>\n"
+        rest = self._efforts.keys() - {part for track in self._tracks for part in track.parts}
+        yield "<!-- BEGIN UNRELEASED -->"
+        yield f"The other {len(rest)} parts take {self.hours(rest)} of the {self.hours(self._efforts)} hours in all."
+        yield "<!-- END UNRELEASED -->"
+
+    def _picture(self) -> Iterator[str]:
+        """Yield the same map as an image. It has its own background, so that it suits both color schemes."""
+        afternoon, core, *others = self._tracks
+        across, down = WIDTH + GAP, HEIGHT + GAP
+        top = 2 * (GAP + 16) + down * (1 - len(core.stages) // -len(others))
+        width = across * len(others) + GAP
+        height = top + 2 * GAP + down * max(len(track.stages) for track in others)
+        size = f'viewBox="0 0 {width} {height}" width="{width}" height="{height}"'
+        yield f'<svg xmlns="http://www.w3.org/2000/svg" {size} font-family="sans-serif" font-size="13">'
+        yield f'<rect width="{width}" height="{height}" rx="8" fill="#161b22"/>'
+        yield from self._drawn(afternoon, GAP, GAP + 16, len(others))
+        yield from self._drawn(core, GAP, 2 * (GAP + 16) + down - 8, len(others))
+        for column, track in enumerate(others):
+            yield from self._drawn(track, GAP + across * column, top + 2 * GAP - 8, 1)
+        yield "</svg>"
+
+    def _drawn(self, track: Track, left: int, top: int, columns: int) -> Iterator[str]:
+        def text(x: int, y: int, words: str, color: str, size: int = 13) -> str:
+            return f'<text x="{x}" y="{y}" fill="{color}" font-size="{size}">{escape(words)}</text>'
+
+        color = "#8cc4ee" if columns > 1 else "#93cf9f"
+        boxes = [(stage.title, self._about(stage)) for stage in track.stages]
+        is_first = track is self._tracks[0]
+        yield text(
+            left,
+            top - 8,
+            f"{'↓ ' * (not is_first)}{track.title}, {self.hours(track.parts)} h",
+            color,
+        )
+        for n, (title, about) in enumerate([("Tutorial", "10 minutes")] * is_first + boxes):
+            x, y = left + (WIDTH + GAP) * (n % columns), top + (HEIGHT + GAP) * (n // columns)
+            yield f'<rect x="{x}" y="{y}" width="{WIDTH}" height="{HEIGHT}" rx="5" fill="none" stroke="{color}"/>'
+            yield text(x + 9, y + 18, title, "#e6edf3") + text(x + 9, y + 35, about, "#9da7b1", 11)
+            if n:
+                yield (
+                    text(x - 15, y + 26, "→", color)
+                    if columns > 1
+                    else text(x + 84, y - 4, "↓", color)
+                )
+
+    def _with_weekly_hours(self, page: str) -> str:
+        weeks: list[int] = []
+
+        def row(found: re.Match[str]) -> str:
+            if found[2] == "Total":
+                total, weeks[:] = sum(weeks), []
+                return f"{found[1]}{total}"
+            names = set(re.findall(r"\b\d+(?:[A-Z]\d?)?\b", re.sub(r"\(.*?\)", "", found[3])))
+            weeks.append(self.hours(p for p in self._efforts if names & {*names_that_select(p)}))
+            return f"{found[1]}{weeks[-1]}"
+
+        return _WEEK.sub(row, page)
+
+    def _with_points(self, plan: str) -> str:
+        def assignment(found: re.Match[str]) -> str:
+            names = set(re.findall(r'"(\w+)"', found[1]))
+            parts = (part for part in self._efforts if names & {*names_that_select(part)})
+            points = ", ".join(f"{part} = {POINTS_PER_HOUR * self.hours([part])}" for part in parts)
+            return f"{found[1]}points = {{ {points} }}\n"
+
+        return re.sub(r"^(parts = .*\n)(points = .*\n)?", assignment, plan, flags=re.MULTILINE)
