@@ -221,6 +221,21 @@ def test_a_helper_named_attach_reports_a_name_clash() -> None:
                 self.log.info("sessions", "attached", session=session)
 
 
+@pytest.mark.parametrize("name", ["state", "attach", "config", "handlers", "_context"])
+@pytest.mark.parametrize("kind", [lambda method: method, property, staticmethod])
+def test_a_member_that_the_runtime_cannot_use_is_named(name: str, kind: Any) -> None:
+    body = {name: kind(lambda self, key: key)}
+    for bases, own in (((Node,), body), ((type("Mixin", (), body), Node), {})):
+        with pytest.raises(HandlerMistake, match=f"every node has '{name}' already"):
+            type(Node)("Server", bases, own)
+
+
+@pytest.mark.parametrize("name", ["state", "probe", "store", "log", "finish"])
+def test_a_harmless_helper_may_have_a_name_of_node(name: str) -> None:
+    program = type(Node)("Server", (Node,), {name: lambda self, key=0: key})
+    assert getattr(Solo(program).node, name)(7) == 7
+
+
 def test_an_inherited_timer_handler_is_overridden_without_its_timer_in_reach() -> None:
     def base() -> type[Node]:
         class Tock(Timer, frozen=True):

@@ -99,3 +99,13 @@ def test_the_report_shows_the_clash_with_the_failure(
     (part,) = lab.parts
     assert part.earned < part.points
     assert any("Tracing.apply_entry: our version of Server" in warning for warning in part.warnings)
+
+
+@pytest.mark.parametrize("isolation", ["plain", "sealed"])
+@pytest.mark.parametrize("name", ["state", "probe", "send", "disk"])
+def test_the_report_names_a_helper_that_hides_a_member_of_node(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, isolation: str
+) -> None:
+    project(tmp_path, monkeypatch, "lab0_rpc", server=f"\n    def {name}(self, key): ...\n")
+    (lab,) = grade(Request(labs=("lab0_rpc",), part="B", runs=1, isolation=isolation)).labs
+    assert f"Server.{name}: every node has '{name}' already" in str(lab.parts[0])

@@ -16,6 +16,7 @@ from distlab.core.errors import BadValue, HandlerMistake
 from distlab.core.handlers import HandlerNamespace, Handlers, all_handlers
 from distlab.core.job import Job
 from distlab.core.log import Log
+from distlab.core.reserved import ASSIGNED, check_reserved
 from distlab.core.state import (
     check_class_body,
     check_declared,
@@ -111,13 +112,8 @@ class Node(metaclass=_NodeMeta):
             raise HandlerMistake(
                 f"{cls.__name__}: a node has no __init__; assign its state in on_start"
             )
-        attach = getattr(vars(cls).get("attach"), "__code__", None)
-        if (
-            attach is not None and "attach" not in attach.co_names
-        ):  # the override does not call Node.attach
-            raise HandlerMistake(
-                f"{cls.__name__}.attach: every node has 'attach' already; give this method another name"
-            )
+        # ``probe`` is checked where it is called, because a program that is never probed may reuse the name.
+        check_reserved(cls, "attach", "state", *ASSIGNED)
         scope = sys._getframe(
             2
         ).f_locals  # the frame of the class statement, for classes made inside functions

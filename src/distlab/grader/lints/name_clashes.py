@@ -1,12 +1,12 @@
-"""Finds name clashes between the members of a student's class and those of a reference class.
+"""Finds name clashes between the members of a student's class and those of ``Node`` or a reference class.
 
 Some classes extend a class from an earlier part, so one object has the methods and state of both. During grading,
 one class may be the student's while the other comes from the reference solution. If both happen to use the same
 name, a correct program fails in a place that is far from the cause.
 
-Intentional overrides are not reported. These are members of ``Node`` or of a provided base class, members that the
-reference's version of the same class also has, and methods that call ``super()``. Clashes are reported only for
-parts that lose points. Files are parsed, not imported.
+Intentional overrides are not reported. These are lifecycle handlers, members of a provided base class that ``Node``
+lacks, members that the reference's version of the same class also has, and methods that call the inherited one.
+Clashes are reported only for parts that lose points. Files are parsed, not imported.
 """
 
 from __future__ import annotations
@@ -29,6 +29,8 @@ Name = tuple[str, str]
 
 
 _OF_EVERY_NODE = {*dir(Node), *Node.__annotations__}
+_RESERVED = {n for n in _OF_EVERY_NODE if not n.startswith(("__", "on_"))} - {"config", "probe"}
+"""The names of ``Node`` that a program is not expected to define."""
 
 
 class _Class(NamedTuple):
@@ -36,7 +38,9 @@ class _Class(NamedTuple):
     members: dict[str, int]
     """The line number of each method or state variable that the class defines."""
     cooperative: frozenset[str]
-    """The methods that call ``super()``."""
+    """The methods that call the inherited one."""
+    assigned: dict[str, int]
+    """A line on which each attribute of ``self`` is assigned."""
 
 
 def name_clashes(lab: Lab, part: Part, prior: str) -> list[Finding]:
@@ -56,10 +60,15 @@ def name_clashes(lab: Lab, part: Part, prior: str) -> list[Finding]:
         if name[0] in later:
             continue
         family = _family(everything, name)
+        bases = {base.rpartition(".")[2] for each in family for _, base in everything[each].bases}
         for mine in family & theirs.keys():
+            intended = ordinary[mine].members.keys() if mine in ordinary else set[str]()
+            lines = theirs[mine].assigned | theirs[mine].members if "Node" in bases else {}
+            for member in (lines.keys() & _RESERVED) - intended - theirs[mine].cooperative:
+                found.add(_told(written[mine[0]], lines[member], member, mine, None))
             inherited = _family(everything, mine) & contract.keys()
             expected = {member for each in inherited for member in contract[each].members}
-            expected |= ordinary[mine].members.keys() if mine in ordinary else set()
+            expected |= intended
             expected |= theirs[mine].cooperative | _OF_EVERY_NODE
             for other in family - theirs.keys():
                 for member, line in theirs[mine].members.items():
@@ -75,10 +84,12 @@ def _only_in_later_parts(lab: Lab, part: Part) -> set[str]:
     return {module for each in parts for module in each.modules} - so_far
 
 
-def _told(file: Path, line: int, member: str, mine: Name, other: Name) -> Finding:
+def _told(file: Path, line: int, member: str, mine: Name, other: Name | None) -> Finding:
     text = (
         f"our version of {other[1]}, which is used to grade this part, also defines {member!r} on the "
         "same object: give yours another name"
+        if other
+        else f"every node has {member!r} already; give yours another name"
     )
     shown = file.relative_to(root()) if file.is_relative_to(root()) else file
     return Finding(shown.as_posix(), line, f"{mine[1]}.{member}", text)
@@ -109,7 +120,8 @@ def _classes(lab: Lab, files: Mapping[str, Path]) -> dict[Name, _Class]:
                 bases = tuple(
                     names.get(ast.unparse(base), (module, ast.unparse(base))) for base in node.bases
                 )
-                found[module, node.name] = _Class(bases, dict(_members(node)), _cooperative(node))
+                members, assigned = dict(_members(node)), dict(_assigned(node))
+                found[module, node.name] = _Class(bases, members, _cooperative(node), assigned)
     return found
 
 
@@ -131,10 +143,18 @@ def _members(body: ast.ClassDef) -> Iterator[tuple[str, int]]:
                 yield name, node.lineno
 
 
+def _assigned(body: ast.ClassDef) -> Iterator[tuple[str, int]]:
+    for node in ast.walk(body):
+        match node:
+            case ast.Attribute(ast.Name("self"), name, ast.Store()):
+                yield name, node.lineno
+
+
 def _cooperative(body: ast.ClassDef) -> frozenset[str]:
+    parents = {"super", "Node", *map(ast.unparse, body.bases)}
     return frozenset(
         node.name
         for node in body.body
         if isinstance(node, ast.FunctionDef)
-        and any(isinstance(each, ast.Name) and each.id == "super" for each in ast.walk(node))
+        and any(isinstance(each, ast.Name) and each.id in parents for each in ast.walk(node))
     )

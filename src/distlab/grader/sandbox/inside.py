@@ -31,6 +31,7 @@ from distlab.core.errors import Halt
 from distlab.core.job import Failed, Finished
 from distlab.core.node import Node
 from distlab.core.overlay import overlay, read_ahead
+from distlab.core.reserved import check_reserved
 from distlab.core.values import Message, Timer
 from distlab.grade.limits.breakpoints import ignore_breakpoints
 from distlab.grade.limits.machine_speed import slowness
@@ -273,6 +274,7 @@ class Inside:
 
     def _probe(self, probe: fr.Probe) -> fr.Word:
         hosted = self._nodes[probe.on]
+        check_reserved(type(hosted.node), "probe")
         before, hosted.context.time = hosted.context.time, None
         try:
             return fr.Value(self.packed(hosted.node.probe()))
