@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from distlab.check import broken, kept
+from distlab.faults import Noise
 from distlab.grade.lab import Part, Promise, Situation, UnitTest
 from distlab.grade.limits.cpu_limit import processor_time
 from distlab.grade.runs.perform import perform
@@ -16,6 +17,8 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.engine.grading import Grading
 from distlab.grader.reports.result import Frame, PartResult, Problem, State
+from distlab.grader.stages.adversary import Adversary
+from distlab.grader.stages.adversary.outages import brief_loss, outage
 from distlab.grader.stages.crashes import FIRST, MOST_STUCK, CrashedRuns
 
 
@@ -173,6 +176,43 @@ def test_a_crash_in_a_mutants_schedule_fails_that_mutants_promises() -> None:
 
 def test_every_crash_costs_points() -> None:
     assert costs(set()) == {"X-S1"}
+
+
+@pytest.mark.parametrize(
+    ("lab_name", "code", "limit"),
+    [("13", "A", "DP-C1"), ("2", "G2", "CG-L2"), ("5", "A2", "SM-L1")],
+)
+def test_only_a_crash_without_faults_costs_a_promise_about_such_runs(
+    lab_name: str, code: str, limit: str
+) -> None:
+    lab = load_lab(lab_name)
+    part = lab.part(code)
+    solution, crashes = load_solution(lab, part, "reference"), CrashedRuns(part, 100)
+    for loss in (0.1, 0):
+        scenario = replace(part.schedules[0].scenario, noise=Noise(loss=loss))
+        crashes.note(
+            Problem(State.CRASHED, ""), "", scenario, perform(part, solution, scenario).run
+        )
+        lost = {code for _, codes in crashes.costs() for code in codes}
+        assert lost
+        assert (limit in lost) == (not loss)
+
+
+@pytest.mark.parametrize("recipe", [outage, brief_loss])
+def test_cutting_an_outage_short_with_a_crash_costs_its_promise(
+    recipe: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    lab = load_lab("13")
+    part = lab.part("A")
+    solution = load_solution(lab, part, "reference")
+    monkeypatch.setattr(
+        solution.module("kv").Server, "on_request", lambda node, *_: node.send(0, 0)
+    )
+    grading = Grading(lab, part, solution, keep=False)
+    grading._judging.test(Adversary(part, solution).attack(1, 1, recipe), lambda: None)
+    ((_, lost),) = grading._crashes.costs()
+    assert "DP-S1" in lost  # although the run has not reached its situation
+    assert ("DP-L2" in lost) == (recipe is outage)
 
 
 def test_a_stage_sets_the_number_of_events_that_counts_as_a_livelock() -> None:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
-from distlab.grade.lab import Part, Promise, all_of
+from distlab.grade.lab import Part, Promise, all_of, only_if
 from distlab.grade.situations import MESSAGE_LOST
+from distlab.grade.stability import is_fault_free
 from distlab.trace import Kind
 from grading.lab13_design.replication import judges
 from grading.lab13_design.replication.cluster import cluster
@@ -47,7 +48,10 @@ PART = Part(
             "A majority of the servers must finish operations while the others are down or isolated.",
             15,
             "progress-without-a-minority",
-            judge=all_of(judges.avoids_the_store, judges.finishes_without_a_minority),
+            judge=only_if(
+                judges.may_have_a_long_outage,
+                all_of(judges.avoids_the_store, judges.finishes_without_a_minority),
+            ),
             needs=(judges.MINORITY_OUT,),
         ),
         Promise(
@@ -55,7 +59,9 @@ PART = Part(
             "Without faults, the servers must stay within the message limit.",
             5,
             "message-limit",
-            judge=all_of(judges.avoids_the_store, judges.sends_few_messages),
+            judge=only_if(
+                is_fault_free, all_of(judges.avoids_the_store, judges.sends_few_messages)
+            ),
         ),
     ),
 )

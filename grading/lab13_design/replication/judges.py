@@ -83,6 +83,12 @@ def finishes_after_faults(run: Run) -> Verdict:
     return next(late, kept())
 
 
+def may_have_a_long_outage(run: Run) -> bool:
+    """Return whether the scenario leaves room for one of the ``majority_periods``."""
+    noise = run.scenario.noise
+    return not (noise.loss or noise.straggle or 0 < run.well_from < DEADLINE)
+
+
 def finishes_without_a_minority(run: Run) -> Verdict:
     condition = "its call, although a majority of the servers could communicate"
     for entry in run.history:

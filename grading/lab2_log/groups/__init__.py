@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import FaultKind
-from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of, only_if
+from distlab.grade.stability import is_fault_free
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log.groups import cluster, generate
 from grading.lab2_log.groups.judges import coordinators, liveness, members, situations
@@ -334,7 +335,10 @@ PART_G3 = Part(
             "consumers) must not cause any record to be delivered twice.",
             1,
             "twice",
-            judge=each_group(liveness.commits_on_the_way),
+            judge=only_if(
+                lambda run: is_fault_free(run, allow_stragglers=True),
+                each_group(liveness.commits_on_the_way),
+            ),
             needs=(TAKEN_OVER,),
         ),
     ),

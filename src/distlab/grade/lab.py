@@ -101,6 +101,11 @@ def all_of(*judges: Judge) -> Judge:
     return judge
 
 
+def only_if(applies: Callable[[Run], bool], judge: Judge) -> Judge:
+    """Restrict a judge to some runs. If ``applies`` reads only the scenario, a crash elsewhere spares the promise."""
+    return lambda run: judge(run) if applies(run) else kept()
+
+
 class Situation(Struct, frozen=True):
     """A condition that must occur in at least one run, or else the promise counts as untested."""
 

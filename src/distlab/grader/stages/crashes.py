@@ -1,7 +1,7 @@
 """Decides which promises fail when a run ends with an exception, a hung handler or an unimplemented function.
 
-In short, a crash fails the liveness promises and the promises that its schedule was written to test. The other
-promises are graded on the runs that completed, provided that most runs did.
+In short, a crash fails the promises that its run tests. The other promises are graded on the runs that completed,
+provided that most runs did.
 
 A crashed run is never evidence for a promise, and its situations do not count as reached. It also hides what the
 program would have done next, and crashing must never earn more points than a wrong result. A crash therefore
@@ -10,11 +10,16 @@ fails:
 - the liveness promises (such as ``MR-L1``), and every promise that the run violated before the crash;
 - the promises that a known mutant violates in the same schedule, because the schedule tests them;
 - the promises that need a situation which the run had reached (:attr:`~distlab.grade.lab.Promise.needs`);
-- the promises that need no situation and have no unit tests.
+- the promises that need no situation and have no unit tests;
+- the only safety promise of a part with an adversary (such as ``DP-S1``), because every attack aims at it.
 
 A random run reaches many situations, and most of them are unrelated to its crash. Runs that crashed at the same
 lines are therefore compared. If one of them reached only a subset of another's situations, only that subset
-counts. If these rules would fail no promise, the crash fails the promise with the most points.
+counts.
+
+A promise is spared if no program could violate it in the scenarios that crashed (:mod:`.relevance`), such as a limit
+for fault-free runs after a crash under faults. If these rules would fail no promise, the crash fails the one with the
+most points, preferably among those that its run tests.
 
 If fewer than half of the runs completed, the part earns no points, even for unit tests. Fixing a crash never
 lowers a grade, because it replaces runs that count against promises with runs that may count for them.
@@ -31,6 +36,7 @@ from msgspec import Struct
 from distlab.grade.lab import Part, Promise, Run
 from distlab.grade.scenario import Scenario
 from distlab.grader.reports.result import Problem, State
+from distlab.grader.stages.relevance import can_break
 
 FIRST = 20
 """Grading stops if this many runs at the start have all crashed."""
@@ -52,6 +58,8 @@ class CrashedRun(Struct, frozen=True):
     """The codes of the promises that this run fails in any case."""
     at_stake: frozenset[str]
     """The codes of the promises whose situations the run reached. They fail unless a similar run reached fewer."""
+    untested: frozenset[str] = frozenset()
+    """The codes of the promises that the run could not have violated, however it had continued."""
 
 
 class CrashedRuns:
@@ -61,7 +69,8 @@ class CrashedRuns:
         self, part: Part, planned: int, tested: Mapping[str, frozenset[str]] = MappingProxyType({})
     ) -> None:
         self._judged = [promise for promise in part.promises if promise.judge is not None]
-        self._dearest = max(self._judged, key=lambda p: p.points).code if self._judged else ""
+        safety = {p.code for p in self._judged if p.code.rpartition("-")[2].startswith("S")}
+        self._attacked = safety if part.adversary and len(safety) == 1 else set()
         self._planned = planned
         self._tested = tested
         """The codes of the promises that each schedule tests, by the schedule's label."""
@@ -76,12 +85,23 @@ class CrashedRuns:
         other._by_place = {place: list(crashes) for place, crashes in self._by_place.items()}
         return other
 
-    def note(self, problem: Problem, found: str, scenario: Scenario, run: Run | None) -> None:
-        """Add a crashed run; ``run`` is its record up to the crash."""
-        tested = self._tested.get(found, frozenset())
+    def note(
+        self,
+        problem: Problem,
+        found: str,
+        scenario: Scenario,
+        run: Run | None,
+        intended: Scenario | None = None,
+    ) -> None:
+        """Add a crashed run; ``run`` is its record up to the crash. For ``intended``, see ``Trial``."""
+        untested = frozenset(
+            p.code for p in self._judged if run and not can_break(p, intended or scenario, run)
+        )
+        tested = self._tested.get(found, frozenset()) - untested
         lost = {p.code for p in self._judged if p.code in tested or (run and _breaks(run, p))}
         at_stake = {p.code for p in self._judged if run is None or _reaches(run, p)}
-        crash = CrashedRun(problem, found, scenario, frozenset(lost), frozenset(at_stake))
+        at_stake |= self._attacked
+        crash = CrashedRun(problem, found, scenario, frozenset(lost), frozenset(at_stake), untested)
         self._by_place.setdefault(_place(problem), []).append(crash)
         self._stuck += problem.state is State.STUCK
         self.crashed += 1
@@ -105,14 +125,18 @@ class CrashedRuns:
         for crashes in self._by_place.values():
             sets = {crash.at_stake for crash in crashes}
             simplest = {one for one in sets if not any(other < one for other in sets)}
+            at_stake = frozenset[str]().union(*simplest)
             costs = [
                 (code, crash)
                 for crash in crashes
                 for code in sorted(
-                    crash.lost | (crash.at_stake if crash.at_stake in simplest else set())
+                    crash.lost
+                    | (crash.at_stake - crash.untested if crash.at_stake in simplest else set())
                 )
             ]
-            for code, crash in costs or [(self._dearest, crashes[0])]:
+            # A run that does not test a promise must not excuse another run that does.
+            costs += [(code, one) for one in crashes for code in sorted(at_stake - one.untested)]
+            for code, crash in costs or [(self._dearest(crashes[0]), crashes[0])]:
                 lost.setdefault(code, crash)
         codes_of = {id(crash): (crash, list[str]()) for crash in lost.values()}
         for code, crash in lost.items():
@@ -129,6 +153,10 @@ class CrashedRuns:
             words = _words(crashes[0].problem)
             labels[words] = (*labels.get(words, ()), *(crash.found for crash in crashes))
         return labels
+
+    def _dearest(self, crash: CrashedRun) -> str:
+        tested = [p for p in self._judged if p.code not in crash.untested] or self._judged
+        return max(tested, key=lambda p: p.points).code if tested else ""
 
     def _all(self) -> Iterator[CrashedRun]:
         for crashes in self._by_place.values():

@@ -220,9 +220,9 @@ class Attack(Observer):
         self.call(self.random.choice(self.servers), is_read=True)
         self._simulation.run(self.now + self.target.patience, settle=self._stage.settle)
 
-    def scenario(self) -> Scenario:
-        """Return the scenario that replays the attack so far."""
-        heal_at = self._heal_at or self.now + 1
+    def scenario(self, longer: int = 0) -> Scenario:
+        """Return the scenario that replays the attack so far. Faults that have not ended last this much longer."""
+        heal_at = self._heal_at or self.now + 1 + longer
         faults = [
             _ending(fault, heal_at) if number in self._enders else fault
             for number, fault in enumerate(self._faults)

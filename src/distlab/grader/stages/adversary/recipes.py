@@ -28,6 +28,9 @@ KINDS: Mapping[str, tuple[Recipe, ...]] = {
 }
 """The keys of :attr:`~distlab.grade.lab.Target.mix`, with the recipes that take turns within each."""
 
+OUTAGES = (*KINDS["outage"], *KINDS["one-way outage"])
+"""The recipes whose faults last until an operation finishes or misses its deadline."""
+
 
 def recipe_of(mix: Mapping[str, int], number: int) -> Recipe:
     """Return the recipe of attack ``number``, counting from 1. Each kind's attacks are spread evenly."""
