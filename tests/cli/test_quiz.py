@@ -14,9 +14,11 @@ from msgspec.structs import replace
 from distlab.course.classroom.seeds import Seeds
 from distlab.course.classroom.submissions import Submission
 from distlab.course.quiz.changes import changes_of
-from distlab.course.quiz.exhibits import COLUMNS, LONG_ROWS, ROWS
+from distlab.course.quiz.exhibits import COLUMNS, LONG_ROWS, ROWS, exhibit
+from distlab.course.quiz.model import Divergence
 from distlab.course.quiz.pages import files_of
 from distlab.course.quiz.program import Program
+from distlab.course.quiz.questions import _best
 from distlab.course.quiz.sheets import Quiz, prepare
 from distlab.course.quiz.sources import Source
 from distlab.course.quiz.values import text
@@ -276,3 +278,23 @@ def test_observing_a_long_step_with_generators_does_not_change_the_run():
     done, steps = program.observe(schedule.scenario)
     assert done.digest == program.run(schedule.scenario).digest
     assert {step.is_complete for step in steps} == {True, False}
+
+
+def test_a_question_on_which_our_solutions_differ_beats_a_harder_one(quiz):
+    question = quiz.sheets[0].questions.steps[0]
+    assert question.divergence is Divergence.NONE
+    easier = replace(question.exhibit, difficulty=2)
+    telling = replace(question, divergence=Divergence.EFFECTS, exhibit=easier)
+    assert _best([question, telling], []) == [telling]
+
+
+def test_a_key_omits_a_counter_of_disk_records():
+    lab = load_lab("2")
+    program = Program(lab, lab.part("D3"), is_sandboxed=False)
+    program.solution = load_solution(lab, program.part, "reference")
+    for file in ROOT.glob("solutions/lab2_log/reference/*.py"):
+        program.sources[f"{lab.package}.{file.stem}"] = Source(file.read_bytes())
+    steps = [s for one in program.part.schedules[:4] for s in program.observe(one.scenario)[1]]
+    keys = str([shown.answers for step in steps if (shown := exhibit([step], program.sources))])
+    assert "voted_for" in keys
+    assert "ballot_records" not in keys

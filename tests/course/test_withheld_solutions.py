@@ -373,3 +373,10 @@ def test_a_later_release_keeps_the_published_solutions(
     (out / FILE).parent.mkdir(parents=True)
     (out / FILE).write_text('{"assignments": ["hw1"], "solutions": ["hw1"]}')
     assert published(course, "", False) == ["hw1"]
+
+
+def test_a_quiz_needs_none_of_our_solutions(release: Path, tmp_path: Path) -> None:
+    project = shutil.copytree(release, tmp_path / "project")
+    install(project, "lab0_rpc", "framing", "echo", "client", "server")
+    run(project, "quiz", "--part=0b")
+    assert "Question A" in (project / ".distlab/quiz/sheets.html").read_text()

@@ -43,9 +43,11 @@ def changes_to_try(
     skeletons: Mapping[str, Source],
     random: Random,
 ) -> list[Change]:
-    """Return the changes to try, those in hard steps first. Comparisons hold most of a protocol's rules."""
+    """Return the changes to try, hard and divergent steps first. Comparisons hold most of a protocol's rules."""
     difficulty = Counter[tuple[str, int]]()
+    divergence = Counter[tuple[str, int]]()
     for step, question in printable:
+        divergence |= Counter(dict.fromkeys(step.path, int(question.divergence)))
         difficulty |= Counter(dict.fromkeys(step.path, min(question.exhibit.difficulty, HARD)))
     changes = [
         change
@@ -54,7 +56,14 @@ def changes_to_try(
         if difficulty[module, change.start[0]]
     ]
     random.shuffle(changes)
-    return sorted(changes, key=lambda c: (-difficulty[c.module, c.start[0]], not c.is_comparison))
+    return sorted(
+        changes,
+        key=lambda c: (
+            -difficulty[c.module, c.start[0]],
+            -divergence[c.module, c.start[0]],
+            not c.is_comparison,
+        ),
+    )
 
 
 def change_questions(

@@ -12,8 +12,8 @@ from msgspec import Struct
 
 from distlab.course.quiz.changes import Change
 from distlab.course.quiz.observer import Call, Step
-from distlab.course.quiz.sources import Source
-from distlab.course.quiz.values import UNPRINTABLE, differences, written
+from distlab.course.quiz.sources import Source, disk_counters
+from distlab.course.quiz.values import UNPRINTABLE, changed_places, written
 
 MOST_LINES, MOST_WITH_REPEATS = 35, 60
 MOST_CHARACTERS = 600
@@ -39,17 +39,14 @@ class Exhibit(Struct, frozen=True):
     executed: int
     """The number of distinct printed statements that run."""
     rows: int
-
-    @property
-    def difficulty(self) -> int:
-        """The number of separate things to work out. A broadcast counts once, as does a change to every entry."""
-        items = (item for answer in self.answers for item in answer)
-        return len({re.sub(r" to '.*|\[.*?\]|.* is removed", "", item) for item in items})
-
-    @property
-    def variety(self) -> int:
-        """The number of different numbers in the question. With only 0 and 1, a wrong rule often gives the key."""
-        return len(set(re.findall(r"(?<![\w/'-])-?\d{1,3}\b", " ".join(self.given))) - {"0", "1"})
+    difficulty: int = 0
+    """The number of separate things to work out. A broadcast counts once, as does a change to every entry."""
+    variety: int = 0
+    """The number of different numbers in the question. With only 0 and 1, a wrong rule often gives the key."""
+    has_state: bool = False
+    """Whether one of the fields shown is not empty."""
+    history: int = 0
+    """See :attr:`.Step.history`."""
 
 
 def exhibit(
@@ -176,10 +173,13 @@ class _Presentation:
             if name in names
         ]
         given += [f"{subject} {value}" for subject, value in self._facts.items()]
-        answers = [
-            [*step.effects, *differences("self", step.before, step.after, names)]
-            for step in self._steps
-        ]
+        asked = names - disk_counters(*self._sources.values())
+        answers, items = [], set[object]()
+        for step in self._steps:
+            changes = [*changed_places(step.before, step.after, asked)]
+            answers.append([*step.effects, *map(str, changes)])
+            items |= step.contents | {c.value and (c.fields, c.value) for c in changes}
+        numbers = {number for fields, number in first.numbers if asked.issuperset(fields)}
         given, answers = _abbreviated(given, answers)
         _require(sum(map(len, given[: len(given) - len(self._facts)])) <= MOST_CHARACTERS)
         _require(all(len(answer) <= MOST_ITEMS for answer in answers))
@@ -194,6 +194,8 @@ class _Presentation:
         printed = {(call.module, call.line) for call in self._printed}
         if silent := [name for place, name in self._silent.items() if place not in printed]:
             given.append(f"No effect on the answer: {', '.join(silent)}")
+        if names != asked:
+            given.append(f"Ignore changes to: {', '.join(sorted(names - asked))}")
         code = [*self._code(is_abridged)]
         description = self._change.description if self._change else ""
         rows = sum(
@@ -201,7 +203,18 @@ class _Presentation:
         )
         _require(rows <= (LONG_ROWS if self._change and not self._depth else ROWS))
         return Exhibit(
-            first.node, first.time, first.handler, code, given, answers, len(set(lines)), rows
+            first.node,
+            first.time,
+            first.handler,
+            code,
+            given,
+            answers,
+            len(set(lines)),
+            rows,
+            difficulty=len(items),
+            variety=len(numbers - {0, 1}),
+            has_state=bool(first.filled & asked),
+            history=first.history,
         )
 
     def _code(self, is_abridged: bool) -> Iterator[tuple[bool, str]]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from enum import IntEnum
+
 from msgspec import Struct
 
 from distlab.course.quiz.changes import Change
@@ -15,6 +17,15 @@ HARD = 3
 """The difficulty from which an answer is unlikely to be guessed."""
 
 
+class Divergence(IntEnum):
+    """What differs between our two solutions in a step. A higher value makes a better question."""
+
+    NONE = 0
+    UNKNOWN = 1
+    STATE = 2
+    EFFECTS = 3
+
+
 class Question(Struct, frozen=True):
     """A question with its key. The scenario and the digest identify the run of the unchanged program."""
 
@@ -26,6 +37,7 @@ class Question(Struct, frozen=True):
     """The code and title of a promise that the changed program breaks."""
     violation: str = ""
     story: list[str] = []
+    divergence: Divergence = Divergence.UNKNOWN
 
 
 class Questions(Struct, frozen=True):

@@ -9,6 +9,8 @@ from __future__ import annotations
 import functools
 import inspect
 import sys
+import zlib
+from collections import deque
 from collections.abc import Callable, Iterator
 from enum import Enum
 from types import FrameType
@@ -17,8 +19,16 @@ from typing import Any
 import msgspec
 from msgspec import Struct
 
-from distlab.core import Node
-from distlab.course.quiz.values import UNPRINTABLE, Tree, defaults_of, fields_of, snapshot, text
+from distlab.core import Node, Timer
+from distlab.course.quiz.values import (
+    UNPRINTABLE,
+    Tree,
+    defaults_of,
+    fields_of,
+    small_numbers,
+    snapshot,
+    text,
+)
 
 MOST_STEPS = 250
 """The number of steps that are recorded in one run."""
@@ -69,6 +79,16 @@ class Step(Struct, array_like=True, dict=True):
     effects: list[str] = []
     is_complete: bool = False
     """False if a crash ended the handler, or if it was too long to record."""
+    contents: set[str] = set()
+    """The values in the effects, without their recipients."""
+    gist: set[tuple[str, str, bool]] = set()
+    """What a guess would name: each class in the effects, with each of its Boolean fields and that field's value."""
+    numbers: set[tuple[tuple[str, ...], int]] = set()
+    """The ``small_numbers`` of the arguments and of the state before the step."""
+    filled: set[str] = set()
+    """The state fields that are not empty, zero or None before the step."""
+    history: int = 0
+    """A checksum of the node's address and all its inputs so far. It is 0 for a timer, which depends on the design."""
 
     @functools.cached_property
     def path(self) -> frozenset[tuple[str, int]]:
@@ -77,6 +97,7 @@ class Step(Struct, array_like=True, dict=True):
 
 
 _steps: list[Step] = []
+_histories: dict[str, int] = {}
 _active: list[_Recorder] = []
 _originals: dict[tuple[type, str], Callable[..., None]] = {}
 
@@ -84,6 +105,7 @@ _originals: dict[tuple[type, str], Callable[..., None]] = {}
 def start() -> None:
     """Observe the node classes that have been imported from a lab, until :func:`collect`."""
     _steps.clear()
+    _histories.clear()
     classes = Node.__subclasses__()
     for cls in classes:
         classes += cls.__subclasses__()
@@ -111,7 +133,8 @@ def _observed(handler: Callable[..., None]) -> Callable[..., None]:
             return handler(node, *arguments, **named)
         context, tracer, state = node._context, sys.gettrace(), _state(node)
         name, shown = f"{type(node).__name__}.{handler.__name__}", [*map(text, arguments)]
-        step = Step(node.address, node.monotonic(), name, shown, state, state, Call())
+        step = Step(context.address, context.monotonic(), name, shown, state, state, Call())
+        _note_inputs(step, node, arguments)
         recorder = _Recorder(step)
         _steps.append(step)
         _active.append(recorder)
@@ -127,6 +150,18 @@ def _observed(handler: Callable[..., None]) -> Callable[..., None]:
         return None
 
     return observed
+
+
+def _note_inputs(step: Step, node: Node, arguments: tuple[Any, ...]) -> None:
+    step.numbers.update(small_numbers(arguments))
+    for name in step.before.items.keys() - {"config"}:
+        value = getattr(node, name)
+        step.numbers.update(small_numbers(value, (name,)))
+        if value if isinstance(value, (*_DATA, deque)) else value is not None:
+            step.filled.add(name)
+    if arguments and not isinstance(arguments[0], Timer):
+        inputs = f"{step.node} {step.arguments[0]}".encode()
+        step.history = _histories[step.node] = zlib.crc32(inputs, _histories.get(step.node, 0))
 
 
 def _state(node: Node) -> Tree:
@@ -221,6 +256,12 @@ class _Watched:
             if name in _ANSWERS:
                 call.sends = True
                 step.effects.append(_ANSWERS[name].format(*shown))
+                value = (*arguments, *named.values())[-1]
+                parts = {"": True, **(fields_of(value) or {})}
+                step.contents.add(shown[-1] if name == "send" else expression)
+                step.gist |= {
+                    (type(value).__name__, k, v) for k, v in parts.items() if type(v) is bool
+                }
             elif result is not None and call.inputs.setdefault(expression, text(result)) != text(
                 result
             ):

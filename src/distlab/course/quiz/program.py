@@ -60,8 +60,8 @@ class Program:
         """The student's modules for this part, including additional ones."""
 
     @contextlib.contextmanager
-    def loaded(self, change: Change | None = None) -> Iterator[None]:
-        """Load the program, with the change if there is one."""
+    def loaded(self, change: Change | None = None, name: str = "own") -> Iterator[None]:
+        """Load the program, with the change if there is one, or else our solution of this name."""
         with contextlib.ExitStack() as stack:
             if change:
                 file = self._files[change.module]
@@ -70,7 +70,7 @@ class Program:
                 file.write_bytes(re.sub(r"\A(.*\n)??\s*#.*coding[:=].*", r"\1", changed).encode())
             processor_time.forget()
             self.cost += _LOADING
-            self.solution = self._load(self.lab, self.part, "own", "own")
+            self.solution = self._load(self.lab, self.part, name, "own")
             stack.callback(self.solution.close)
             yield
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from random import Random
@@ -11,7 +10,8 @@ from distlab.course.quiz.change_search import (
     change_questions,
     changes_to_try,
 )
-from distlab.course.quiz.exhibits import ROWS, Exhibit, exhibit
+from distlab.course.quiz.divergence import rated
+from distlab.course.quiz.exhibits import ROWS, exhibit
 from distlab.course.quiz.model import FEWEST_LINES, HARD, PassingRun, Question, Questions
 from distlab.course.quiz.observer import Step
 from distlab.course.quiz.program import Crashed, Program
@@ -30,9 +30,10 @@ def questions_for(program: Program, skeletons: Mapping[str, Source], seed: int) 
         return Questions(problem=problem)
     printable = list(_exhibits(program, runs, random))
     random.shuffle(printable)
-    changes = _best(
-        change_questions(program, runs, changes_to_try(program, printable, skeletons, random)), []
-    )
+    compared = rated(program, [question for _, question in printable])
+    printable = [(step, question) for (step, _), question in zip(printable, compared, strict=True)]
+    tried = changes_to_try(program, printable, skeletons, random)
+    changes = _best(rated(program, change_questions(program, runs, tried)), [])
     space = 2 * ROWS - max((question.exhibit.rows for question in changes), default=0)
     steps = _best([q for q in _step_questions(runs, printable) if q.exhibit.rows <= space], changes)
     lacking = [kind for kind, found in (("step", steps), ("change", changes)) if not found]
@@ -60,10 +61,9 @@ def _passing_runs(program: Program, random: Random) -> tuple[list[PassingRun], s
     return runs, crashes[0] if crashes else "" if runs else "it passes none of the schedules tried"
 
 
-def _outcome(step: Step) -> tuple[frozenset[str], bool]:
+def _outcome(step: Step) -> tuple[frozenset[object], bool]:
     """Return what a guess would name: the types and flags of the messages, and whether the state changes."""
-    words = re.findall(r"(?:sends|with|job) \w+|\w+=(?:True|False)", " ".join(step.effects))
-    return frozenset(words), step.before != step.after
+    return frozenset(step.gist), step.before != step.after
 
 
 def _examples(runs: list[PassingRun], random: Random) -> Iterator[list[tuple[PassingRun, Step]]]:
@@ -104,23 +104,20 @@ def _step_questions(
         if _outcome(step) != outcomes[step.handler].most_common(1)[0][0]
         if (shown := question.exhibit).answers[0]
         and shown.executed >= FEWEST_LINES
-        and _has_state(shown)
+        and shown.has_state
     ]
 
 
-def _has_state(shown: Exhibit) -> bool:
-    fields = (re.fullmatch(r"self\.(?!config )\w+ = (.*)", line) for line in shown.given)
-    return any(f and f[1] not in ("{}", "[]", "()", "set()", "None", "0") for f in fields)
-
-
 def _best(candidates: list[Question], others: list[Question]) -> list[Question]:
-    """Take the hardest questions, preferring different handlers. An easy one is only better than none."""
+    """Prefer questions on which our solutions differ, then hard ones, then different handlers."""
     chosen: list[Question] = []
 
     def rank(question: Question) -> tuple[int, ...]:
         used = sum(one.exhibit.handler == question.exhibit.handler for one in (*others, *chosen))
         shown = question.exhibit
         return (
+            shown.difficulty > 1,
+            question.divergence,
             min(shown.difficulty, HARD),
             min(shown.variety, 2),
             -used,

@@ -5,16 +5,17 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 from collections import deque
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Hashable, Iterator, Sequence
 from enum import Enum
 from functools import lru_cache
-from typing import Any
+from typing import Any, NamedTuple
 
 from msgspec import Struct, structs
 
 UNPRINTABLE = "\N{HORIZONTAL ELLIPSIS}"
 """Stands for a value that is too large, or that has no readable form. No question may contain it."""
 _LONGEST, _MOST_ITEMS, _DEEPEST = 400, 16, 7
+_CONTAINERS = (dict, list, deque, tuple, set, frozenset)
 
 
 class Tree(Struct, array_like=True):
@@ -67,11 +68,9 @@ def snapshot(value: Any, depth: int = 0) -> Tree | str:
         return UNPRINTABLE
     if (fields := fields_of(value)) is not None:
         tree = Tree(type(value).__name__, {k: snapshot(v, depth + 1) for k, v in fields.items()})
-        is_struct = isinstance(value, Struct)
-        is_frozen = value.__struct_config__.frozen if is_struct else type(value).__hash__
-        is_flat = is_frozen and all(isinstance(v, str) for v in tree.items.values())
+        is_flat = _is_frozen(value) and all(isinstance(v, str) for v in tree.items.values())
         return _limited(written(tree)) if is_flat else tree
-    if not isinstance(value, dict | list | deque | tuple | set | frozenset):
+    if not isinstance(value, _CONTAINERS):
         return UNPRINTABLE
     if len(value) > _MOST_ITEMS:
         return UNPRINTABLE
@@ -113,10 +112,28 @@ def _named(tree: Tree, names: Container[str] | None) -> dict[str, Tree | str]:
     return {key: item for key, item in tree.items.items() if key in names}
 
 
-def differences(
-    path: str, old: Tree | str, new: Tree | str, names: Container[str]
-) -> Iterator[str]:
-    """Describe each change to the fields in ``names``, as in ``self.peers['s2'].match = 3``."""
+class Changed(NamedTuple):
+    """A change to one place in the state."""
+
+    place: str
+    """An expression such as ``self.peers['s2'].match``."""
+    fields: tuple[str, ...]
+    """The fields on the way to it, such as ``("peers", "match")``."""
+    value: str | None
+    """The new value, or None if the entry is removed."""
+
+    def __str__(self) -> str:
+        return f"{self.place} is removed" if self.value is None else f"{self.place} = {self.value}"
+
+
+def changed_places(
+    old: Tree | str,
+    new: Tree | str,
+    names: Container[str] | None = None,
+    path: str = "self",
+    fields: tuple[str, ...] = (),
+) -> Iterator[Changed]:
+    """Yield each change to the fields in ``names``, or to all fields."""
     if old == new or written(old, names) == written(new, names):
         return
     if (
@@ -125,12 +142,37 @@ def differences(
         or old.kind != new.kind
         or (old.kind == "list" and len(old.items) != len(new.items))
     ):
-        yield f"{path} = {written(new, names)}"
+        yield Changed(path, fields, written(new, names))
         return
     before, after = _named(old, names), _named(new, names)
     for key in before | after:
         place = f"{path}.{key}" if old.is_object else f"{path}[{key}]"
+        inner = (*fields, key) if old.is_object else fields
         if key in after:
-            yield from differences(place, before.get(key, ""), after[key], names)
+            yield from changed_places(before.get(key, ""), after[key], names, place, inner)
         else:
-            yield f"{place} is removed"
+            yield Changed(place, inner, None)
+
+
+def small_numbers(
+    value: Any, fields: tuple[str, ...] = (), depth: int = 0
+) -> Iterator[tuple[tuple[str, ...], int]]:
+    """Yield the integers of up to three digits in a value, each with the fields of mutable objects that lead to it."""
+    if type(value) is int and abs(value) < 1000:
+        yield fields, value
+    elif depth > _DEEPEST or isinstance(value, str | int):
+        return
+    elif (parts := fields_of(value)) is not None:
+        for name, part in parts.items():
+            yield from small_numbers(
+                part, fields if _is_frozen(value) else (*fields, name), depth + 1
+            )
+    elif isinstance(value, _CONTAINERS) and len(value) <= _MOST_ITEMS:
+        for item in value.items() if isinstance(value, dict) else value:
+            yield from small_numbers(item, fields, depth + 1)
+
+
+def _is_frozen(value: Any) -> bool:
+    return (
+        value.__struct_config__.frozen if isinstance(value, Struct) else isinstance(value, Hashable)
+    )
