@@ -215,6 +215,13 @@ def test_cutting_an_outage_short_with_a_crash_costs_its_promise(
     assert ("DP-L2" in lost) == (recipe is outage)
 
 
+def test_a_few_crashes_do_not_excuse_a_program_from_the_attacks() -> None:
+    lab = load_lab("13")
+    crashes = Grading(lab, lab.part("A"), load_solution(lab, lab.part("A"), "reference"))._crashes
+    crashes.crashed, crashes.completed = 16, 30
+    assert not crashes.are_hopeless
+
+
 def test_a_stage_sets_the_number_of_events_that_counts_as_a_livelock() -> None:
     lab = load_lab("lab0")
     part = lab.part("B")
