@@ -65,7 +65,6 @@ distlab  4 labs, seed 1
                                            not started
   lab0 rpc           ██████████      6/6   done
   not started: lab 4
-                                           (labs/lab3_register/register.py)
 
   12/58 points in 14 s.  Next: make grade LAB=1"""
     )
