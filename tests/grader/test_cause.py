@@ -10,13 +10,15 @@ from msgspec.structs import replace
 from distlab.cli.views.cause import cause_heading
 from distlab.cli.views.explained import explained
 from distlab.cli.views.failure import FailureScreen
+from distlab.course.pages.lab_tables import labs_of
 from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.engine.grading import Grading
 from distlab.grader.engine.replay import replay
-from distlab.grader.failures.cause import locator
+from distlab.grader.failures.cause import locator, ranking
 from distlab.grader.failures.cause.coverage import Block, Coverage, Function
 from distlab.grader.failures.cause.ranking import Sample, suspicious_line
 from distlab.grader.failures.counterexample import load, trace_file
+from distlab.grader.reports.exports import to_gradescope
 from distlab.grader.reports.result import Basis, State
 from distlab.grader.sandbox.copies import in_copy
 from distlab.trace.files import read
@@ -49,6 +51,7 @@ class Keeper(Node):
         return list(self.kept)
 """
 NO_SYNC = KEEPER.replace('        self.disk.sync("wal", "/")\n', "")
+FORGETS = KEEPER.replace('"wal", Put)]', '"wal", Put)][1:]')
 KEEPS_TWICE = KEEPER.replace(
     "        self.send(", "        else:\n            self.kept += [put.id]\n        self.send("
 )
@@ -97,7 +100,7 @@ def names(part):
     [
         (NO_SYNC, "write"),
         (KEEPS_TWICE, "on_put"),
-        (KEEPER.replace('"wal", Put)]', '"wal", Put)][1:]'), "on_start"),
+        (FORGETS, "on_start"),
     ],
     ids=["omission", "wrong branch", "method with super"],
 )
@@ -137,6 +140,36 @@ def test_coverage_alone_finds_the_line(grade, tmp_path, monkeypatch, missing):
     cause = cause_of(grade(KEEPS_TWICE))
     assert cause.basis is Basis.COVERAGE
     assert KEEPS_TWICE.splitlines()[cause.places[0].line - 2].strip() == "else:"
+
+
+def test_without_a_reference_a_restart_points_to_on_start(grade, tmp_path):
+    shutil.rmtree(tmp_path / "grading/lab9_toy/reference")
+    notes = {place.function: note for place, note in cause_of(grade(FORGETS)).noted()}
+    assert "server restarted" in notes["on_start"]
+
+
+@pytest.mark.parametrize(("weights", "count"), [((5, 3, 2), 3), ((90, 6, 4), 2), ((1,) * 12, 2)])
+def test_a_third_suspect_needs_evidence(weights, count):
+    weight = {Function("labs.a", f"f{n}", "a.py", n): each for n, each in enumerate(weights)}
+    assert ranking.shortlist(weight, (), (), ()) == list(weight)[:count]
+
+
+@pytest.mark.parametrize(
+    ("source", "function"),
+    [
+        (NO_SYNC, "write"),
+        (KEEPS_TWICE, "on_put"),
+        (FORGETS, "on_start"),
+        (FORGETS.replace("Keeper(", "Base(") + "class Keeper(Base): pass\n", "on_start"),
+    ],
+    ids=["unsynced write", "decisive step", "recovery", "inherited recovery"],
+)
+def test_feedback_from_the_sandbox_names_a_suspect(tmp_path, source, function):
+    report = toygrader.grade(toygrader.tree(tmp_path, source), isolation="sealed")
+    assert names(report.labs[0].parts[0])[0] == function
+    line = source[: source.index(f"def {function}")].count("\n") + 1
+    for feedback in (to_gradescope(report), labs_of(report)):
+        assert f"possible cause: labs/lab9_toy/keeper.py:{line}, in {function}" in feedback
 
 
 def test_a_failed_unit_test_has_a_cause(grade):

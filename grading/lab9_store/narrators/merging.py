@@ -201,9 +201,18 @@ class Merging(StoreNarrator):
             else "minor_merge"
         ]
 
+    def _unsynced_merges(self) -> list[str]:
+        """Return the functions that wrote a table which was never synced. They or their caller must sync it."""
+        synced = {path for e in self.find(Kind.SYNC, node=self.server) for path in e.what}
+        return [
+            "major_merge" if _is_major(job) else "minor_merge"
+            for job, outcome in (end.what for end in self._ends())
+            if not isinstance(outcome, Failed) and set(outcome.value.paths()) - synced
+        ]
+
     def _recovery_suspects(self) -> list[str]:
         if not self._is_table_synced():
-            return ["run_merge"]
+            return ["run_merge", *self._unsynced_merges()[:1]]
         if self._overtook_its_merge():
             return ["finish_merge"]
         if self._error().startswith(MANIFEST):

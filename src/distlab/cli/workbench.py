@@ -233,14 +233,16 @@ def _stories(names: Iterable[str]) -> dict[str, Story]:
 
 
 def _without_runs(part: PartResult) -> PartResult:
-    """Return the result without counterexample IDs, which only the command line uses, and without plots, which
-    the explanations already show.
+    """Return the result without counterexample IDs, which only the command line uses, and without plots and
+    causes, which the explanations already show.
     """
     replace = msgspec.structs.replace
     return replace(
         part,
         promises=tuple(
-            replace(p, broken=p.broken and replace(p.broken, counterexample="", plot=None))
+            replace(
+                p, broken=p.broken and replace(p.broken, counterexample="", plot=None, cause=None)
+            )
             for p in part.promises
         ),
     )

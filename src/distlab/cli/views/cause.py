@@ -14,6 +14,8 @@ def cause_heading(broken: Break, story: Story | None = None) -> str:
     is_unit_test = broken.source is Source.UNIT_TEST
     cured = "the test passes" if is_unit_test else "the run keeps every promise"
     title = "Possible cause" if len(cause.places) == 1 else "Possible causes, most likely first"
+    grounds = "the run's faults, and on " if any(cause.notes) else ""
+    grounds += "which code ran in failing and in passing tests"
     match cause.basis:
         case Basis.FUNCTION:
             text = f"Most likely cause: with a correct version of this function, {cured}."
@@ -29,7 +31,9 @@ def cause_heading(broken: Break, story: Story | None = None) -> str:
         case Basis.FILE:
             return (
                 f"{title}: with a correct version of this file, {cured}. "
-                "The function is a guess, based on which code ran in failing and in passing tests."
+                f"The function is a guess, based on {grounds}."
             )
         case Basis.COVERAGE:
-            return f"{title}: this is a guess, based on which code ran in failing and in passing tests."
+            return f"{title}: this is a guess, based on {grounds}."
+        case Basis.RUN:
+            return f"{title}: this is a guess, based on the steps of the failing run."

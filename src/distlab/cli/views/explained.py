@@ -80,9 +80,11 @@ def _section(
         ("Found", found_by(found.found)),
     )
     frames = found.decisive or (found.problem.frames if found.problem is not None else ())
-    heading = ""
+    code = "".join(map(_frame, frames[-3:]))
     if found.cause is not None:
-        frames, heading = found.cause.places, f"<p>{escape(cause_heading(found))}\n"
+        code = f"<p>{escape(cause_heading(found))}\n" + "".join(
+            _frame(place) + (note and f"<p>{escape(note)}\n") for place, note in found.cause.noted()
+        )
     picture = (
         f'<p><a class="picture" href="pictures/{escape(found.counterexample)}.html">See the smallest run</a>'
         f' · <a href="replay#{escape(found.counterexample)}">Replay it on your current code</a>'
@@ -95,7 +97,7 @@ def _section(
         f'<section><h3><span class="{style}">{word}</span> {_title(promise)}</h3>\n'
         f"<p>{escape(found.reason)}{escape(f' {story.why}') if story and story.why else ''}\n"
         f"{as_html(story) if story else ''}"
-        f"{heading}{''.join(map(_frame, frames[-3:]))}"
+        f"{code}"
         f"<dl>{''.join(f'<dt>{name}<dd>{escape(text)}' for name, text in facts if text)}</dl>\n"
         f"{chart_as_html(found.plot)}{steps_as_html(found.steps)}{told}{_printed(found.printed)}"
         f"{picture}{_folded(hints)}</section>\n"

@@ -127,7 +127,7 @@ class FailureScreen:
         The step at which a run fails may be correct code that received bad input from another file.
         """
         broken = self.promise.broken or Break("", "")
-        if broken.cause is not None and broken.cause.basis is not Basis.COVERAGE:
+        if broken.cause is not None and broken.cause.basis not in (Basis.COVERAGE, Basis.RUN):
             return broken.cause.places[0].file
         frames = broken.problem.frames if broken.problem else ()
         if broken.source is Source.UNIT_TEST or len(self.part.modules) == 1:
@@ -206,12 +206,14 @@ class FailureScreen:
         assert broken.cause is not None
         places = broken.cause.places
         lines = [styled(line) for line in wrapped(cause_heading(broken, self.story), width)]
-        if len(places) == 1:
-            lines += quoted(places[0], self.evidence.sources, width)
-        else:
-            for place in places:
+        for place, note in broken.cause.noted():
+            if len(places) == 1:
+                lines += quoted(place, self.evidence.sources, width)
+            else:
                 lines.append(styled(f"  {place.file}:{place.line}, in {place.function}"))
                 lines.append(styled(cut(f"      {place.code}", width), "dim"))
+            if note:
+                lines += [styled(f"      {line}") for line in wrapped(note, width - 6)]
         if broken.asked and broken.decisive:
             lines += [
                 Text(),

@@ -16,6 +16,7 @@ from distlab.course.pages.states import (
 )
 from distlab.grade.project.commands import adapt_commands
 from distlab.grader.reports.charts import chart_as_html
+from distlab.grader.reports.exports import cause_as_text
 from distlab.grader.reports.result import (
     LabResult,
     PartResult,
@@ -84,6 +85,7 @@ def _row(promise: PromiseResult, pictures: Container[str]) -> str:
                 more += f' <a href="pictures/{escape(name)}.html">picture</a>'
             else:
                 more += adapt_commands(f" <code>make show ID={escape(name)}</code>")
+        more += "".join(f"<br>{escape(line)}" for line in cause_as_text(promise.broken.cause))
         more += chart_as_html(promise.broken.plot)
     return (
         f'<tr><td class="{style}">{word}<td>{promise.earned}/{promise.points}<td class="dim">{escape(promise.code)}'

@@ -20,6 +20,7 @@ import msgspec
 from distlab.grade.project.commands import adapt_commands
 from distlab.grader.reports.charts import chart_as_text
 from distlab.grader.reports.result import (
+    Cause,
     LabResult,
     PartResult,
     PromiseResult,
@@ -195,9 +196,18 @@ def in_words(promise: PromiseResult) -> str:
         )
     frames = broken.decisive or (broken.problem.frames if broken.problem else ())
     lines += [f"{frame.file}:{frame.line}: {frame.code}" for frame in frames]
+    lines += cause_as_text(broken.cause)
     if broken.counterexample:
         lines.append(adapt_commands(f"replay: make replay ID={broken.counterexample}"))
     return "\n".join(lines)
+
+
+def cause_as_text(cause: Cause | None) -> list[str]:
+    """Return a line for each suspect function, most likely first."""
+    return [
+        f"possible cause: {place.file}:{place.line}, in {place.function}{note and '. '}{note}"
+        for place, note in (cause.noted() if cause else ())
+    ]
 
 
 def steps_as_html(steps: Sequence[str]) -> str:

@@ -34,6 +34,8 @@ class Basis(StrEnum):
     """The failure disappears with the reference's version of the file. Its functions are ranked by coverage."""
     COVERAGE = "coverage"
     """The functions are ranked by their coverage in failing and passing tests."""
+    RUN = "run"
+    """The functions took part in the steps of the failing run that matter most. The sandbox allows nothing more."""
 
 
 class Cause(Struct, frozen=True):
@@ -44,6 +46,12 @@ class Cause(Struct, frozen=True):
     basis: Basis
     event: int = 0
     """The first step at which the run differs from the run with the reference's function; 0 if that is unknown."""
+    notes: tuple[str, ...] = ()
+    """For each place: a sentence about what it did in the run, or "". Older results have no notes."""
+
+    def noted(self) -> list[tuple[Frame, str]]:
+        """Return each place with its note."""
+        return list(zip(self.places, self.notes or [""] * len(self.places), strict=False))
 
 
 class Break(Struct, frozen=True):

@@ -28,6 +28,10 @@ class Function(NamedTuple):
     file: str
     line: int
 
+    @property
+    def short_name(self) -> str:
+        return self.name.rpartition(".")[2]
+
 
 class Block(NamedTuple):
     """Consecutive statements that are executed together."""
@@ -66,6 +70,11 @@ def function_object(module: ModuleType, name: str) -> FunctionType | None:
 def without_comments(function: ast.FunctionDef) -> str:
     """Return a canonical text that is equal for two functions with the same parameters and statements."""
     return "".join(map(ast.dump, (function.args, *_body(function))))
+
+
+def refers(source: str | None, function: Function) -> bool:
+    """Return whether a text from :func:`without_comments` contains the function's name."""
+    return repr(function.short_name) in (source or "")
 
 
 def _body(function: ast.FunctionDef) -> list[ast.stmt]:

@@ -5,14 +5,16 @@ the test is repeated with the reference's version of each module, and of each fu
 is a *cure* if the test then keeps all promises. A replacement that changes nothing clears the student's version, and
 one that crashes proves nothing, because the two programs may represent their state differently.
 
-Without a reference or without ``fork``, only coverage is used. A sandboxed program runs in another process, so nothing
-is located. All budgets count events, and the failures of one part share them.
+If there is no cure, or no reference or ``fork`` to find one, the suspects come from coverage, the lab's narrator and
+the run's faults (:mod:`.leads`). A sandboxed program runs in another process, so only its recorded run and the text of
+its files are used. All budgets count events, and the failures of one part share them.
 """
 
 from __future__ import annotations
 
+import ast
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import closing
 from functools import cached_property
 from itertools import chain, zip_longest
@@ -22,6 +24,7 @@ from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
+from distlab.check import Verdict
 from distlab.core.overlay import is_there
 from distlab.grade.lab import Part, Promise, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
@@ -31,9 +34,24 @@ from distlab.grade.project.layout import solutions_folder
 from distlab.grade.runs.perform import frame_at, judge, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.grader.failures.cause.coverage import Coverage, Function
-from distlab.grader.failures.cause.ranking import Sample, suspicious_line, telling_block, weights
+from distlab.grader.failures.cause.coverage import (
+    Coverage,
+    Function,
+    definitions,
+    refers,
+    without_comments,
+)
+from distlab.grader.failures.cause.leads import FailedRun, Leads
+from distlab.grader.failures.cause.ranking import (
+    MOST_GUESSES,
+    Sample,
+    shortlist,
+    suspicious_line,
+    telling_block,
+    weights,
+)
 from distlab.grader.failures.cause.substitution import Reference
+from distlab.grader.failures.failure_location import decisive_event
 from distlab.grader.failures.recording import Recording, record
 from distlab.grader.failures.story import narrator_of
 from distlab.grader.failures.story_events import step_of
@@ -115,13 +133,11 @@ class Locator:
 
         ``observed`` is the student's stack where the failure became visible. ``recording`` is the scenario's run.
         """
-        if (
-            self._solution.name != "own"
-            or self._solution.is_sandboxed
-            or self._part.has_free_design
-        ):
+        if self._solution.name != "own" or self._part.has_free_design:
             return None
         try:
+            if self._solution.is_sandboxed:
+                return self._from_run(promise, recording) if recording else None
             return self._locate(promise, test, observed, recording)
         except (Exception, SystemExit, Stuck):  # the report is still useful without a cause
             return None
@@ -135,51 +151,93 @@ class Locator:
         self._measure_others(promise, test)
         samples = [each.sample for each in self._measured]
         stack = {(Path(frame.file).name, frame.function) for frame in observed}
-        running = [f for f in self._coverage.sources if (Path(f.file).name, _name(f)) in stack]
+        running = [f for f in self._coverage.sources if (Path(f.file).name, f.short_name) in stack]
         weight = {
             function: value
             for function, value in weights(failure.sample, samples, running).items()
             if self._coverage.sources[function] != self._reference.source(function)
         }
+        untried = dict(weight)
         files, cures = self._try_replacements(failure, weight) if HAS_COPIES else ([], [])
+        cleared = {f for f in weight if weight[f] <= untried[f] * CLEARED}
         ranked = sorted(weight, key=lambda function: (-weight[function], function))
+        leads: Leads = {}
+        suspects: list[Function] = []
+        if recording is not None:
+            verdict = judge(promise, recording.performance)
+            run = FailedRun(recording.performance, self._coverage.sources)
+            leads = run.unsynced_writers() if cures else run.leads()
+            suspects = self._suspects(promise, recording, verdict, self._coverage.sources)
         if cures:
-            # The reference's function may have fixed the test just by not calling the student's faulty helper.
-            helpers = [f for f in ranked if f not in cures and self._is_bypassed(f, cures[0])]
-            chosen = [*cures[:2], *helpers, *cures[2:]]
+            # The reference's function may have fixed the test just by not calling the student's faulty helper,
+            # or by doing what the student's design leaves to a helper, such as a sync.
+            involved = weight.keys() & {*leads, *(suspects if cures[0] in suspects else ())}
+            helpers = [f for f in self._with_helpers(cures[:1]) if f in involved]
+            helpers += [f for f in ranked if f not in cures and self._is_bypassed(f, cures[0])]
+            chosen = list(dict.fromkeys([*cures[:2], *helpers, *cures[2:]]))
             basis = Basis.FUNCTION if len(chosen) == 1 else Basis.FUNCTIONS
         elif len(files) == 1:
             chosen, basis = [f for f in ranked if f.module in files], Basis.FILE
         else:
             chosen, basis = ranked, Basis.COVERAGE
-        if not cures and recording is not None:
-            suspects = self._suspects(promise, recording)
-            chosen = [*chosen[:1], *sorted(chosen[1:], key=lambda f: f not in suspects)]
-            is_outranked = len(chosen) > 1 and chosen[0] not in suspects and chosen[1] in suspects
-            if is_outranked and telling_block(chosen[0], failure.sample, samples) is None:
-                chosen[:2] = chosen[1], chosen[0]
+        if not cures:
+            telling = [f for f in chosen if telling_block(f, failure.sample, samples)]
+            leads = {f: note for f, note in leads.items() if f in chosen and f not in cleared}
+            chosen = shortlist(
+                {f: weight[f] for f in chosen}, telling, self._with_helpers(suspects), list(leads)
+            )
+        chosen = chosen[:MOST_PLACES]
         places = tuple(
-            frame_at(f.file, suspicious_line(f, failure.sample, samples), _name(f))
-            for f in chosen[:MOST_PLACES]
+            frame_at(f.file, suspicious_line(f, failure.sample, samples), f.short_name)
+            for f in chosen
         )
         event = 0
         if basis is Basis.FUNCTION and recording is not None:
             event = self._first_difference(cures[0], recording)
-        return Cause(places, basis, event) if places else None
+        notes = tuple(leads.get(f, "") for f in chosen)
+        return Cause(places, basis, event, notes) if places else None
 
-    def _suspects(self, promise: Promise, recording: Recording) -> list[Function]:
-        """Return the methods that the lab's narrator suspects, and the functions that they call."""
-        performance, sources = recording.performance, self._coverage.sources
-        assert performance.run is not None
+    def _from_run(self, promise: Promise, recording: Recording) -> Cause | None:
+        """Return the suspects that the run itself points to. The part's files are parsed, but not imported."""
+        files = (self._solution.folders[0] / f"{module}.py" for module in self._part.modules)
+        package = self._solution.lab.package
+        sources = {
+            Function(f"{package}.{file.stem}", name, str(file), node.lineno): without_comments(node)
+            for file in files
+            if file.is_file() and not file.is_symlink()
+            for name, node in definitions(ast.parse(file.read_bytes()))
+        }
+        performance = recording.performance
+        verdict = judge(promise, performance)
+        run = FailedRun(performance, sources)
+        leads = run.leads()
+        chosen = [*self._suspects(promise, recording, verdict, sources)[:2], *leads]
+        count = min(max(len(set(chosen)), MOST_GUESSES), MOST_PLACES)
+        if not verdict.is_absence:
+            chosen += run.behind([decisive_event(performance, verdict)[0], *verdict.events[-1:]])
+        chosen = list(dict.fromkeys(chosen))[:count]
+        places = tuple(frame_at(f.file, f.line, f.short_name) for f in chosen)
+        notes = tuple(leads.get(f, "") for f in chosen)
+        return Cause(places, Basis.RUN, notes=notes) if places else None
+
+    def _suspects(
+        self, promise: Promise, recording: Recording, verdict: Verdict, among: Collection[Function]
+    ) -> list[Function]:
+        """Return the methods that the lab's narrator suspects, in its order."""
+        run = recording.performance.run
+        assert run is not None
         narrator = narrator_of(self._solution.lab, self._part)
         try:
-            verdict = judge(promise, performance)
-            names = set(narrator(performance.run, promise.code, verdict).suspected_methods())
+            names = dict.fromkeys(narrator(run, promise.code, verdict).suspected_methods())
         except Exception:  # a narrator may fail on the malformed messages of a student's program
             return []
-        found = [function for function in sources if {_name(function), function.name} & names]
+        return [f for name in names for f in among if name in (f.short_name, f.name)]
+
+    def _with_helpers(self, functions: Sequence[Function]) -> list[Function]:
+        """Return the functions, and those that they call directly or indirectly."""
+        found, sources = list(functions), self._coverage.sources
         for caller in found:  # the loop appends to the list
-            found += [f for f in sources if f not in found and _refers(sources[caller], f)]
+            found += [f for f in sources if f not in found and refers(sources[caller], f)]
         return found
 
     # -- coverage -------------------------------------------------------------------------------------------------
@@ -353,9 +411,9 @@ class Locator:
         """
         sources = self._coverage.sources
         callers = [f for f in sources if self._reference.source(f) is None]
-        callers = [cure, *(f for f in callers if _refers(sources[cure], f))]
-        is_used = any(_refers(sources[caller], helper) for caller in callers)
-        return is_used and not _refers(self._reference.source(cure), helper)
+        callers = [cure, *(f for f in callers if refers(sources[cure], f))]
+        is_used = any(refers(sources[caller], helper) for caller in callers)
+        return is_used and not refers(self._reference.source(cure), helper)
 
     def _first_difference(self, cure: Function, recording: Recording) -> int:
         """Return the ID of the first step whose effects change when ``cure`` is replaced, or 0 if it is unknown."""
@@ -398,11 +456,3 @@ def _neighbors(scenario: Scenario) -> list[Scenario]:
         *(replace(scenario, plan=plan) for plan in plans),
         *(replace(scenario, calls=each) for each in fewer),
     ][:NEIGHBORS]
-
-
-def _refers(source: str | None, function: Function) -> bool:
-    return repr(_name(function)) in (source or "")
-
-
-def _name(function: Function) -> str:
-    return function.name.rpartition(".")[2]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from math import sqrt
 from typing import NamedTuple
 
@@ -20,6 +20,12 @@ OBSERVED = 2.0
 
 MOST_PASSING = 0.2
 """The largest share of passing tests, among those that execute a block, at which a report may blame the block."""
+
+MOST_GUESSES = 2
+"""The length up to which a list of suspects is filled with functions against which there is little evidence."""
+
+LEAST_SHARE = 0.1
+"""The share of all weight that counts as evidence against a function."""
 
 
 class Sample(NamedTuple):
@@ -65,6 +71,25 @@ def telling_block(function: Function, failure: Sample, samples: Sequence[Sample]
     best = max(scores, key=lambda block: (scores[block], -block.line))
     results = [bool(sample.broken) for sample in samples if best in sample.hits]
     return best if results.count(False) <= MOST_PASSING * len(results) else None
+
+
+def shortlist(
+    weight: Mapping[Function, float],
+    telling: Collection[Function],
+    suspects: Collection[Function],
+    leads: Sequence[Function],
+) -> list[Function]:
+    """Return the functions that are worth naming, most likely first.
+
+    ``weight`` is in descending order. Functions in ``telling`` have a :func:`telling_block`, the narrator points to
+    ``suspects``, and the run's faults point to ``leads``.
+    """
+    ranked, least = list(weight), LEAST_SHARE * sum(weight.values())
+    named = [f for f in ranked if f in suspects]
+    first = [f for f in ranked[:1] if f in telling]
+    others = [f for f in ranked if weight[f] >= least]
+    found = dict.fromkeys([*first, *named[:1], *leads[:1], *ranked[:1], *named, *leads, *others])
+    return list(found | dict.fromkeys(ranked))[: max(len(found), MOST_GUESSES)]
 
 
 def suspicious_line(function: Function, failure: Sample, samples: Sequence[Sample]) -> int:

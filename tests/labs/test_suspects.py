@@ -1,0 +1,43 @@
+"""Reports name faulty functions that neither coverage nor a replacement singles out."""
+
+import shutil
+
+import pytest
+
+from distlab.grade.solution import root
+from distlab.grader.processes.runner import Request, grade
+
+
+@pytest.fixture
+def cause_with(tmp_path, monkeypatch):
+    """A function that grades the alternative solution with some texts replaced, and returns the first cause."""
+
+    def cause_with(lab, part, module, edits, isolation="plain"):
+        shutil.copytree(root() / "labs", tmp_path / "labs")
+        for name in ("grading", "solutions"):
+            (tmp_path / name).symlink_to(root() / name)
+        text = (root() / "solutions" / lab / "alternative" / module).read_text()
+        for old, new in edits.items():
+            assert old in text
+            text = text.replace(old, new)
+        (tmp_path / "labs" / lab / module).write_text(text)
+        monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+        request = Request(labs=(lab,), part=part, runs=0, isolation=isolation)
+        (result,) = grade(request).labs[0].parts
+        return next(promise.broken.cause for promise in result.promises if promise.broken)
+
+    return cause_with
+
+
+@pytest.mark.parametrize("isolation", ["plain", "sealed"])
+def test_the_handler_of_a_late_acknowledgement_is_the_first_suspect(cause_with, isolation):
+    edits = {"theirs.merged(self.entries.get(theirs.key, theirs)) == theirs": "ticket is None"}
+    cause = cause_with("lab10_leaderless", "D", "versions.py", edits, isolation)
+    assert cause.places[0].function == "on_holding"
+    assert "reply to an old Offer" in cause.notes[0]
+
+
+def test_the_helper_whose_table_is_not_synced_is_named_with_its_caller(cause_with):
+    edits = {"sync(*written, TABLES)": "sync(*written * (merge is minor_merge), TABLES)"}
+    cause = cause_with("lab9_store", "B", "merges.py", edits)
+    assert [place.function for place in cause.places] == ["run_merge", "major_merge"]
