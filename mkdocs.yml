@@ -205,6 +205,7 @@ extra_css:
   - css/home.css
 
 extra_javascript:
+  - js/framed.js
   - js/scrolling.js
   - js/steps.js
 

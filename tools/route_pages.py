@@ -42,7 +42,7 @@ class RoutePages:
             texts[file] = self._with_points((root() / file).read_text())
 
     def _table(self, page: str) -> Iterator[str]:
-        yield "| Part | [Hours](index.md#hours) | Difficulty | Builds on | [Route](index.md) |"
+        yield "| Part | [Hours](index.md#hours) | Difficulty | Builds on | [Self-study route](index.md) |"
         yield "|---|---|---|---|---|"
         for name in (name for name in self._pages if self._pages[name] == page):
             effort = self._efforts[name]
@@ -53,8 +53,8 @@ class RoutePages:
     def _summary(self) -> Iterator[str]:
         afternoon, core, *others = (self.hours(track.parts) for track in self._tracks)
         yield f"- [First afternoon](tutorial.md) The tutorial, then two parts of lab 0. *About {afternoon} hours*"
-        yield "- [Core path](labs/index.md) MapReduce, a replicated log with Raft, a scheduler, two-phase commit"
-        yield f"  and streaming. *About {core} hours*"
+        yield "- [Core path](labs/index.md) Selected parts of MapReduce, a log with Raft, a scheduler,"
+        yield f"  two-phase commit and streaming. *About {core} hours*"
         yield "- [Then one track, or none](labs/index.md) Consensus, data, databases or the cloud. You may skip"
         yield f"  everything else. *{min(others)} to {max(others)} hours each*"
 
