@@ -5,6 +5,7 @@ Run ``python -m tools.build_site --help`` in the project's directory.
 
 import contextlib
 import html
+import multiprocessing
 import os
 import signal
 import subprocess
@@ -20,7 +21,6 @@ from tools.site_pages import Pages, SiteError, require_replaceable
 
 DEFAULT_PAGES = ".cache/docs"
 """The default ``docs_dir`` of ``mkdocs.yml``."""
-POLL_SECONDS = 0.5
 MKDOCS = (sys.executable, "-P", "-m", "mkdocs")
 """With ``-P``, a student's ``random.py`` in the project does not hide Python's."""
 
@@ -51,7 +51,8 @@ def build(site_dir: Path | None, config_file: str) -> None:
         )
     with _reporting_errors():
         require_replaceable(site)
-    with _temporary_pages(with_own_work=False) as generated:
+    with _temporary_pages() as generated:
+        generated.write()
         options = ("--strict", "--quiet", "--config-file", config_file, "--site-dir", str(site))
         sys.exit(subprocess.call([*MKDOCS, "build", *options], env=_environment(generated)))
 
@@ -60,40 +61,33 @@ def build(site_dir: Path | None, config_file: str) -> None:
 @click.option("--dev-addr", default="127.0.0.1:8000")
 def serve(dev_addr: str) -> None:
     """Serve the site until Ctrl-C, and update a page whenever its source changes."""
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)  # clean up as after Ctrl-C
-    command = [*MKDOCS, "serve", "--quiet", "--dev-addr", dev_addr]
+    from tools.site_server import SiteServer  # the command `pages` does not need MkDocs
+
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, _interrupt)
     with (
         contextlib.suppress(KeyboardInterrupt),
-        _temporary_pages(with_own_work=True) as generated,
-        subprocess.Popen(command, env=_environment(generated)) as server,
+        _temporary_pages() as generated,
+        tempfile.TemporaryDirectory(prefix="distlab-site-") as scratch,
     ):
-        try:
-            sys.exit(_refresh_until_exit(generated, server))
-        finally:
-            if server.poll() is None:
-                server.terminate()
+        generated.read_course()
+        os.environ.update(_environment(generated))
+        SiteServer(generated, Path(scratch), dev_addr).run()
 
 
-def _refresh_until_exit(generated: Pages, server: subprocess.Popen[bytes]) -> int:
-    """Keep the pages up to date while the server runs, and return its exit code."""
-    while True:
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            return server.wait(POLL_SECONDS)
-        try:
-            generated.refresh()
-        except SiteError as error:
-            click.echo(f"Error: {error}", err=True)
+def _interrupt(*_: object) -> None:
+    """Stop as after Ctrl-C, without waiting for the processes that write the bug museum."""
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)  # make repeats it, which would stop the clean-up
+    for worker in multiprocessing.active_children():
+        worker.kill()
+    raise KeyboardInterrupt
 
 
 @contextlib.contextmanager
-def _temporary_pages(*, with_own_work: bool) -> Iterator[Pages]:
-    """Write the pages to a private directory, so that a server and a build never share a student's work."""
-    with tempfile.TemporaryDirectory(prefix="distlab-pages-") as directory:
-        generated = Pages(root() / "docs", Path(directory))
-        with _reporting_errors():
-            generated.write(with_own_work=with_own_work)
-        yield generated
+def _temporary_pages() -> Iterator[Pages]:
+    """Keep the pages in a private directory, so that a server and a build never share a student's work."""
+    with tempfile.TemporaryDirectory(prefix="distlab-pages-") as directory, _reporting_errors():
+        yield Pages(root() / "docs", Path(directory))
 
 
 @contextlib.contextmanager

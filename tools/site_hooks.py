@@ -30,6 +30,8 @@ def on_config(config: Any) -> None:
 
     _sources[:] = [config.docs_dir]
     pages = Pages(Path(config.docs_dir), Path(_generated.name))
+    if "serve" in _commands:
+        pages.report = lambda step: print(f"  {step}", flush=True)
     try:
         require_replaceable(Path(config.site_dir))
         pages.write(with_own_work="serve" in _commands)

@@ -49,6 +49,10 @@ from tools import home
 _WARMUP = re.compile(r"^<!-- warmup: (lab\w+) -->$", re.MULTILINE)
 _BUG_LIST = re.compile(r"^<!-- museum: (lab\w+) -->$", re.MULTILINE)
 _RUN = re.compile(r"^```run (\w+) (\S+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+_TITLE = re.compile(r"^# .*", re.MULTILINE)
+PENDING = (
+    "This page is not built yet. It appears here when it is ready; the terminal shows the progress."
+)
 ROWS = 24
 """The maximum number of rows in a warm-up's diagram."""
 
@@ -63,29 +67,40 @@ class Pages:
     def __init__(self, source: Path, target: Path) -> None:
         self.source = source
         self.target = target
+        self.report: Callable[[str], None] = lambda step: None
+        """Called after each slow step of :meth:`write`."""
         self.course: Course | None = None
         self._course_text: str | None = None
         self._has_workbench = False
+        self._only: Callable[[str], bool] | None = None
         self._is_omitted = (lambda path: False) if _shows_drafts() else draft_filter(root())
         self._versions: dict[Path, tuple[int, int]] = {}
         """The modification time and size of each source file when it was last read."""
 
-    def write(self, *, with_own_work: bool = False) -> None:
+    def write(
+        self, *, with_own_work: bool = False, only: Callable[[str], bool] | None = None
+    ) -> None:
         """Replace the contents of ``target``. Raises :class:`SiteError`.
 
         With ``with_own_work``, the workbench starts with the files in ``labs/`` instead of the skeletons.
+        ``only`` selects the pages of a preview, which has a notice on every other page, and no workbench or bug pages.
         """
         shutil.rmtree(self.target, ignore_errors=True)
         self._versions.clear()
-        self._read_course()
-        for made in _workbench():
+        self.read_course()
+        self._only = only
+        for made in [] if only else _workbench():
             from tools.workbench import parts
 
             shutil.copytree(made, self.target, dirs_exist_ok=True)
             (self.target / "workbench/parts.json").write_text(parts(with_own_work=with_own_work))
             self._has_workbench = True
+            self.report("built the workbench")
         self.refresh()
         self._store(Path("css/pictures.css"), STYLE.encode())
+        if only:
+            return
+        self.report("drew the diagrams")
         lists = (path for path in self._versions if path.match("museum/*.md"))
         pages = ((self.source / path).read_text("utf-8-sig") for path in lists)
         labs = [lab for page in pages for lab in _BUG_LIST.findall(page)]
@@ -94,14 +109,15 @@ class Pages:
                 _add_exhibits(self.target / "museum", lab)
         elif labs and most:
             museum.build(self.target / "museum", labs, most)
+        self.report("recorded the bugs; rendering the pages")
 
     def refresh(self) -> None:
         """Update the files whose source was added, changed or deleted.
 
         Raises :class:`SiteError` at the first invalid page. The next call skips that page unless it has changed again.
         """
-        self._read_course()
-        found = _versions(self.source).items()
+        self.read_course()
+        found = file_versions(self.source).items()
         versions = {path: each for path, each in found if not self._is_omitted(path.as_posix())}
         for path in self._versions.keys() - versions.keys():
             (self.target / path).unlink(missing_ok=True)
@@ -111,7 +127,7 @@ class Pages:
                 self._versions[path] = version
                 self._store(path, self._content(path))
 
-    def _read_course(self) -> None:
+    def read_course(self) -> None:
         """Load the course file if it has changed, and mark the pages that show it as outdated."""
         try:
             if (text := read_text(root())) != self._course_text:
@@ -129,8 +145,10 @@ class Pages:
         try:
             if path.suffix != ".md":
                 return file.read_bytes()
-            markdown = _expand(file.read_text("utf-8-sig"), page)
-            markdown = without_links(page, markdown, self._is_omitted)
+            markdown = file.read_text("utf-8-sig")
+            if self._only and not self._only(page):  # the navigation needs the title
+                return "\n\n".join([*_TITLE.findall(markdown)[:1], PENDING]).encode()
+            markdown = without_links(page, _expand(markdown, page), self._is_omitted)
             if self.course is not None:
                 markdown = with_course(
                     markdown, page, self.course, released=released_assignments(root())
@@ -150,13 +168,14 @@ def require_replaceable(site: Path) -> None:
         raise SiteError(f"{site} holds other files, which the build would delete: move it away")
 
 
-def _versions(directory: Path) -> dict[Path, tuple[int, int]]:
+def file_versions(top: Path) -> dict[Path, tuple[int, int]]:
+    """Return the modification time and size of the file ``top``, or of each file below it."""
     found = {}
-    for file in sorted(directory.rglob("[!.]*")):
+    for file in (top, *sorted(top.rglob("[!.]*"))):
         with contextlib.suppress(FileNotFoundError):  # editors create and delete temporary files
             if file.is_file():
                 status = file.stat()
-                found[file.relative_to(directory)] = status.st_mtime_ns, status.st_size
+                found[file.relative_to(top)] = status.st_mtime_ns, status.st_size
     return found
 
 

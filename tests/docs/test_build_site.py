@@ -11,7 +11,7 @@ import pytest
 
 from tests.docs.conftest import ROOT
 from tests.docs.site import outside_requests
-from tools.site_pages import Pages, SiteError
+from tools.site_pages import PENDING, Pages, SiteError
 
 COMMON = (
     "site_name: course\ntheme: {name: material, font: false}\nplugins: [search, material/offline]\n"
@@ -58,20 +58,21 @@ def test_mkdocs_builds_with_the_configuration_of_an_earlier_release(course: Path
 @pytest.mark.parametrize("config", [CURRENT, RELEASED], ids=["current", "released"])
 def test_a_served_page_is_updated_when_it_is_edited(course: Path, config: str) -> None:
     (course / "mkdocs.yml").write_text(config)
+    (course / "docs/lab0-warmup.md").write_text("A page of the last stage.")
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
 
-    def served() -> str:
+    def served(page: str = "") -> str:
         try:
-            with build_opener(ProxyHandler({})).open(f"http://127.0.0.1:{port}/") as reply:
+            with build_opener(ProxyHandler({})).open(f"http://127.0.0.1:{port}/{page}") as reply:
                 return str(reply.read().decode())
         except OSError:
             return ""
 
-    def wait_for(text: str) -> None:
+    def wait_for(text: str, page: str = "") -> None:
         deadline = time.monotonic() + 120
-        while text not in served():
+        while text not in served(page):
             assert server.poll() is None
             assert time.monotonic() < deadline, f"{text!r} was never served"
             time.sleep(0.2)
@@ -79,12 +80,21 @@ def test_a_served_page_is_updated_when_it_is_edited(course: Path, config: str) -
     with subprocess.Popen([sys.executable, "-m", "distlab", "docs", "--port", str(port)]) as server:
         try:
             wait_for(GENERATED)
+            wait_for("the last stage", "lab0-warmup.html")
             (course / "docs/index.md").write_text(f"{PAGE}\nA new sentence.\n")
             wait_for("A new sentence.")
             assert GENERATED in served()
         finally:
             server.terminate()
     assert served() == ""
+
+
+def test_a_preview_has_only_the_title_of_a_later_page(course: Path) -> None:
+    (course / "docs/later.md").write_text("# Later\n\n<!-- warmup: lab99_none -->\n")
+    Pages(course / "docs", course / "pages").write(only=lambda page: page == "index.md")
+    assert GENERATED in (course / "pages/index.md").read_text()
+    assert (course / "pages/css/pictures.css").is_file()
+    assert (course / "pages/later.md").read_text() == f"# Later\n\n{PENDING}"
 
 
 def test_a_refresh_follows_the_source_and_continues_after_an_invalid_page(tmp_path: Path) -> None:

@@ -70,6 +70,7 @@ _TOOLS = (
     "bootstrap.py",
     "build_site.py",
     "site_pages.py",
+    "site_server.py",
     "site_hooks.py",
     "home.py",
     "docstrings.py",
