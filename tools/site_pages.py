@@ -264,7 +264,7 @@ def _with_workbench(markdown: str, page: str) -> str:
     )
     if "lab2_log" in lab_names():
         link = f'<a target="_top" href="{top}workbench/playground.html">Break a running Raft cluster</a>'
-        text = f"{link}: no code needed."
+        text = link
         if embargo := withholding(load_lab("lab2_log")).of_lab():
             text = escape(f"The Raft playground becomes available with {embargo}.")
         markdown = markdown.replace("<!-- playground -->", f"<p>{text}</p>")
