@@ -48,7 +48,7 @@ def tracks() -> list[Track]:
 
 def efforts() -> dict[str, Effort]:
     """Return the declared efforts by part name. A lab without a valid listing is merely not on the route."""
-    found = {}
+    found: dict[str, Effort] = {}
     for name in (name for name in lab_names() if not is_displaced(name)):
         try:
             text = (root() / "grading" / name / "listing.toml").read_bytes()

@@ -135,7 +135,7 @@ class StoryState:
         last = {event.node: event.id for event in self._run.trace.of(Kind.DELIVER, Kind.TIMER)}
         return [node for node in last if last[node] in self._states and narrator.verdict.is_absence]
 
-    def _fields(self, node: str, until: int) -> Mapping[str, str]:
+    def _fields(self, node: str, until: int) -> dict[str, str]:
         """Return the node's fields after its last step up to the event ``until``, or {} if there was none."""
         steps = (n for n in reversed(self._states) if n <= until and self._events[n].node == node)
         return next((self._states[step][1] for step in steps), {})
