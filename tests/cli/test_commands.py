@@ -487,7 +487,7 @@ def test_a_picture_and_all_kinds_of_trace_are_written(
         done = toy.run(*arguments)
         assert done.returncode == 0, done.stderr
         assert (toy.root / done.stdout.splitlines()[0]).stat().st_size > 500
-    assert "Keep id=7" in toy.run("trace").stdout
+    assert "1. client begins the operation Keep(id=7)" in toy.run("trace").stdout
 
 
 def test_hints_come_one_at_a_time(tmp_path: Path) -> None:

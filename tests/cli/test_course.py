@@ -214,6 +214,7 @@ def test_a_plan_is_written_once_and_the_order_of_its_parts_is_checked(tmp_path: 
     assert "due Sun 2027-09-12 23:59 JST" in said(Toy(tmp_path), *arguments)
     file = tmp_path / "course.toml"
     edited = file.read_text().replace('"2D1", "2D2"', '"2D1"').replace('"2D3"', '"2D2", "2D3"')
+    edited = edited.replace("\npoints =", "\n# points =")
     file.write_text(edited)
     assert "already exists" in said(Toy(tmp_path), *arguments, code=2)
     assert file.read_text() == edited

@@ -25,7 +25,8 @@ def grade(project, *options, bug=BUG):
     done = project.run("grade", "--lab", "0", *bug, "--export", "json:../report.json", *options)
     assert (done.returncode, done.stderr) == (1, "")
     (part,) = from_json((project.root.parent / "report.json").read_bytes()).labs[0].parts
-    return re.sub(r"[\d.]+ m?s$", "", done.stdout, flags=re.MULTILINE), part
+    # The length of a duration also changes the padding of its line.
+    return re.sub(r" +", " ", re.sub(r"[\d.]+ m?s$", "", done.stdout, flags=re.MULTILINE)), part
 
 
 def failures(part):
