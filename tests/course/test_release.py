@@ -184,16 +184,20 @@ def test_a_release_preserves_work_in_an_earlier_releases_directory(
     (out / ".git/HEAD").write_text("ref")
     (out / "labs/lab0_rpc/ours.py").write_text("ours\n")
     (out / "LICENSE").unlink()
-    for path in ("README.md", "docs/labs/lab1.md"):
+    for path in ("docs/index.md", "docs/labs/lab1.md"):
         (out / path).write_text("edited\n")
     said = run(PROJECT, "release", "--through", "0", "--out", str(out))
     assert (out / ".git/HEAD").read_text() == "ref"
     assert (out / "labs/lab0_rpc/ours.py").read_text() == "ours\n"
-    assert (out / "README.md").read_text() == (out / "docs/labs/lab1.md").read_text() == "edited\n"
-    for kept in (".git/: not", "labs/lab0_rpc/ours.py: not", "README.md: you", "lab1.md: you"):
+    assert (
+        (out / "docs/index.md").read_text() == (out / "docs/labs/lab1.md").read_text() == "edited\n"
+    )
+    for kept in (".git/: not", "labs/lab0_rpc/ours.py: not", "docs/index.md: you", "lab1.md: you"):
         assert kept in said
     assert "-edited" in said
-    assert (out / ".distlab/update/README.md").read_bytes() == release_through(0)["README.md"]
+    assert (out / ".distlab/update/docs/index.md").read_bytes() == release_through(0)[
+        "docs/index.md"
+    ]
     assert (out / "LICENSE").exists()
     assert not (out / "labs/lab1_mapreduce").exists()
     assert not (out / ".distlab/runs").exists()
