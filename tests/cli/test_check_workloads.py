@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from distlab.check.workloads import WORKLOADS
 from distlab.cli.program import FAILED, PASSED, USAGE, run
 
 
@@ -117,3 +118,8 @@ def test_json_keys_match_the_numbered_partitions_of_sends(check):
         for kind, value in zip(["invoke", "ok"] * 2, values, strict=True)
     ]
     assert check(json.dumps(events), "--drained")[0] == PASSED
+
+
+def test_an_empty_history_has_no_verdict():
+    verdicts = [workload.check([]) for workload in WORKLOADS.values()]
+    assert {(one.is_kept, one.is_broken) for one in verdicts} == {(False, False)}

@@ -29,6 +29,8 @@ class Workload(Struct, frozen=True):
 
     def check(self, recorded: Operations) -> Verdict:
         """Check every object. Raises :class:`~distlab.check.edn.BadHistory` for a value of the wrong shape."""
+        if not recorded:
+            return unknown("The history has no operations.")
         objects: dict[Any, list[Recorded]] = defaultdict(list)
         for one, (key, value, answer) in zip(recorded, split_keys(recorded), strict=True):
             objects[key].append(structs.replace(one, value=value, answer=answer))
