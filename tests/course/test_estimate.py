@@ -1,7 +1,6 @@
 """The estimate of a class's grading time."""
 
 import json
-from pathlib import Path
 
 import pytest
 
@@ -25,9 +24,3 @@ def test_the_parts_are_added_and_the_submissions_share_the_processors(tmp_path):
 @pytest.mark.parametrize("text", ["", "{}", "[]", '{"submission": 1}', "<<<<<<<"])
 def test_damaged_results_give_no_estimate(tmp_path, text):
     assert estimate(project_with(tmp_path, text), ["0A"]).unmeasured == ("0A",)
-
-
-def test_the_published_results_are_read():
-    cost = estimate(Path(__file__).parents[2], ["0A", "2D2", "10F"])
-    assert cost.seconds > 0
-    assert not cost.unmeasured

@@ -8,7 +8,9 @@ from distlab.grade.solution import lab_names, load_definition
 
 def test_every_lab_part_and_peer_has_been_measured():
     labs = [load_definition(name) for name in lab_names()]
-    assert not estimate(ROOT, [lab.name_of(part) for lab in labs for part in lab.parts]).unmeasured
+    cost = estimate(ROOT, [lab.name_of(part) for lab in labs for part in lab.parts])
+    assert cost.seconds > 0
+    assert not cost.unmeasured
     times = results.read(results.RESULTS)["grading"].measurements.tables["times"]
     assert times.rows.keys() == {f"lab {lab.number}" for lab in labs}
     assert "not installed" not in results.RESULTS.read_text(encoding="utf-8")
