@@ -23,12 +23,18 @@ from tests.cli.kept_log import Project, until
 from tests.command_line import COMMAND
 
 
-def run_live(folder, lab, part):
+def run_live(folder, lab, part, *options, code=0):
     command = [*COMMAND, "live", "--lab", lab, "--part", part, "--solution", "reference"]
+    command += options
     environment = Project(folder).environment | {"DISTLAB_REDIS_PORT": "0"}
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
+    assert done.returncode == code, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def test_the_ambassador_refuses_other_machines(tmp_path):
+    (hosts := tmp_path / "hosts.toml").write_text('[[host]]\nname = "127.0.0.1"')
+    assert "remove HOSTS" in run_live(tmp_path, "9", "ambassador", "--hosts", hosts, code=2)
 
 
 def test_a_faulty_release_is_rolled_back_and_affects_one_cell(tmp_path):

@@ -57,6 +57,7 @@ def stage(solution: Solution, workspace: Path) -> LiveStage:
         judge=_judge,
         record=NOTICED,
         keep=_summary,
+        needs_one_machine=True,
     )
 
 

@@ -152,6 +152,8 @@ class LiveStage(Struct, kw_only=True, metaclass=WithOldFields):
     """The number of seconds after which the run is aborted. Increase it for a large ``INPUT``."""
     has_status_page: bool = False
     """Whether to serve the status page of a playground during the run."""
+    needs_one_machine: bool = False
+    """Whether nodes connect to each other's local ports, so that the run cannot use ``HOSTS``."""
 
     @property
     def plan(self) -> Plan:

@@ -128,8 +128,6 @@ def live(
         usage(f"part {part} has no live run of its own; without PART the whole lab is run")
     if keep:
         module = f"grading.{name}.playground"
-    if fleet and module.endswith(".ambassador"):
-        usage("this experiment runs on one machine only: remove HOSTS")
     if fleet and module in _WITHOUT_LOCAL_FILES:
         if part:
             usage(f"part {part} needs its databases on this machine: remove PART or HOSTS")
@@ -181,6 +179,8 @@ def _run(
     except Exception as error:
         screen.say(f"{known.name} cannot start: {adapt_commands(why_not(error, known))}", "bad")
         return FAILED
+    if fleet and stage.needs_one_machine:
+        usage("this run needs all its nodes on one machine: remove HOSTS")
     stage = on_hosts(stage, fleet) if fleet else stage
     about = [*stage.head, *_stand_ins(known, missing), *_placement(fleet)]
     _forget_earlier(folder)
