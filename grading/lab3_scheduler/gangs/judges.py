@@ -39,6 +39,8 @@ class GangOracle(FairnessOracle):
     def __init__(self, queues: Sequence[Queue]) -> None:
         super().__init__(queues)
         self.reserved: tuple[Reserved, ...] = ()
+        self.announced: tuple[Reserved, ...] = ()
+        """The last round's reservations. A scheduler may keep one whose node or application left and returned."""
         self.head: Key | None = None
         """The oldest waiting non-preemptible job that would fit if the cluster were empty."""
         self.before_it: set[int] = set()
@@ -60,7 +62,7 @@ class GangOracle(FairnessOracle):
                     self.wants.pop((who, single(ask)), None)
         super().observe(who, what, answer, now)
         self.wants = {key: count for key, count in self.wants.items() if count}
-        # A reservation ends with its node or application, even if that returns before the next round.
+        # A reservation may end with its node or application, even if that returns before the next round.
         self.reserved = tuple(
             r for r in self.reserved if r.node in self.nodes and r.app in self.apps
         )
@@ -113,7 +115,8 @@ class GangOracle(FairnessOracle):
                 self.head = None
         self.reserved = round_.reserved
         self.check_reserved()
-        self.nothing_is_idle(before)
+        self.nothing_is_idle(self.announced)
+        self.announced = round_.reserved
         self.oldest_is_served()
 
     def check_placement(
@@ -140,7 +143,7 @@ class GangOracle(FairnessOracle):
                 "SC-S6",
             )
         self.check_wanted(what, job)
-        self.check_kills(what, job, placement, before, after)
+        self.check_kills(what, job, placement, self.announced, after)
         for number in placement.kills:
             del self.running[number]
             self.seen["backfill ended"] += 1
@@ -316,7 +319,7 @@ class GangOracle(FairnessOracle):
         unavailable.
         """
         names = {name_of(job.app, job.members[0]) for job in self.jobs()}
-        old = [r for r in before if name_of(r.app, r.ask) in names]
+        old = [r for r in before if self.reserved or name_of(r.app, r.ask) in names]
         for job in self.jobs():
             what = (
                 f"The scheduler did not place a job of application {job.app}, which needs "

@@ -64,7 +64,9 @@ def draw(random: Random) -> Scenario:
             for n in [random.choice([1, 1, 2])]
         }
     if random.random() < 0.3:
-        shape["refuse"] = random.choice([20, 300])
+        # Each task that must run apart may have to wait for a refusal to end, within ME-L1's deadline.
+        is_apart = any(call.arguments["apart"] for call in calls)
+        shape["refuse"] = random.choice([20, 50 if is_apart else 300])
     if is_crowded:
         return Scenario(tuple(calls), Plan(), Noise(seed=random.getrandbits(30)), shape)
     names = [str(name) for name, _, _ in machines(shape)]
