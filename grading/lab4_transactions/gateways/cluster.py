@@ -31,9 +31,9 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     members: dict[str, Member] = {}
     for tm in tms:
         members[tm] = Member(coordinator, CoordinatorConfig(rms), "coordinator")
+    lock_wait, idle = shape.get("lock_wait", 300) * MS, shape.get("idle", 600) * MS
     for rm in rms:
         own = tuple((n, OPENING) for n in accounts(shape) if n.startswith(f"{rm}/"))
-        lock_wait, idle = shape.get("lock_wait", 300) * MS, shape.get("idle", 600) * MS
         config = GatewayConfig(own, lock_wait=lock_wait, idle=idle)
         members[rm] = Member(gateway, config, "participant")
     members["detector"] = Member(deadlocks.Detector, deadlocks.DetectorConfig(), "detector")
@@ -42,11 +42,11 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
         turn = number % len(tms)
         members[ap] = Member(Teller, TellerConfig(tms[turn:] + tms[:turn]), "application")
     last = max((call.at for call in scenario.calls), default=0)
-    until = max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + CLEAN_IN
-    settle: int | None = CLEAN_IN
-    if (
-        "look_at" in shape
-    ):  # end the run early, so that the probes show in-doubt and blocked transactions
+    # Abandoned work may get its locks at the end of its wait, and hold them until it is idle.
+    clean_in = max(CLEAN_IN, lock_wait + idle + 100 * MS)
+    until = max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + clean_in
+    settle: int | None = clean_in
+    if "look_at" in shape:  # end early, so that the probes show in-doubt and blocked transactions
         until, settle = shape["look_at"] * MS, None
     return Stage(
         cluster=Cluster(members),
