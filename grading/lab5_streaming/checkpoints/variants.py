@@ -59,7 +59,8 @@ class AcknowledgesTwice(BarrierTask):
 
     def store_task_snapshot(self, checkpoint: int, snapshot: Snapshot) -> None:
         super().store_task_snapshot(checkpoint, snapshot)
-        self.send(self.config.coordinator, Acknowledge(checkpoint, snapshot.is_over))
+        if self.store.exists(part_key(self.config.job, checkpoint, self.address)):
+            self.send(self.config.coordinator, Acknowledge(checkpoint, snapshot.is_over))
 
 
 @aligned()
