@@ -76,8 +76,10 @@ def generate(random: Random) -> Scenario:
         faults = [Fault(At(time * MS), kind(random, brief)) for time in soon]
     if random.random() < 0.3:  # afterward, the files may hold only the newest rows
         calls += [major_merge(HORIZON), major_merge(HORIZON + 100)]
+    # The memtables grow with the workload, so that all merges fit into CATCH_UP_TIME.
+    scale = 1 + sum(len(call.arguments.get("steps", ())) for call in calls) // 20
     config = {
-        "memtable_limit": random.choice([100, 100, 200, 4_000]) + 3 * len(padding),
+        "memtable_limit": (random.choice([100, 100, 200, 4_000]) + 3 * len(padding)) * scale,
         "block_size": random.choice([150, 150, 1_000]),
     }
     return Scenario(
