@@ -85,6 +85,10 @@ class Voter(Node):
     leader: Address | None  # the known leader of this term
     votes: set[Address]  # voters for this node in this term
 
+    @property
+    def leads(self) -> bool:
+        return self.role == Role.LEADER
+
     def on_start(self) -> None:
         self.term, self.voted_for = 0, None
         for ballot in self.disk.recover("ballots", Ballot):

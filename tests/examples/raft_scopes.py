@@ -4,9 +4,12 @@ Terms are unbounded, so each scope sets a maximum term. States beyond it are che
 fire at any time, so an election may start at any moment, and a candidate may retry any number of times.
 """
 
+from msgspec.structs import replace
+
 from distlab.core import Address, Node
 from distlab.core.cluster import Cluster, Member
-from distlab.explore import Scope, World
+from distlab.explore import Scope
+from tests.examples import small_election
 from tests.examples.raft_election import (
     Ballot,
     Election,
@@ -53,17 +56,6 @@ class CountsTwice(Voter):
                 self.lead()
 
 
-def one_leader(world: World) -> str | None:
-    """No two nodes lead in one term."""
-    leaders: dict[int, Address] = {}
-    for node in world.up():
-        if node.role == Role.LEADER:
-            if node.term in leaders:
-                return f"{leaders[node.term]} and {node.address} both lead in term {node.term}"
-            leaders[node.term] = node.address
-    return None
-
-
 def scope(
     program: type[Node] = Voter,
     nodes: int = 3,
@@ -73,16 +65,7 @@ def scope(
     symmetry: bool = False,
 ) -> Scope:
     """Return a scope with the given number of voters, maximum term and number of crashes."""
-    names = tuple(Address(f"n{i}") for i in range(1, nodes + 1))
-    return Scope(
-        cluster=Cluster({name: Member(program, VoterConfig(members=names)) for name in names}),
-        invariants={"no term has two leaders": one_leader},
-        crashes=crashes,
-        prune=lambda world: any(node.term > terms for node in world.up()),
-        seen={
-            f"a node leads in term {terms}": lambda world: any(
-                node.role == Role.LEADER and node.term == terms for node in world.up()
-            )
-        },
-        symmetry=(names,) if symmetry else (),
-    )
+    small = small_election.scope(nodes=nodes, terms=terms, crashes=crashes, symmetry=symmetry)
+    names = tuple(small.cluster.members)
+    cluster = Cluster({name: Member(program, VoterConfig(members=names)) for name in names})
+    return replace(small, cluster=cluster)
