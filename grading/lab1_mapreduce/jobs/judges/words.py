@@ -26,10 +26,14 @@ def known_jobs_are_remembered(run: Run) -> Verdict:
     over = {job: changes(run, p.outcome_key(job)) for job in _jobs(run)}
     before_restart: dict[str, dict[str, Event]] = {}
     """For each master, the jobs that it acknowledged before its latest restart and that were not resubmitted since."""
+    newest = Counter[str]()
     for event in run.trace.of(Kind.START, Kind.SEND, Kind.DELIVER):
         match event.kind, event.what:
             case Kind.START, _ if event.incarnation:
                 before_restart[event.node] = dict(known.get(event.node, {}))
+                newest[event.node] = event.incarnation
+            case _ if event.incarnation < newest[event.node]:
+                pass  # this process has been replaced, and its successor has already read the disk
             case Kind.SEND, p.Working(job):
                 known.setdefault(event.node, {})[job] = event
             case Kind.DELIVER, p.Submit(spec):
