@@ -117,7 +117,7 @@ def after_a_crowd(script: Script) -> Steps:
         script.complain("RF-S5", reason, expected="the value 'once '", got=value_words(text))
 
 
-def _would_vote(message: Message) -> Message | None:
+def would_vote(message: Message) -> Message | None:
     """Grant every pre-vote, and ignore all other messages."""
     if isinstance(message, PreVote):
         return PreVoteReply(message.term - 1, message.term, granted=True)
@@ -126,7 +126,7 @@ def _would_vote(message: Message) -> Message | None:
 
 def two_votes_of_four(script: Script) -> Steps:
     """In a cluster of four, s1 gets three pre-votes but only two votes. It must not become leader."""
-    script.behaviours["s3"] = _would_vote
+    script.behaviours["s3"] = would_vote
     request = yield from to_candidate(script, "s2")
     if request is None:
         return

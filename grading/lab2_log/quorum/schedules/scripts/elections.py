@@ -139,13 +139,6 @@ def vote_after_crash(script: Script) -> Steps:
     yield from ask_vote(script, "s3", 1, 0, 0)
 
 
-def own_vote_after_crash(script: Script) -> Steps:
-    """Server s1 votes for itself as a candidate and loses power. Then s3 requests its vote in the same term."""
-    request = yield from to_candidate(script, "s2")
-    if request is not None:
-        yield from ask_vote(script, "s3", request.term, 9, 9)
-
-
 def own_vote(script: Script) -> Steps:
     """Server s1 votes for itself as a candidate. Then s3 requests its vote in the same term."""
     request = yield from to_candidate(script, "s2")
@@ -453,7 +446,7 @@ SCRIPTS = (
         "a candidate crashes",
         "D1",
         "a candidate's vote for itself must survive the crash",
-        own_vote_after_crash,
+        own_vote,
         plan=lose_power(),
     ),
     Scripted(

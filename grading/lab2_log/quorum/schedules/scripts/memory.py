@@ -18,7 +18,7 @@ from grading.lab2_log.quorum.fakes.scripted_peers import (
 )
 from grading.lab2_log.quorum.schedules.scripts.elections import (
     lose_power,
-    own_vote_after_crash,
+    own_vote,
     vote_after_crash,
 )
 from grading.lab2_log.quorum.schedules.scripts.kinds import Scripted, into_a_snapshot, teach
@@ -250,7 +250,7 @@ SCRIPTS = (
         "a candidate loses power",
         "D3",
         "its vote for itself must be synced before it sends RequestVote",
-        own_vote_after_crash,
+        own_vote,
         plan=lose_power(),
         noise=SLOW_SYNC,
     ),
