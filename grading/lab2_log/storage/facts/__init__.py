@@ -57,6 +57,8 @@ class LogOracle:
         self.crashes = 0
         self.lost = 0
         """The number of batches that crashes are known to have lost."""
+        self._lost_bytes = 0
+        """The size of those lost since the last reported log start. Retention may have counted them."""
         self.reads = 0
 
     @property
@@ -183,6 +185,7 @@ class LogOracle:
         accordingly.
         """
         self.lost += last - first
+        self._lost_bytes += sum(len(kept.blob) + FRAME for kept in self.batches[first:last])
         del self.batches[first:last]
         end = self.batches[first - 1].next if first else 0
         for kept in self.batches[first:]:
@@ -237,13 +240,14 @@ class LogOracle:
                 "had deleted have reappeared.",
                 code="LOG-S5",
             )
+        lost, self._lost_bytes = self._lost_bytes, 0
         if start <= self.start:
             return
         gone = [kept for kept in self.batches if kept.next <= start]
         left = [kept for kept in self.batches if kept.next > start]
         size = self.config.retention_bytes
         time = self.config.retention_time
-        is_spare = size is not None and sum(len(kept.blob) + FRAME for kept in left) >= size
+        is_spare = size is not None and lost + sum(len(kept.blob) + FRAME for kept in left) >= size
         is_old = time is not None and all(
             record.timestamp < self.now - time for kept in gone for record in kept.records
         )
