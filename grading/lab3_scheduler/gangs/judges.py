@@ -127,6 +127,7 @@ class GangOracle(FairnessOracle):
         app, ask = first.app, first.ask
         members = tuple(grant.ask for grant in placement.grants)
         job = Job(app, ask.gang, members)
+        by_age = [name_of(one.app, one.members[0]) for one in self.jobs()]
         what = (
             (
                 f"The scheduler placed gang {ask.gang!r} (containers that must start together) for "
@@ -168,11 +169,12 @@ class GangOracle(FairnessOracle):
         if job.is_backfill:
             self.seen["backfill on a reserved node"] += any(r.node == first.node for r in before)
             return
+        # An older job that has begun to fit the cluster may take over the reservation within this round.
+        younger = by_age[by_age.index(name_of(app, ask)) :]
         for grant in placement.grants:
             for reserved in set(before) & set(after):
-                if reserved.node == grant.node and name_of(reserved.app, reserved.ask) != name_of(
-                    app, ask
-                ):
+                is_binding = name_of(reserved.app, reserved.ask) not in younger
+                if reserved.node == grant.node and is_binding:
                     raise Wrong(
                         f"{what} on node {grant.node}. That node is reserved for a job of application "
                         f"{reserved.app}, so other jobs may run only preemptible containers there.",
