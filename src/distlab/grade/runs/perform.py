@@ -113,9 +113,7 @@ def perform(
         return _performance(partial, problem, simulation)
     finally:
         if simulation is not None:
-            simulation.trace = (
-                Trace()
-            )  # break the reference cycle, so the trace is freed with the run
+            simulation.trace = Trace()  # break the cycle, so the trace is freed with the run
 
 
 def judge(promise: Promise, performance: Performance) -> Verdict:
