@@ -14,6 +14,7 @@ from distlab.grade import draw
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab5_streaming.event_time.cluster import DEFAULTS, FIRST, HORIZON, job_of
+from grading.lab5_streaming.flow.generate import FAULTS
 
 
 def generate(random: Random) -> Scenario:
@@ -53,14 +54,7 @@ def generate(random: Random) -> Scenario:
     swarm = draw.Swarm(
         nodes=tasks,
         targets=tasks,
-        kinds=[
-            draw.pause,
-            draw.partition,
-            draw.one_way_cut,
-            draw.clog,
-            draw.slow_node,
-            draw.jump_clock,
-        ],
+        kinds=FAULTS,
         horizon=HORIZON,
         most=4,
         outage=(5 * MS, 200 * MS),

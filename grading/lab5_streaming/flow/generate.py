@@ -14,6 +14,8 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab5_streaming.flow.cluster import HORIZON, SINK, configs_of, vertex_names
 
+FAULTS = (draw.pause, draw.partition, draw.one_way_cut, draw.clog, draw.slow_node, draw.jump_clock)
+
 
 def generate(random: Random) -> Scenario:
     """Return a job of one to three stages with random parallelisms and partitioners, and sometimes a slow task."""
@@ -48,14 +50,7 @@ def generate(random: Random) -> Scenario:
     swarm = draw.Swarm(
         nodes=tasks,
         targets=tasks,
-        kinds=[
-            draw.pause,
-            draw.partition,
-            draw.one_way_cut,
-            draw.clog,
-            draw.slow_node,
-            draw.jump_clock,
-        ],
+        kinds=FAULTS,
         horizon=HORIZON,
         most=5,
         outage=(5 * MS, 300 * MS),
