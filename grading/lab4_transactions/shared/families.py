@@ -108,7 +108,7 @@ class Family:
         random, (source, to, message) = self.random, self.random.choice(self.links)
         step = f.Doing(source, "send", message, random.choice([1, 1, 2]))
         soon = f.At(start + random.randint(1, 30) * MS)
-        when: Any = random.choice([step, f.At(start - MS), soon])
+        when: Any = random.choice([step, f.At(max(0, start - MS)), soon])
         actions: list[f.AnyAction] = [f.Cut(source, to, length), f.Clog(source, to, length)]
         nodes = [n for n in (source, to) if n in targets and (self.is_rough or n != targets[0])]
         actions += [f.Crash(node, length, f.Survival.NOTHING) for node in nodes]
