@@ -410,7 +410,7 @@ class ResourceManager(Node):
 
     def on_finish_master(self, message: FinishMaster, sender: Address) -> None:
         app_log = self.app_logs.get(message.app)
-        if not self.epoch or (app_log is not None and app_log.master != sender):
+        if not self.epoch or (app_log and app_log.master != sender and not app_log.is_over):
             return
         inheritance.record_finish(self.store, message.app)
         if self.is_replaced():
