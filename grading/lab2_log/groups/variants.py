@@ -277,7 +277,7 @@ class ARecordForEachPartition(Coordinator):
 
 @member()
 class CommitsWhileItJoins(Member):
-    """Also commits processed records while it waits for Joined. The coordinator may accept or reject such a commit."""
+    """Also commits processed records while it waits for Joined. It ignores the reply, which may be a rejection."""
 
     def on_auto_commit(self, timer: AutoCommit) -> None:
         super().on_auto_commit(timer)
@@ -285,7 +285,8 @@ class CommitsWhileItJoins(Member):
         is_joining = self.phase != IN and self.is_pending(JoinGroup)
         if positions and self.coordinator and is_joining and not self.is_pending(OffsetCommit):
             name, generation = self.config.group, self.generation
-            self.send_request(OffsetCommit(self.next_id(), name, generation, self.name, positions))
+            commit = OffsetCommit(self.next_id(), name, generation, self.name, positions)
+            self.send(Address(self.coordinator), commit)
 
 
 @member()

@@ -60,6 +60,8 @@ def seen_somewhere(
 
 def _alone(run: Run, name: str) -> Run:
     others = {client_of(other) for other in partitions(run.scenario.shape)} - {client_of(name)}
+    if name != PARTITION:
+        others.add("consumer")  # it reads only the first partition
     records = []
     for event in run.trace.events:
         if event.kind in (Kind.CALL, Kind.RETURN) and event.node in others:

@@ -192,6 +192,8 @@ def remembered(run: Run) -> Verdict:
                 )
             known = acked.get(position.partition)
             if known is not None and (position.offset is None or position.offset < known[0]):
+                if any(position in commit.positions for commit in _later(run, known[1], told)):
+                    continue
                 return broken(
                     f"The coordinator acknowledged that consumer {known[1].question.member} had committed "
                     f"offset {known[0]} for partition {position.partition}. A later request for that "
@@ -202,6 +204,17 @@ def remembered(run: Run) -> Verdict:
                     got="no offset" if position.offset is None else f"offset {position.offset}",
                 )
     return kept()
+
+
+def _later(run: Run, ack: Answer, fetch: Answer) -> list[OffsetCommit]:
+    """Return the commits that may replace an acknowledged one before the fetch, even with a lower offset."""
+    return [
+        event.what
+        for event in run.trace.delivered(OffsetCommit)
+        if ack.asked.id < event.id < fetch.event.id
+        and event.what.generation >= ack.question.generation
+        and (event.what.member != ack.question.member or event.what.id > ack.question.id)
+    ]
 
 
 def _fetches(found: Facts) -> list[Answer]:
