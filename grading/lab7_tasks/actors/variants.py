@@ -34,7 +34,8 @@ class RetriesCallerByCaller(Actors):
     def actor_started(self, actor):
         state = self.actors[actor]
         calls = sorted(state.in_flight, key=lambda task_id: self.tasks[task_id].spec.caller)
-        state.in_flight = deque(calls)
+        if not state.options.checkpoint_every:  # exact recovery needs the original order
+            state.in_flight = deque(calls)
         super().actor_started(actor)
 
 
