@@ -19,6 +19,7 @@ from labs.lab2_log.coordinator import (
 )
 from labs.lab2_log.group_log import Entry, GroupRecord, Lead, OffsetRecord
 from labs.lab2_log.groups import (
+    ILLEGAL_GENERATION,
     INCONSISTENT_PROTOCOL,
     NONE,
     REBALANCE_IN_PROGRESS,
@@ -420,3 +421,23 @@ class RebalancesSpread(Coordinator):
         for each in list(self.groups.values()) if is_new else ():
             if each.state == STABLE:
                 super().prepare_rebalance(each)
+
+
+@mutant("CG-S2")
+class StoresRejectedCommits(Coordinator):
+    """The coordinator logs a commit that it rejects during a rebalance, and later reports its offsets."""
+
+    def commit_error(self, group: Group, ask: OffsetCommit) -> str:
+        if (error := super().commit_error(group, ask)) == REBALANCE_IN_PROGRESS:
+            self.journal.write(self, OffsetRecord(group.name, ask.positions, ask.member, ask.id))
+        return error
+
+
+@mutant("CG-S2")
+class StoresOutdatedCommits(Coordinator):
+    """The coordinator rejects a commit of an old generation but logs it, so it replaces a newer offset."""
+
+    def commit_error(self, group: Group, ask: OffsetCommit) -> str:
+        if (error := super().commit_error(group, ask)) == ILLEGAL_GENERATION:
+            self.journal.write(self, OffsetRecord(group.name, ask.positions, ask.member, ask.id))
+        return error

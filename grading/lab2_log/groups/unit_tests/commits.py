@@ -24,6 +24,20 @@ from labs.lab2_log.groups import (
 )
 
 
+def _rejects(group: Coordinator, member: str, generation: int, when: str, *allowed: str) -> None:
+    """Send a commit, which must get one of the ``allowed`` errors and must not change the committed offset."""
+    before = group.committed()
+    errors = [reply.error for reply in group.commit(member, generation, 6)]
+    sent = f"Consumer {member} committed an offset (its read position) {when}."
+    require(
+        errors and set(errors) <= set(allowed),
+        f"{sent} The coordinator did not reject it with the right error. The partition may have a new owner.",
+        f"the error {' or '.join(allowed)}",
+        replies(errors),
+    )
+    expect_offset(group.committed(), before, f"{sent} The coordinator rejected it, but stored it.")
+
+
 def zombie(solution: Solution) -> None:
     """The coordinator must reject commits from a member that has timed out, and commits from an old generation."""
     group = Coordinator(solution)
@@ -39,29 +53,11 @@ def zombie(solution: Solution) -> None:
         "generation.",
     )
     for generation in (old, new):
-        errors = [c.error for c in group.commit("a-1", generation, 6)]
-        require(
-            bool(errors) and errors[0] in (UNKNOWN_MEMBER, ILLEGAL_GENERATION),
-            "Consumer a-1 sent an offset commit after it had been removed from the group, and the "
-            "coordinator did not reject it as coming from a former member. Such a commit could overwrite "
-            "the new owner's progress.",
-            f"the error {UNKNOWN_MEMBER} or {ILLEGAL_GENERATION}",
-            replies(errors),
-        )
-    expect_offset(
-        group.committed(),
-        9,
-        "A commit from consumer a-1, which had been removed from the group, changed the committed offset.",
-    )
-    errors = [c.error for c in group.commit("b-1", old, 7)]
-    require(
-        errors == [ILLEGAL_GENERATION],
-        "Consumer b-1 committed an offset (its read position) with the outdated generation "
-        f"number {old}. The group's partitions had since been reassigned, starting generation "
-        f"{new}. The coordinator must reject such a commit as outdated, but it did not.",
-        f"the error {ILLEGAL_GENERATION}",
-        replies(errors),
-    )
+        when = "after it had been removed from the group"
+        _rejects(group, "a-1", generation, when, UNKNOWN_MEMBER, ILLEGAL_GENERATION)
+    when = f"for generation {old}, after a reassignment of partitions had started generation {new}"
+    _rejects(group, "b-1", old, when, ILLEGAL_GENERATION)
+    expect_offset(group.committed(), 9, "The coordinator lost the commit of the new owner.")
 
 
 def last_words(solution: Solution) -> None:
@@ -82,15 +78,8 @@ def last_words(solution: Solution) -> None:
     )
     group.join("a-1")
     group.advance(SOON)
-    new = group.joined("a-1").generation
-    errors = [c.error for c in group.commit("a-1", new, 6)]
-    require(
-        errors == [REBALANCE_IN_PROGRESS],
-        "Consumer a-1 sent an offset commit while the group was still waiting for its new partition "
-        "assignment. The coordinator must reply that a rebalance is in progress, but it did not.",
-        f"the error {REBALANCE_IN_PROGRESS}",
-        replies(errors),
-    )
+    when = "while the group was still waiting for its new partition assignment"
+    _rejects(group, "a-1", group.joined("a-1").generation, when, REBALANCE_IN_PROGRESS)
 
 
 def echo(solution: Solution) -> None:

@@ -49,7 +49,7 @@ def offset_words(offset: int | None) -> str:
     return "no committed offset" if offset is None else f"committed offset {offset}"
 
 
-def expect_offset(got: int | None, wanted: int, why: str) -> None:
+def expect_offset(got: int | None, wanted: int | None, why: str) -> None:
     require(got == wanted, why, offset_words(wanted), offset_words(got))
 
 
