@@ -54,4 +54,5 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
         until=until,
         settle=settle,
         roles=holders,
+        notes={"clean_in": clean_in},
     )

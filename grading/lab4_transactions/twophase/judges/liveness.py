@@ -96,8 +96,8 @@ def _nothing_is_left(run: Run) -> Verdict:
 def _still(run: Run, address: str, what: str) -> Verdict:
     last = [event.id for event in run.trace.of(Kind.SEND) if event.node == address][-1:]
     return broken(
-        f"After {CLEAN_IN // MS} ms without faults or client requests, {named(address)} was still {what}. "
-        "By then, every transaction must have finished and released its locks.",
+        f"After {run.notes.get('clean_in', CLEAN_IN) // MS} ms without faults or client requests, "
+        f"{named(address)} was still {what}. By then, every transaction must have finished and released its locks.",
         *last,
     )
 
