@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import signal
 import subprocess
 import time
@@ -102,3 +103,17 @@ class Project:
             [*COMMAND, "log", *words], cwd=self.folder, env=self.environment, text=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
         )  # fmt: skip
+
+
+class HttpProject(Project):
+    def start(self):
+        self.environment["DISTLAB_HTTP_PORT"] = "0"
+        super().start()
+        self.port = next(
+            int(found[1])
+            for line in self.server.stdout
+            if (found := re.search(r"serving http://127.0.0.1:(\d+)", line))
+        )
+        self.host = f"127.0.0.1:{self.port}"
+        with self.control() as control:
+            until(lambda: control.probe().probes.get(self.server_node))

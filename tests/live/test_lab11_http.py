@@ -15,25 +15,14 @@ from http.client import HTTPConnection
 import pytest
 
 from distlab.grade.solution import load_lab
-from tests.cli.kept_log import Project, until
+from tests.cli.kept_log import HttpProject, until
 from tests.live.helpers import eventually, processes
 
 SERVICES = ("loyalty", "gateway", "bank", "front", "orders", "dispatcher", "accounts")
 
 
-class Playground(Project):
-    lab = "lab11_payments"
-
-    def start(self):
-        self.environment["DISTLAB_HTTP_PORT"] = "0"
-        super().start()
-        self.port = next(
-            int(found[1])
-            for line in self.server.stdout
-            if (found := re.search(r"serving http://127.0.0.1:(\d+)", line))
-        )
-        with self.control() as control:
-            until(lambda: control.probe().probes.get("front"))
+class Playground(HttpProject):
+    lab, server_node = "lab11_payments", "front"
 
     def once(self, path, body=None, key=None, **headers):
         """Return the status and the body of the response, which is decoded if it is JSON."""

@@ -12,24 +12,12 @@ from urllib.parse import quote, urlencode
 
 import pytest
 
-from tests.cli.kept_log import ROOT, Project, until
+from tests.cli.kept_log import ROOT, HttpProject, until
 from tests.live.helpers import eventually, processes
 
 
-class Playground(Project):
-    lab = "lab8_tail"
-
-    def start(self):
-        self.environment["DISTLAB_HTTP_PORT"] = "0"
-        super().start()
-        self.port = next(
-            int(found[1])
-            for line in self.server.stdout
-            if (found := re.search(r"serving http://127.0.0.1:(\d+)", line))
-        )
-        self.host = f"127.0.0.1:{self.port}"
-        with self.control() as control:
-            until(lambda: control.probe().probes.get("gateway"))
+class Playground(HttpProject):
+    lab, server_node = "lab8_tail", "gateway"
 
     def request(self, path, body=None, headers=None):
         with closing(HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:
