@@ -85,13 +85,12 @@ def with_faults(
         killing = replace(swarm, targets=workers(shape), kinds=[draw.kill_job])
         faults += draw.streak(random, killing, ATTEMPT_STEPS, (1, 2, 2, 4, 12))
     noise = replace(noise, job_step=random.choice([(1 * MS, 1 * MS), (1 * MS, 8 * MS)]))
-    if (
-        len(shape.get("poison", ())) > 2
-    ):  # each costs two attempts, which must fit into the time limit
-        noise, slow = (
-            replace(noise, job_step=(MS, MS), sync=(2 * MS, 2 * MS), delay=(MS, 2 * MS)),
-            0,
-        )
+    # The job must fit into the time limit. A poison record costs two attempts, and a task two round trips.
+    if len(shape.get("poison", ())) > 2:
+        noise = replace(noise, job_step=(MS, MS), sync=(2 * MS, 2 * MS), delay=(MS, 2 * MS))
+        slow = 0
+    if noise.delay[1] > 10 * MS:
+        spec["split_size"] = max(spec["split_size"], 4 * sum(shape["docs"]))
     if random.random() < slow:
         noise = _with_long_tasks(random, shape, spec, noise)
     return job(shape, plan=Plan(tuple(faults), plan.heal_at), noise=noise, **spec)
