@@ -369,10 +369,8 @@ def few_fetches(run: Run) -> Verdict:
     """Check RL-C1: a follower must not send too many fetches or receive the same batch too often."""
     config = BrokerConfig()
     found = facts(run)
-    faults = sum(
-        run.tally.get(what, 0)
-        for what in ("loss", "partition", "cut", "clog", "duplicate", "straggler")
-    )
+    kinds = ("loss", "drop", "delay", "partition", "cut", "clog", "duplicate", "straggler")
+    faults = sum(run.tally.get(kind, 0) for kind in kinds)
     for event in run.trace.of(Kind.FAULT):
         if isinstance(event.what, Pause):  # Each retry during a pause gets its own reply.
             faults += 1 + event.what.duration // config.retry

@@ -243,15 +243,8 @@ class LogOracle:
         lost, self._lost_bytes = self._lost_bytes, 0
         if start <= self.start:
             return
-        gone = [kept for kept in self.batches if kept.next <= start]
-        left = [kept for kept in self.batches if kept.next > start]
-        size = self.config.retention_bytes
-        time = self.config.retention_time
-        is_spare = size is not None and lost + sum(len(kept.blob) + FRAME for kept in left) >= size
-        is_old = time is not None and all(
-            record.timestamp < self.now - time for kept in gone for record in kept.records
-        )
-        if self.batches and not left and not (is_old and self._may_have_rolled()):
+        is_spare, is_old = self._may_delete(start, lost)
+        if 0 < self.end <= start and not (is_old and self._may_have_rolled()):
             raise Wrong(
                 f"Retention deleted the entire log (every record below offset {start}). It must keep the "
                 "newest segment, to which the broker is still appending.",
@@ -266,6 +259,14 @@ class LogOracle:
                 code="LOG-S5",
             )
         self.start = start
+
+    def _may_delete(self, start: int, lost: int) -> tuple[bool, bool]:
+        """Return whether the size limit, and whether the age limit, allows deleting the batches below ``start``."""
+        gone = (record for kept in self.batches if kept.next <= start for record in kept.records)
+        left = sum(len(kept.blob) + FRAME for kept in self.batches if kept.next > start)
+        size, time = self.config.retention_bytes, self.config.retention_time
+        is_old = time is not None and all(record.timestamp < self.now - time for record in gone)
+        return size is not None and lost + left >= size, is_old
 
     def _may_have_rolled(self) -> bool:
         """Return whether the active segment may be empty, because a broker may roll the log at a restart or after
@@ -434,14 +435,16 @@ class LogOracle:
         if self.config.compact:
             return
         # Consider only records that were certainly in the log. Retention may have deleted them since the request.
-        certain = (
-            record.offset
+        certain = {
+            record.offset: kept.next
             for kept in self.batches
             for record in kept.records
             if question.start <= record.offset < question.least_end
             and record.timestamp >= request.timestamp
-        )
-        first = next(certain, -1)
+        }
+        first, end = min(certain, default=-1), max(certain.values(), default=0)
+        if answer.offset == -1 and any(self._may_delete(end, self._lost_bytes)):
+            return
         is_gone = answer.offset > first and (
             self.config.retention_bytes is not None or self.config.retention_time is not None
         )
