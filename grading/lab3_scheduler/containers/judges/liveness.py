@@ -73,7 +73,9 @@ def _owner(run: Run, name: str) -> Entry:
     This is the first such call at the AM that an RM admitted first, even if another AM was called earlier.
     """
     entries = [entry for entry, spec in facts(run).entries if spec.name == name]
-    admitted = next((e.peer for e in run.trace.sent(p.MasterRegistered) if e.what.app == name), "")
+    # An application that is killed before it is admitted also uses up its name.
+    replies = (*run.trace.sent(p.MasterRegistered), *run.trace.sent(p.MasterFinished))
+    admitted = next((e.peer for e in replies if e.what.app == name), "")
     return next((entry for entry in entries if entry.client == admitted), entries[0])
 
 
