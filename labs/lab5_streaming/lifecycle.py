@@ -144,6 +144,9 @@ class CheckpointedTask(TaskBase):
             element = self.inputs[channel].take()
             assert element is not None
             self.handle(channel, element)
+            # In at-least-once mode, a task that was restored as finished may receive batches again.
+            if isinstance(element, Batch) and (granted := self.inputs[channel].grant()):
+                self.transmit(channel, Credit(granted))
 
     def next_filled(self) -> Channel | None:
         return next((channel for channel in self.readable() if self.inputs[channel].queue), None)
