@@ -89,7 +89,8 @@ def with_faults(
     if len(shape.get("poison", ())) > 2:
         noise = replace(noise, job_step=(MS, MS), sync=(2 * MS, 2 * MS), delay=(MS, 2 * MS))
         slow = 0
-    if noise.delay[1] > 10 * MS:
+    is_shared = shape.get("masters", 1) > shape["workers"]  # one worker may run each task twice
+    if is_shared or noise.delay[1] > 10 * MS:
         spec["split_size"] = max(spec["split_size"], 4 * sum(shape["docs"]))
     if random.random() < slow:
         noise = _with_long_tasks(random, shape, spec, noise)
