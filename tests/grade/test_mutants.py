@@ -36,6 +36,13 @@ def test_a_mutants_metadata_is_derived_from_its_class() -> None:
     ]
 
 
+def test_a_mutant_that_extends_another_replaces_the_labs_class() -> None:
+    mutant, base = Mutants("A"), type("Store", (), {"__module__": "labs.lab9_toy.store"})
+    first = mutant("X-S1")(type("First", (base,), {}))
+    mutant("X-S1")(type("Second", (first,), {}))
+    assert [each.replaces for each in mutant.listed] == ["store:Store", "store:Store"]
+
+
 def test_explicit_metadata_wins_and_the_function_is_unchanged() -> None:
     mutant = Mutants("A")
 

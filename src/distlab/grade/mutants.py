@@ -137,6 +137,6 @@ def _kebab(name: str) -> str:
 
 
 def _base(by: Any) -> str:
-    """Return ``module:name`` of the first base class, such as ``member:Member``."""
-    base = by.__bases__[0]
+    """Return ``module:name`` of the nearest base class in ``labs``, or else of the first: ``member:Member``."""
+    base = next((b for b in by.__mro__[1:] if b.__module__.startswith("labs.")), by.__bases__[0])
     return f"{base.__module__.rpartition('.')[2]}:{base.__name__}"
