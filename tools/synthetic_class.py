@@ -99,9 +99,8 @@ def _as_text(mutant: Mutant, module: str, name: str, lab: Lab) -> str:
         source = inspect.getsource(mutant.by)
     except (OSError, TypeError):
         return ""
-    source = re.split(r"^(?=class |def )", source, maxsplit=1, flags=re.MULTILINE)[
-        -1
-    ]  # drop the @mutant decorator
+    # Drop the @mutant decorator.
+    source = re.split(r"^(?=class |def )", source, maxsplit=1, flags=re.MULTILINE)[-1]
     home = sys.modules[mutant.by.__module__]
     own = vars(sys.modules[f"{lab.package}.{module}"])
     needed = [

@@ -98,9 +98,8 @@ class Recorder:
         xid, opcode = xid + link.number * _XIDS * (xid > 0), _WITH_STAT.get(opcode, opcode)
         frame = records.REQUEST.pack(xid, opcode) + frame[records.REQUEST.size :]
         operation = records.call_in(frame).operation
-        if operation is not None and operation != p.Exists(
-            p.ROOT
-        ):  # ZooKeeper's root has an extra child
+        # ZooKeeper's root has an extra child.
+        if operation is not None and operation != p.Exists(p.ROOT):
             link.opcodes[xid] = opcode
             self.said.append(Said(link, p.Request(link.session, xid, operation)))
         return frame

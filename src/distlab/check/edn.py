@@ -115,9 +115,8 @@ def read_edn(text: str, *, is_lenient: bool = False) -> Iterator[tuple[int, Any]
     frames: list[_Frame] = []
     line, counted, at = 1, 0, 0
     begins = 1
-    named: dict[str, Any] = dict(
-        _NAMED
-    )  # also caches keywords, because a history repeats the same few many times
+    # Also caches keywords, because a history repeats the same few many times.
+    named: dict[str, Any] = dict(_NAMED)
     while at < len(text):
         match = _TOKEN.match(text, at)
         if match is None:

@@ -168,9 +168,8 @@ class Solo:
     def set_timer(self, timer: Timer, after: int) -> None:
         if not isinstance(timer, Timer) or type(timer) not in self.program.handlers:
             raise UnhandledValue(f"{self.program.__name__} sets {timer} but has no handler for it")
-        self.timers.pop(
-            timer, None
-        )  # timers that expire at the same time fire in the order in which they were set
+        # Timers that expire at the same time fire in the order in which they were set.
+        self.timers.pop(timer, None)
         self.timers[timer] = self.time + after
         self.effects.append(fx.TimerSet(timer, after))
 

@@ -131,9 +131,8 @@ class Watch(Reader):
         self._space.watching = self
         answer = self._ask(world)
         self._space.watching = None
-        if (
-            world.read & ~self.mask
-        ):  # the predicate read bits outside the mask, so the cache keys are too coarse
+        # The predicate read bits outside the mask, so the cache keys are too coarse.
+        if world.read & ~self.mask:
             self.widen(world.read)
         reason = self._reason(answer)
         self.known[packed & self.mask] = reason

@@ -34,9 +34,8 @@ class RayTaskError(RayError):
             name = f"RayTaskError({type(cause).__name__})"
             both: Any = type(name, (RayTaskError, type(cause)), {"__module__": __name__})
             fields = fields_of(cause) | vars(self)
-            if isinstance(
-                cause, SyntaxError
-            ):  # Python prints its fields and notes instead of its text
+            # Python prints its fields and notes instead of its text.
+            if isinstance(cause, SyntaxError):
                 fields["__notes__"] = [*fields.get("__notes__", ()), self.traceback_str]
             error: RayTaskError = rebuilt(both, cause.args, fields)
         except Exception:  # the class forbids subclasses

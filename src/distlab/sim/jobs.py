@@ -68,9 +68,8 @@ class Running:
     def cancel(self) -> None:
         """Kill the job without reporting an outcome. Its ``finally`` blocks run, but have no effects."""
         self.is_over = True
-        with contextlib.suppress(
-            Halt, Exception
-        ):  # ignore any exception that the job raises while it is being killed
+        # Ignore any exception that the job raises while it is being killed.
+        with contextlib.suppress(Halt, Exception):
             self._steps.close()
 
     def kill(self) -> None:

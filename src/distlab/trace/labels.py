@@ -58,9 +58,8 @@ _PLAIN = frozenset((bool, float, int, str, type(None)))
 
 def written(value: Any) -> str:
     """Format a value as a Python expression, with bytes in readable form."""
-    if (
-        type(value) in _PLAIN
-    ):  # a fast path for the common case; the match statement takes twice as long
+    # A fast path for the common case; the match statement takes twice as long.
+    if type(value) in _PLAIN:
         return repr(value)
     match value:
         case bytes() | bytearray() | memoryview():
@@ -133,9 +132,8 @@ def _short(value: Any, in_full: bool) -> str:
         case str():
             shown = value if in_full else cut(value, 24)
             return shown if value.isprintable() and value else repr(shown)
-        case int() if (
-            abs(value) >= 2**40 and abs(value).bit_count() == 1
-        ):  # such a number usually means "forever"
+        # Such a number usually means "forever".
+        case int() if abs(value) >= 2**40 and abs(value).bit_count() == 1:
             return f"{'-' * (value < 0)}2**{abs(value).bit_length() - 1}"
         case _:
             return str(value)

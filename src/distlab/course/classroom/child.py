@@ -50,9 +50,8 @@ def task_project() -> Iterator[tuple[Task, Path]]:
     lower(resource.RLIMIT_AS, MEMORY_LIMIT)
     task = msgspec.json.decode(sys.stdin.buffer.read(), type=Task)
     work = task.work
-    if (
-        work.memory_limit
-    ):  # descendants inherit the limit; half is reserved for the grader's other processes
+    # Descendants inherit the limit; half is reserved for the grader's other processes.
+    if work.memory_limit:
         lower(resource.RLIMIT_DATA, (work.memory_limit << 20) // 2)
     project = root()
     with tempfile.TemporaryDirectory(prefix="distlab-", ignore_cleanup_errors=True) as folder:

@@ -143,9 +143,8 @@ def _of_one_lab(
     """Return the files of one lab, given its candidate folders with the best one first."""
     first, *others = homes
     over = None
-    if (
-        not first.path and others and others[0].packed < first.packed
-    ):  # loose files next to an archive
+    # Loose files next to an archive.
+    if not first.path and others and others[0].packed < first.packed:
         over, first, *others = homes
     taken = _files(first, known, left_out, remarks)
     if over is not None:

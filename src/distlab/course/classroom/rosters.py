@@ -219,9 +219,8 @@ class Roster:
         for row, earned in points.items():
             if self.is_writable(row, column):
                 grade = earned * best / of if of else earned
-                grade = (
-                    min(grade, best) if self.has("most") else grade
-                )  # Moodle rejects grades above the maximum
+                # Moodle rejects grades above the maximum.
+                grade = min(grade, best) if self.has("most") else grade
                 self.sheet.put(row, column, written(grade, example, self.sheet.separator))
         return best
 

@@ -97,9 +97,8 @@ def _write(folder: Path, wanted: tuple[str, str, str]) -> None:
     lab_name, name, following = wanted
     lab = load_lab(lab_name)
     (mutant,) = (one for one in known_bugs(lab_name) if one.name == name)
-    changes = differences(
-        lab, mutant
-    )  # computed in this process, which caches the reference's files
+    # Computed in this process, which caches the reference's files.
+    changes = differences(lab, mutant)
     in_copy(_write_one, folder, lab_name, name, changes, following)
 
 

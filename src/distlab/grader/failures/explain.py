@@ -105,9 +105,8 @@ class Explainer:
         if not has_work or (problem is not None and problem.state is State.NOT_STARTED):
             return self.smaller(found)
         plain = self.as_found(found)
-        trace_file(plain.counterexample).unlink(
-            missing_ok=True
-        )  # it shows an earlier version of the code
+        # An existing trace shows an earlier version of the code.
+        trace_file(plain.counterexample).unlink(missing_ok=True)
         return msgspec.structs.replace(plain, deferred=True, event_budget=self._event_budget)
 
     def resumed(self, code: str, broken: Break) -> Break:

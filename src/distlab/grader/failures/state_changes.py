@@ -123,9 +123,8 @@ def view_history(
 
 
 def _probe(node: Node) -> Any:
-    with contextlib.suppress(
-        Exception, Halt
-    ):  # before on_start, or after a crash, it may have no state
+    # Before on_start, or after a crash, it may have no state.
+    with contextlib.suppress(Exception, Halt):
         return copy.deepcopy(node.probe())
     return None
 

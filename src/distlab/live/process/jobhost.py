@@ -219,9 +219,8 @@ class _Work:
     def run(self) -> NoReturn:
         """Run the job, and send its result or its error to the node."""
         gc.freeze()  # the imported modules are never garbage
-        gc.set_threshold(
-            100_000, 50, 100
-        )  # with the default, a job with many objects spends a fifth of its time collecting
+        # With the default, a job with many objects spends a fifth of its time collecting.
+        gc.set_threshold(100_000, 50, 100)
         sys.stdout = PrintLog(self.log)
         keep_to(self._job.allowance())
         try:

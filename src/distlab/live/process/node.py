@@ -440,9 +440,8 @@ class NodeLoop:
                 context.transport.peer_up(Address(address), incarnation, endpoint)
             case protocol.PeerDown(address, incarnation):
                 context.transport.peer_down(Address(address), incarnation)
-                if (
-                    not self._spec.transport.proxy
-                ):  # otherwise, the proxy closes the sessions (Network.lost)
+                # Otherwise, the proxy closes the sessions (Network.lost).
+                if not self._spec.transport.proxy:
                     context.sessions.lost(Address(address), incarnation)
             case protocol.Ask():
                 self._asks.append(message)

@@ -96,7 +96,6 @@ class Child:
     def _signal(self, number: int) -> None:
         if self.code is not None:  # another process may now have the ID
             return
-        with suppress(
-            ProcessLookupError, PermissionError
-        ):  # macOS raises PermissionError for a zombie's process group
+        # macOS raises PermissionError for a zombie's process group.
+        with suppress(ProcessLookupError, PermissionError):
             os.killpg(self.pid, number)

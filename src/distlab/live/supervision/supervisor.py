@@ -139,9 +139,8 @@ class Supervisor(Controls):
             if key.fileobj == self._woken:
                 with contextlib.suppress(BlockingIOError):
                     os.read(self._woken, 4096)
-            elif (
-                key.data[1].code is None
-            ):  # otherwise, it has ended with a node of the same process
+            # Otherwise, it has ended with a node of the same process.
+            elif key.data[1].code is None:
                 self._receive(*key.data)
         # Alarms come first: a fault at time 0 strikes before the first call, as in the simulator.
         while self._alarms and self._alarms[0][0] <= self._recorder.now():
@@ -226,9 +225,8 @@ class Supervisor(Controls):
         child.force_exit()
         nodes = list(zip(slot.hosted, child.siblings, strict=True))
         for one, sibling in nodes:
-            while (
-                not sibling.channel.is_over
-            ):  # the process is exiting, and its last reports may be unread
+            # The process is exiting, and its last reports may be unread.
+            while not sibling.channel.is_over:
                 self._read(one, sibling)
         for one, sibling in nodes:
             self._remove(one, sibling)
@@ -309,9 +307,8 @@ class Supervisor(Controls):
         match message:
             case protocol.Ready(endpoint):
                 self._ready(slot, endpoint)
-            case protocol.AboutTo() if (
-                not child.is_killed
-            ):  # a killed node never performs the effect
+            # A killed node never performs the effect.
+            case protocol.AboutTo() if not child.is_killed:
                 self.injector.about(slot, child, message)
             case protocol.Returned(ticket, outcome):
                 self._asked.pop(ticket, None)

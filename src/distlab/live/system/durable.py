@@ -23,8 +23,7 @@ def sync(file: int) -> None:
             fcntl.fcntl(file, whole)
             return
         except OSError as error:
-            if (
-                error.errno not in _UNKNOWN
-            ):  # do not fall back to fsync, because a device reports an error only once
+            # Do not fall back to fsync, because a device reports an error only once.
+            if error.errno not in _UNKNOWN:
                 raise
     os.fsync(file)

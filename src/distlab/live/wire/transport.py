@@ -176,9 +176,8 @@ class Transport:
             self.incoming.setsockopt(zmq.ROUTING_ID, name)
             self.incoming.connect(config.proxy)
             self.endpoint = name.decode()
-            self.incoming.send(
-                self._key
-            )  # wait for the echo, which shows that the proxy knows this node
+            # Wait for the echo, which shows that the proxy knows this node.
+            self.incoming.send(self._key)
             self.incoming.recv()
             self._links = dict.fromkeys(self.members, _PeerLink(self.incoming, self._key, None, ""))
         else:
