@@ -98,9 +98,13 @@ def places_well(run: Run) -> Verdict:
     assert isinstance(config, p.HeadConfig)
     reports: dict[str, Event] = {}
     placed: dict[str, list[Event]] = defaultdict(list)
+    canceled: dict[str, int] = {}  # the event that canceled each task that was never placed
 
-    def costs(view: HeadView, task: TaskSpec, node: str) -> tuple[float, int, int]:
+    def costs(view: HeadView, task: TaskSpec, node: str, chosen: str) -> tuple[float, int, int]:
         ahead = getattr(reports[node].what, "backlog", 0) + len(placed[node])
+        if node != chosen and isinstance(reports[node].what, p.Register):
+            # The scheduler may count these tasks for the new node, because `assign` ignores them silently.
+            ahead += sum(event < reports[node].id for event in canceled.values())
         known = {
             view.stored[o] for o in task.args if o in view.stored and node not in view.holders[o]
         }
@@ -111,10 +115,12 @@ def places_well(run: Run) -> Verdict:
     for view, event in head_steps(run):
         if isinstance(event.what, (p.Register, p.Heartbeat)):
             reports[event.peer], placed[event.peer] = event, []
+        elif isinstance(event.what, p.Cancel) and not view.attempts.get(event.what.task):
+            canceled.setdefault(event.what.task, event.id)
         elif isinstance(event.what, p.Assign):
             task, chosen = event.what.task, event.peer
             options = {
-                n: costs(view, task, n)
+                n: costs(view, task, n, chosen)
                 for n, has in view.nodes.items()
                 if Pool(has).fits(task.resources)
             }
