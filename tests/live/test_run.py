@@ -2,6 +2,7 @@
 
 import importlib
 import os
+import sys
 import time
 from pathlib import Path
 
@@ -38,6 +39,19 @@ def test_an_echo_comes_back(bind: str, proxied: bool) -> None:
         assert "[echo] up" in live.log("server")
     calls = [event.what for event in live.trace.of(Kind.CALL, Kind.RETURN)]
     assert calls == [(1, echo.Echo("hello")), (1, Ok("hello"))]
+
+
+def test_ctrl_c_at_any_point_of_a_wait_leaves_the_supervisor_running() -> None:
+    def interrupt(*_):
+        if next(calls_and_returns, None) is None:
+            raise KeyboardInterrupt  # this also removes the profile function
+
+    with Live(ECHO_ONCE) as live:
+        for point in range(60):
+            calls_and_returns = iter(range(point))
+            with pytest.raises(KeyboardInterrupt):
+                sys.setprofile(interrupt) or live.run_for(MINUTE)
+            assert ask(live, "client", echo.Echo("hello")) == Ok("hello")
 
 
 def test_a_timer_may_be_due_in_a_century() -> None:

@@ -22,7 +22,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from heapq import heappop
 from pathlib import Path
-from threading import Condition, Thread
+from threading import Lock, Thread
 from typing import Any
 
 from distlab.core.cluster import Cluster
@@ -68,7 +68,8 @@ class Supervisor(Controls):
         self.injector = Injector(self, plan, self.probes)
         self.turns = 0
         """The number of loop iterations so far. :meth:`wait_for_turn` blocks until it changes."""
-        self._turned = Condition()
+        self._waiters: set[Lock] = set()
+        """One lock per waiting thread. Ctrl-C can leave a shared ``Condition`` locked, which would block the loop."""
         self.failures: list[Failure] = []
         self.outcomes: dict[int, Outcome] = {}
         self.refused: set[int] = set()
@@ -98,8 +99,11 @@ class Supervisor(Controls):
 
     def wait_for_turn(self, turns: int, seconds: float) -> None:
         """Block until ``self.turns`` differs from ``turns``, or for ``seconds`` at most."""
-        with self._turned:
-            self._turned.wait_for(lambda: self.turns != turns, seconds)
+        (waiter := Lock()).acquire()
+        self._waiters.add(waiter)
+        if self.turns == turns:
+            waiter.acquire(timeout=max(0, seconds))
+        self._waiters.discard(waiter)
 
     def end(self) -> None:
         """Kill all processes, and end the thread; returns when both are done."""
@@ -125,9 +129,10 @@ class Supervisor(Controls):
             self._tell_turn()
 
     def _tell_turn(self) -> None:
-        with self._turned:
-            self.turns += 1
-            self._turned.notify_all()
+        self.turns += 1
+        for waiter in self._waiters.copy():
+            if waiter.locked():
+                waiter.release()
 
     def _poll_timeout(self) -> float | None:
         if self._posted:

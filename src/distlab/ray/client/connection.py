@@ -47,7 +47,8 @@ class Connection:
         self._buffer = bytearray()
         self._replies: dict[int, Any] = {}
         self._abandoned: set[int] = set()
-        self._changed = threading.Condition()
+        self._lock = threading.RLock()  # Ctrl-C can leave it locked in `with self._changed`
+        self._changed = threading.Condition(self._lock)
         self._is_reading = False
         close_after_fork(sock)
 
@@ -64,7 +65,7 @@ class Connection:
 
     def receive(self, request: int) -> Any:
         while True:
-            with self._changed:
+            with self._lock:
                 while self._is_reading and request not in self._replies:
                     self._changed.wait()
                 if request in self._replies:
@@ -74,7 +75,7 @@ class Connection:
             try:
                 messages = self._read()
             finally:
-                with self._changed:
+                with self._lock:
                     self._is_reading = False
                     for message in messages:
                         self._accept(message)
@@ -82,7 +83,7 @@ class Connection:
 
     def abandon(self, request: int) -> None:
         """Discard the reply to a request, whether or not it has arrived."""
-        with self._changed:
+        with self._lock:
             self._abandoned.add(request)
             if reply := self._replies.pop(request, None):
                 self._accept(reply)
