@@ -4,6 +4,7 @@ import pytest
 
 from distlab.core import MS, DamagedFile, Node
 from distlab.core.solo import Solo
+from distlab.grade.unit_tests import Wrong
 from tests.labs.lab2 import Modules, sent
 from tests.labs.lab2 import lab as lab  # a fixture
 from tests.labs.lab2 import reference as reference
@@ -22,6 +23,18 @@ def filled(lab: Modules, solo: Solo, count: int, **config: object) -> object:
     for n in range(count):
         log.append(solo.disk, lab.sealed(f"value {n}", time=n), 0)
     return log
+
+
+def test_retention_does_not_excuse_a_lookup_that_misses_the_newest_segment(reference) -> None:
+    from grading.lab2_log.storage.facts import LogOracle
+
+    brokers = reference.brokers
+    oracle = LogOracle(brokers.LogConfig(retention_time=MS))
+    oracle.asked("client", brokers.Produce(1, "p", brokers.ALL, reference.sealed("old")), 0)
+    oracle.answered("client", brokers.Produced(1, "p", base_offset=0), 0)
+    oracle.asked("client", brokers.ListOffsets(2, "p", 0), 5 * MS)
+    with pytest.raises(Wrong, match="is at offset 0"):
+        oracle.answered("client", brokers.ListedOffset(2, "p", offset=-1), 5 * MS)
 
 
 class TestBatches:

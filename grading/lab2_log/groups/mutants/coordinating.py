@@ -427,17 +427,16 @@ class RebalancesSpread(Coordinator):
 class StoresRejectedCommits(Coordinator):
     """The coordinator logs a commit that it rejects during a rebalance, and later reports its offsets."""
 
+    STORED_DESPITE = REBALANCE_IN_PROGRESS
+
     def commit_error(self, group: Group, ask: OffsetCommit) -> str:
-        if (error := super().commit_error(group, ask)) == REBALANCE_IN_PROGRESS:
+        if (error := super().commit_error(group, ask)) == self.STORED_DESPITE:
             self.journal.write(self, OffsetRecord(group.name, ask.positions, ask.member, ask.id))
         return error
 
 
 @mutant("CG-S2")
-class StoresOutdatedCommits(Coordinator):
+class StoresOutdatedCommits(StoresRejectedCommits):
     """The coordinator rejects a commit of an old generation but logs it, so it replaces a newer offset."""
 
-    def commit_error(self, group: Group, ask: OffsetCommit) -> str:
-        if (error := super().commit_error(group, ask)) == ILLEGAL_GENERATION:
-            self.journal.write(self, OffsetRecord(group.name, ask.positions, ask.member, ask.id))
-        return error
+    STORED_DESPITE = ILLEGAL_GENERATION

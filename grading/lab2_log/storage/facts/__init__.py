@@ -443,7 +443,8 @@ class LogOracle:
             and record.timestamp >= request.timestamp
         }
         first, end = min(certain, default=-1), max(certain.values(), default=0)
-        if answer.offset == -1 and any(self._may_delete(end, self._lost_bytes)):
+        must_stay = 0 < self.end <= end and not self._may_have_rolled()
+        if answer.offset == -1 and not must_stay and any(self._may_delete(end, self._lost_bytes)):
             return
         is_gone = answer.offset > first and (
             self.config.retention_bytes is not None or self.config.retention_time is not None
