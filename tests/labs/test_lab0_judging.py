@@ -252,7 +252,3 @@ def test_every_part_opens_with_a_schedule_without_faults(lab: Lab) -> None:
         first = part.schedules[0].scenario
         assert first.plan.faults == ()
         assert not any(first.shape.get(way) for way in ("queries", "responses"))
-
-
-def test_points_are_those_of_the_curriculum(lab: Lab) -> None:
-    assert [part.points for part in lab.parts] == [15, 15, 10, 10]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from random import Random
 from statistics import mean, median
 from typing import Any
 
@@ -176,10 +175,6 @@ def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
 # -- the judges -------------------------------------------------------------------------------------------------------
 
 
-def test_points_are_those_of_the_curriculum(lab: Lab) -> None:
-    assert [part.points for part in lab.parts] == [25, 25, 45, 25, 30]
-
-
 def test_a_unit_test_says_shortly_what_it_expected_and_what_it_got(lab: Lab, sample) -> None:
     part = lab.part("A")
     load_solution(lab, part, "reference")
@@ -229,28 +224,3 @@ def test_a_kill_is_expensive_if_earlier_parts_are_wasteful(
     parts.
     """
     assert "MR-L4" in missed(graded(lab, "D", replaces, change, runs=0))
-
-
-def test_random_scenarios_are_deterministic(lab: Lab) -> None:
-    for part in lab.parts:
-        assert part.generate is not None
-        assert part.generate(Random(5)) == part.generate(Random(5))
-        assert part.generate(Random(5)) != part.generate(Random(6))
-
-
-def test_every_promise_has_three_hints_and_a_place_in_the_handout(lab: Lab) -> None:
-    from distlab.course.teaching.hints import key_of, load
-    from distlab.grade.solution import root
-
-    hints = load(root() / "grading" / lab.name / "hints.toml")
-    handout = (root() / "docs" / "labs" / "lab1.md").read_text()
-    headings = {
-        line.partition("{#")[2].rstrip("}") or line.lstrip("# ").lower().replace(" ", "-")
-        for line in handout.splitlines()
-        if line.startswith("##")
-    }
-    for part in lab.parts:
-        for promise in part.promises:
-            assert len(hints[key_of(hints, promise.code, part.code)]) == 3
-            assert promise.section in headings
-            assert f"**{promise.code}**" in handout

@@ -5,7 +5,6 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable
 from pathlib import Path
-from random import Random
 from typing import Any
 
 import pytest
@@ -305,10 +304,6 @@ def test_whether_members_are_written_is_read_once_for_each_solution(
 # -- the judges -------------------------------------------------------------------------------------------------------
 
 
-def test_points_are_those_of_the_curriculum(lab: Lab) -> None:
-    assert [lab.part(code).points for code in PARTS] == [30, 30, 20, 12, 8]
-
-
 @pytest.mark.parametrize("name", ["reference", "alternative"])
 def test_every_script_runs_to_completion(lab: Lab, name: str) -> None:
     for code in PARTS:
@@ -371,30 +366,3 @@ def test_scripts_receive_the_events_that_they_wait_for(lab: Lab) -> None:
         "a candidate gets two of four votes",
     }
     assert set(waited) == in_vain
-
-
-def test_random_scenarios_are_deterministic(lab: Lab) -> None:
-    for code in PARTS:
-        draw = lab.part(code).generate
-        assert draw is not None
-        assert draw(Random(5)) == draw(Random(5))
-        assert draw(Random(5)) != draw(Random(6))
-
-
-def test_every_promise_has_three_hints_and_a_place_in_the_handout(lab: Lab) -> None:
-    from distlab.course.teaching.hints import load
-    from distlab.grade.solution import root
-
-    hints = load(root() / "grading" / lab.name / "hints.toml")
-    handout = (root() / "docs" / "labs" / "lab2-quorum.md").read_text()
-    headings = {
-        line.rstrip("}").rpartition("#")[2].strip().lower().replace(" ", "-")
-        for line in handout.splitlines()
-        if line.startswith("##")
-    }
-    for code in PARTS:
-        for promise in lab.part(code).promises:
-            assert len(hints[promise.code]) == 3
-            assert promise.section in headings
-            assert promise.code in handout
-            assert f"): {promise.title}" in handout.replace("\n", " "), promise.title

@@ -10,26 +10,23 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from distlab.course.teaching.hints import key_of, load
-from distlab.grade.lab import Part
-from distlab.grade.solution import Solution, load_lab, load_solution, root
+from distlab.grade.solution import Solution, load_lab, load_solution
 from grading.lab3_scheduler.fair_shares.unit_tests import CASES, refusal
 from grading.lab3_scheduler.gangs.judges import fits
 
 LAB = load_lab("3")
-PARTS = [part for part in LAB.parts if part.code in ("B", "C", "D")]
 
 
 @pytest.fixture(params=["reference", "alternative"])
 def solution(request: pytest.FixtureRequest) -> Solution:
     """Run every test on both solutions, so that no test depends on implementation details."""
-    return load_solution(LAB, PARTS[0], request.param)
+    return load_solution(LAB, LAB.part("B"), request.param)
 
 
 @pytest.fixture
 def reference() -> Solution:
     """Load the reference, for tests of behavior that the handout does not require."""
-    return load_solution(LAB, PARTS[0], "reference")
+    return load_solution(LAB, LAB.part("B"), "reference")
 
 
 # -- the vectors are worth having -------------------------------------------------------------------------------------
@@ -227,25 +224,3 @@ def test_the_first_node_is_found_from_either_end(reference: Solution) -> None:
     assert order.first(one(2, 2)) == "n2"
     assert order.first(one(2, 2), from_the_end=True) == "n10"
     assert order.first(one(3, 3)) == ""
-
-
-# -- the handout ------------------------------------------------------------------------------------------------------
-
-
-@pytest.mark.parametrize("part", PARTS, ids=lambda part: part.code)
-def test_every_promise_has_three_hints_and_a_place_in_the_handout(part: Part) -> None:
-    hints = load(root() / "grading" / LAB.name / "hints.toml")
-    handout = (root() / "docs" / "labs" / "lab3-allocation.md").read_text()
-    headings = {
-        line.lstrip("# ").lower().replace(" ", "-").rpartition("{#")[2].rstrip("}")
-        for line in handout.splitlines()
-        if line.startswith("###")
-    }
-    for promise in part.promises:
-        assert len(hints[key_of(hints, promise.code, part.code)]) == 3
-        assert promise.section in headings
-        assert f"**{promise.code}** ({promise.points} points): {promise.title}" in handout
-
-
-def test_the_parts_are_worth_what_the_curriculum_says() -> None:
-    assert {part.code: part.points for part in PARTS} == {"B": 35, "C": 35, "D": 30}

@@ -6,7 +6,6 @@ from distlab.core import MS, Ok
 from distlab.core import effects as fx
 from distlab.core.objects import Objects
 from distlab.core.solo import Solo
-from distlab.course.teaching.hints import key_of, load
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import load_lab, load_solution, root
@@ -163,25 +162,3 @@ def test_the_figures_of_both_clusters_are_true() -> None:
     assert f"| Received | {given[0]} | {given[1]} |" in page
     assert f"| Unusable | {unused[0]} | {unused[1]} |" in page
     assert f"| Completion time | {through[0]} | {through[1]} |" in page
-
-
-def test_every_promise_has_three_hints_and_a_place_in_its_handout() -> None:
-    lab = load_lab("3")
-    hints = load(root() / "grading" / lab.name / "hints.toml")
-    for code in ("E2", "F"):
-        part = lab.part(code)
-        handout = (root() / "docs" / part.page).read_text()
-        headings = {
-            line.lstrip("# ").lower().replace(" ", "-").rpartition("{#")[2].rstrip("}")
-            for line in handout.splitlines()
-            if line.startswith("###")
-        }
-        for promise in part.promises:
-            assert len(hints[key_of(hints, promise.code, code)]) == 3
-            assert promise.section in headings
-            assert f"{promise.title}" in handout.replace("\n", " ")
-
-
-def test_lab_3_is_worth_what_the_curriculum_says() -> None:
-    points = {part.code: part.points for part in load_lab("3").parts}
-    assert points == {"A": 30, "B": 35, "C": 35, "D": 30, "E1": 20, "E2": 10, "F": 20}

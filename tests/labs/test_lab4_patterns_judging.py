@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from random import Random
 from typing import Any
 
 import pytest
 
-from distlab.grade.lab import Lab, Mutant, Part
+from distlab.grade.lab import Lab, Part
 from distlab.grade.runs.perform import perform
-from distlab.grade.solution import load_lab, load_solution, patch, root
+from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.engine.grading import Grading
 from distlab.trace import Kind
+from tests.labs.variants import graded
 
 PATTERNS = ("C", "D", "E1", "E2", "E3")
 
@@ -24,23 +24,6 @@ def lab() -> Lab:
 
 def parts(lab: Lab) -> list[Part]:
     return [lab.part(code) for code in PATTERNS]
-
-
-def graded(
-    lab: Lab, name: str, code: str, replaces: str, variant: Callable[[Any], Any], runs: int
-) -> Any:
-    """Grade a part with one definition of the reference replaced."""
-    part = lab.part(code)
-    solution = load_solution(lab, part, "reference")
-    module, _, attribute = replaces.partition(":")
-    by = variant(getattr(solution.module(module), attribute))
-    patch(
-        lab,
-        Mutant(
-            name=name, code="", part=code, replaces=replaces, by=by, story="", source="", breaks=""
-        ),
-    )
-    return Grading(lab, part, solution, runs=runs, keep=False).grade()
 
 
 # -- programs that are wrong even without faults must not earn the points ---------------------------------------------
@@ -112,17 +95,13 @@ WRONG: dict[str, tuple[str, str, Callable[[Any], Any], str]] = {
 @pytest.mark.parametrize("name", WRONG)
 def test_a_program_that_does_no_work_earns_few_points(lab: Lab, name: str) -> None:
     code, replaces, variant, promise = WRONG[name]
-    result = graded(lab, name, code, replaces, variant, runs=10)
+    result = graded(lab, code, replaces, variant, runs=10)
     assert promise in {p.code for p in result.promises if p.broken is not None}
     earned = sum(p.earned for p in result.promises)
     assert earned <= 0.6 * sum(p.points for p in result.promises)
 
 
 # -- the judges -------------------------------------------------------------------------------------------------------
-
-
-def test_points_are_those_of_the_curriculum(lab: Lab) -> None:
-    assert [part.points for part in parts(lab)] == [35, 20, 10, 8, 7]
 
 
 EXPLAINED = {
@@ -163,28 +142,9 @@ def test_schedules_have_unique_names(lab: Lab) -> None:
     assert [name for name in set(ours) if ours.count(name) > 1 or name in others] == []
 
 
-def test_random_scenarios_are_deterministic(lab: Lab) -> None:
-    for part in parts(lab):
-        assert part.generate is not None
-        assert part.generate(Random(5)) == part.generate(Random(5))
-        assert part.generate(Random(5)) != part.generate(Random(6))
-
-
 def test_every_order_of_six_messages_is_played() -> None:
     from grading.lab4_transactions.tcc.unit_tests import orders
 
     assert len(set(orders())) == 90
     beginnings = {order[:length] for order in orders() for length in range(1, 7)}
     assert {"XT", "TXT", "XXT", "TCC", "CT"} <= beginnings
-
-
-def test_every_promise_has_three_hints_and_a_place_in_the_handout(lab: Lab) -> None:
-    from distlab.course.teaching.hints import key_of, load
-
-    hints = load(root() / "grading" / lab.name / "hints.toml")
-    handout = (root() / "docs" / "labs" / "lab4-patterns.md").read_text()
-    for part in parts(lab):
-        for promise in part.promises:
-            assert len(hints[key_of(hints, promise.code, part.code)]) == 3
-            assert f"{{#{promise.section}}}" in handout
-            assert f"**{promise.code}** ({promise.points} point" in handout

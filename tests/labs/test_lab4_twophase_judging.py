@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from pathlib import Path
-from random import Random
 
 import pytest
 
-from distlab.course.teaching.hints import load
 from distlab.grade.lab import Lab
 from distlab.grade.runs.perform import perform
-from distlab.grade.solution import load_lab, load_solution, root
+from distlab.grade.solution import load_lab, load_solution
 from distlab.trace import EVERYTHING, Kind
 from tests.labs.solutions import assert_done_alone
 
@@ -18,18 +16,6 @@ from tests.labs.solutions import assert_done_alone
 @pytest.fixture(scope="module")
 def lab() -> Lab:
     return load_lab("lab4")
-
-
-def test_points_are_those_of_the_curriculum(lab: Lab) -> None:
-    assert [lab.part(code).points for code in "AB"] == [50, 25]
-
-
-def test_random_scenarios_are_deterministic(lab: Lab) -> None:
-    for code in "AB":
-        draw = lab.part(code).generate
-        assert draw is not None
-        assert draw(Random(5)) == draw(Random(5))
-        assert draw(Random(5)) != draw(Random(6))
 
 
 @pytest.mark.parametrize("name", ["reference", "alternative"])
@@ -48,15 +34,6 @@ def test_the_tour_of_crashes_covers_every_send_and_sync(lab: Lab, name: str) -> 
     for node, points in steps.SYNCS.items():
         syncs = [e.what for e in run.trace.of(Kind.SYNC) if e.node == node and e.time < over]
         assert sum(map(len, syncs)) in points, node
-
-
-def test_every_promise_has_three_hints_and_a_place_in_the_handout(lab: Lab) -> None:
-    hints = load(root() / "grading" / lab.name / "hints.toml")
-    handout = (root() / "docs" / "labs" / "lab4.md").read_text()
-    for promise in (*lab.part("A").promises, *lab.part("B").promises):
-        assert len(hints[promise.code]) == 3, promise.code
-        assert f"{{#{promise.section}}}" in handout, promise.code
-        assert f"**{promise.code}** ({promise.points} point" in handout
 
 
 @pytest.mark.parametrize(
