@@ -10,14 +10,8 @@ import pytest
 from distlab.core import MS, Message, Ticket, Timer
 from distlab.grade.lab import Lab
 from distlab.grade.scenario import Scenario
-from distlab.grade.solution import load_lab
 from distlab.sim import stream
 from tests.labs.variants import graded, missed
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("lab0")
 
 
 def handled(program: Any, name: str) -> type:

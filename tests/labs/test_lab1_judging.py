@@ -11,14 +11,8 @@ import pytest
 from distlab.grade.lab import Lab
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.runs.perform import perform
-from distlab.grade.solution import load_lab, load_solution
+from distlab.grade.solution import load_solution
 from tests.labs.variants import graded, missed
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("lab1")
-
 
 # -- unusual, and right -----------------------------------------------------------------------------------------------
 

@@ -9,21 +9,16 @@ import pytest
 
 from distlab.core import MS, Address
 from distlab.faults import Noise
-from distlab.grade.lab import Lab, Mutant
+from distlab.grade.lab import Lab
 from distlab.grade.runs.perform import perform
 from distlab.grade.schedules import scenario
-from distlab.grade.solution import Solution, load_lab, load_solution, patch
-from distlab.grader.engine.grading import Grading
+from distlab.grade.solution import Solution, load_solution
 from distlab.trace import Kind
 from grading.lab2_log.groups.facts import facts
 from grading.lab2_log.groups.judges.liveness import is_whole
+from tests.labs.variants import graded
 
 SOLUTIONS = ("reference", "alternative")
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("lab2")
 
 
 @pytest.fixture(params=SOLUTIONS)
@@ -326,16 +321,6 @@ VARIANTS: list[tuple[str, str, Variant]] = [
 def test_unusual_correct_implementations_pass(
     lab: Lab, part: str, replaces: str, variant: Variant
 ) -> None:
-    solution = load_solution(lab, lab.part(part), "reference")
-    module, _, name = replaces.partition(":")
-    unusual = variant(getattr(solution.module(module), name))
-    patch(
-        lab,
-        Mutant(
-            name="unusual", code="", part=part, replaces=replaces, by=unusual, story="", source="",
-            breaks="",
-        ),
-    )  # fmt: skip
-    result = Grading(lab, lab.part(part), solution, keep=False, runs=6).grade()
+    result = graded(lab, part, replaces, variant, runs=6)
     wrong = [(p.code, p.broken) for p in result.promises if p.broken is not None]
     assert not wrong

@@ -8,14 +8,9 @@ from typing import Any
 import pytest
 
 from distlab.grade.lab import Lab
-from distlab.grade.solution import load_lab, load_solution
+from distlab.grade.solution import load_solution
 from distlab.grader.engine.grading import Grading
 from tests.labs.late import put
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("2")
 
 
 def syncs_copies_at_once(base: Any) -> Any:

@@ -8,20 +8,13 @@ from typing import Any
 import pytest
 
 from distlab.core import Fail, Info
-from distlab.grade.lab import Lab, Mutant
-from distlab.grade.solution import load_lab, load_solution, patch
-from distlab.grader.engine.grading import Grading
-from distlab.grader.reports.result import State
+from distlab.grade.lab import Lab
 from grading.lab2_log.producer.judges import hashing
 from tests.labs.lab2 import Modules
 from tests.labs.solutions import modules
+from tests.labs.variants import graded, missed
 
 RUNS = 12
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("lab2")
 
 
 Variant = Callable[[Any, Modules], Any]
@@ -112,24 +105,5 @@ def dealt_by_hash(base: Any, m: Modules) -> Any:
     ids=lambda value: getattr(value, "__name__", ""),
 )
 def test_unusual_correct_implementations_pass(lab: Lab, replaces: str, variant: Variant) -> None:
-    part = lab.part("F")
     m = modules("2", "reference")
-    m.solution = solution = load_solution(lab, part, "reference")
-    for loaded in part.modules:
-        solution.module(loaded)
-    module, _, name = replaces.partition(":")
-    base = getattr(solution.module(module), name)
-    mutant = Mutant(
-        name="variant",
-        code="",
-        part="F",
-        replaces=replaces,
-        by=variant(base, m),
-        story="",
-        source="",
-        breaks="",
-    )
-    patch(lab, mutant)
-    result = Grading(lab, part, solution, runs=RUNS).grade()
-    wrong = [(p.code, p.broken) for p in result.promises if p.state is not State.PASSED]
-    assert not wrong
+    assert not missed(graded(lab, "F", replaces, lambda base: variant(base, m), runs=RUNS))

@@ -10,21 +10,15 @@ from typing import Any
 import pytest
 
 from distlab.core.errors import ScenarioError
-from distlab.grade.lab import Lab, Mutant
+from distlab.grade.lab import Lab
 from distlab.grade.runs.perform import perform
-from distlab.grade.solution import Solution, load_lab, load_solution, patch, root
-from distlab.grader.engine.grading import Grading
+from distlab.grade.solution import Solution, load_solution, root
 from distlab.grader.processes.runner import Request, grade
 from distlab.grader.reports.result import State
-from tests.labs.solutions import Modules, assert_done_alone
+from tests.labs.solutions import Modules, assert_done_alone, modules
+from tests.labs.variants import graded
 
-ROOT = Path(__file__).resolve().parents[2]
 PARTS = ("D1", "D2", "D3", "D4", "D5")
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("lab2")
 
 
 # -- unusual, and right -----------------------------------------------------------------------------------------------
@@ -231,15 +225,9 @@ RIGHT: dict[str, tuple[tuple[str, ...], str, Variant]] = {
 @pytest.mark.parametrize("name", RIGHT)
 def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
     codes, replaces, variant = RIGHT[name]
+    m = modules("2", "reference")
     for code in codes:
-        part = lab.part(code)
-        solution = load_solution(lab, part, "reference")
-        modules = Modules(solution)
-        module, _, attribute = replaces.partition(":")
-        by = variant(getattr(solution.module(module), attribute), modules)
-        bug = {"code": "", "part": code, "story": "", "source": "", "breaks": ""}
-        patch(lab, Mutant(name=name, replaces=replaces, by=by, **bug))
-        result = Grading(lab, part, solution, runs=30, keep=False).grade()
+        result = graded(lab, code, replaces, lambda base: variant(base, m), runs=30)
         broken = {p.code: p.broken for p in result.promises if p.broken is not None}
         assert broken == {}, code
 

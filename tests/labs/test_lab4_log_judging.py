@@ -9,18 +9,12 @@ import pytest
 from msgspec import structs
 
 from distlab.core import Address
-from distlab.grade.lab import Lab, Mutant, Part
+from distlab.grade.lab import Lab, Part
 from distlab.grade.runs.perform import perform
-from distlab.grade.solution import load_lab, load_solution, patch
-from distlab.grader.engine.grading import Grading
+from distlab.grade.solution import load_solution
 from distlab.grader.failures.explain import judge
 from distlab.grader.reports.result import State
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("4")
-
+from tests.labs.variants import graded
 
 # -- unusual, and right -----------------------------------------------------------------------------------------------
 
@@ -186,20 +180,7 @@ PROCESSORS: list[Callable[[Any], Any]] = [
 
 
 def passes(lab: Lab, part: Part, module: str, name: str, make: Callable[[Any], Any]) -> None:
-    solution = load_solution(lab, part, "reference")
-    by = make(getattr(solution.module(module), name))
-    variant = Mutant(
-        name=make.__name__,
-        code="",
-        part=part.code,
-        replaces=f"{module}:{name}",
-        by=by,
-        story="",
-        source="",
-        breaks="",
-    )
-    patch(lab, variant)
-    result = Grading(lab, part, solution, keep=False, runs=60).grade()
+    result = graded(lab, part.code, f"{module}:{name}", make, runs=60)
     fine = (State.PASSED, State.UNKNOWN)
     assert not {p.code: (p.state, p.broken) for p in result.promises if p.state not in fine}
 

@@ -9,17 +9,12 @@ import pytest
 
 from distlab.grade.lab import Lab, Part
 from distlab.grade.runs.perform import perform
-from distlab.grade.solution import load_lab, load_solution
+from distlab.grade.solution import load_solution
 from distlab.grader.engine.grading import Grading
 from distlab.trace import Kind
 from tests.labs.variants import graded
 
 PATTERNS = ("C", "D", "E1", "E2", "E3")
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("4")
 
 
 def parts(lab: Lab) -> list[Part]:

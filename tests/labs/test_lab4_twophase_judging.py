@@ -8,14 +8,9 @@ import pytest
 
 from distlab.grade.lab import Lab
 from distlab.grade.runs.perform import perform
-from distlab.grade.solution import load_lab, load_solution
+from distlab.grade.solution import load_solution
 from distlab.trace import EVERYTHING, Kind
 from tests.labs.solutions import assert_done_alone
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("lab4")
 
 
 @pytest.mark.parametrize("name", ["reference", "alternative"])

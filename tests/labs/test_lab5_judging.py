@@ -9,16 +9,9 @@ import pytest
 from msgspec import structs
 
 from distlab.grade.lab import Lab
-from distlab.grade.solution import load_lab
 from distlab.grader.reports.result import State
 from tests.labs.late import LATE, Say, late
 from tests.labs.variants import graded, missed
-
-
-@pytest.fixture(scope="module")
-def lab() -> Lab:
-    return load_lab("5")
-
 
 Variant = Callable[[Any], Any]
 """A function that builds a variant from a class or function of the reference."""

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from distlab.grade.lab import Lab, Mutant
-from distlab.grade.solution import load_solution, patch
+from distlab.grade.lab import Lab
+from distlab.grade.solution import load_solution
 from distlab.grader.engine.grading import Grading
 from distlab.grader.reports.result import PartResult, State
+from tests.labs.late import put
 
 
 def graded(
@@ -18,11 +19,7 @@ def graded(
     part = lab.part(code)
     solution = load_solution(lab, part, "reference")
     module, _, name = replaces.partition(":")
-    by = variant(getattr(solution.module(module), name))
-    mutant = Mutant(
-        name="", code="", part=code, replaces=replaces, by=by, story="", source="", breaks=""
-    )
-    patch(lab, mutant)
+    put(lab, code, replaces, variant(getattr(solution.module(module), name)))
     return Grading(lab, part, solution, seed=seed, runs=runs, keep=False).grade()
 
 

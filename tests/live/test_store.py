@@ -17,8 +17,6 @@ from distlab.core.objects import Objects
 from distlab.live.storage.store import FolderStore
 from distlab.live.system.rename import link_if_absent, rename_if_absent
 
-ROOT = Path(__file__).parents[2]
-
 keys = st.sampled_from(["a", "b", "out/part-1", ".", "..", "~1", "%2E", "ü/ /%"])
 steps = st.one_of(
     st.tuples(st.just("put_if_absent"), keys, st.binary(max_size=5)),

@@ -31,7 +31,6 @@ mutant = Mutants("G3")
 _to_commit = places.to_commit
 _hand_out = places.hand_out
 _begin_at = places.begin_at
-_take = places.buffer_records
 
 
 @mutant("CG-S3", replaces="places:to_commit", code="m8")

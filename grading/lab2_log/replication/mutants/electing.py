@@ -6,7 +6,7 @@ from msgspec import structs
 
 from distlab.core import Address
 from distlab.grade.mutants import Mutants
-from labs.lab2_log import epochs, follower, reconcile, roles
+from labs.lab2_log import epochs, reconcile, roles
 from labs.lab2_log.broker import Ask, Broker
 from labs.lab2_log.brokers import (
     NO_EPOCH,
@@ -29,7 +29,6 @@ _begin_epoch = roles.begin_epoch
 _truncation_point = reconcile.truncation_point
 _end_offset_for_epoch = epochs.end_offset_for_epoch
 _record_epoch_start = epochs.record_epoch_start
-_next_fetch = follower.next_fetch
 
 
 @mutant("RL-S2", code="2C-m1", source="KIP-101, KAFKA-1211")
