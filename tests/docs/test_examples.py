@@ -1,11 +1,13 @@
 """Every Python example in the documentation runs and produces the output shown."""
 
+import re
 from pathlib import Path
 
 import pytest
 from sybil.example import SybilFailure
 
 from tests.docs.examples import run_examples
+from tests.labs.solutions import modules
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 
@@ -14,6 +16,8 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
     "page", [pytest.param(page, id=str(page.relative_to(DOCS))) for page in DOCS.rglob("*.md")]
 )
 def test_the_examples_of_a_page_run(page: Path) -> None:
+    for lab in re.findall(r"^from labs\.(lab\w+)", page.read_text(), re.MULTILINE):
+        modules(lab, "reference")  # an earlier test may have left only the provided files loaded
     run_examples(page)
 
 

@@ -14,9 +14,6 @@ from tests.labs.lab2 import Modules
 from tests.labs.solutions import modules
 from tests.labs.variants import graded, missed
 
-RUNS = 12
-
-
 Variant = Callable[[Any, Modules], Any]
 
 
@@ -106,4 +103,4 @@ def dealt_by_hash(base: Any, m: Modules) -> Any:
 )
 def test_unusual_correct_implementations_pass(lab: Lab, replaces: str, variant: Variant) -> None:
     m = modules("2", "reference")
-    assert not missed(graded(lab, "F", replaces, lambda base: variant(base, m), runs=RUNS))
+    assert not missed(graded(lab, "F", replaces, lambda base: variant(base, m), runs=12))
