@@ -20,7 +20,14 @@ POINTS = {
 
 @pytest.mark.parametrize("name", POINTS)
 def test_points_are_those_of_the_curriculum(name):
-    assert POINTS[name].items() <= {(part.code, part.points) for part in load_lab(name).parts}
+    lab = load_lab(name)
+    parts = map(lab.part, POINTS[name]) if name in ("2", "4") else lab.parts
+    assert [(part.code, part.points) for part in parts] == list(POINTS[name].items())
+
+
+@pytest.mark.parametrize("name", ["1", "2", "4"])
+def test_the_listed_parts_have_random_scenarios(name):
+    assert all(part.generate for part in map(load_lab(name).part, POINTS[name]))
 
 
 @pytest.mark.parametrize("name", lab_names())
@@ -33,7 +40,11 @@ def test_every_promise_has_three_hints_and_a_place_in_the_handout(name):
         for promise in part.promises:
             assert len(hints[key_of(hints, promise.code, part.code)]) == 3
             assert part.page_of(promise).partition("#")[2] in anchors, promise.code
-            points = rf"\*\*{promise.code}\*\* \([^)]*\b{promise.points}\b[^)]*\): "
+            alone = rf"{promise.points} points?"
+            shared = (
+                rf"[^)]*\b{promise.points} (points,|(points |more )?(here|in \d*{part.code}))[^)]*"
+            )
+            points = rf"\*\*{promise.code}\*\* \(({alone}|{shared})\): "
             assert re.search(points + re.escape(promise.title), " ".join(handout.split()))
 
 

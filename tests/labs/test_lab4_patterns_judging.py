@@ -14,9 +14,11 @@ from distlab.grader.engine.grading import Grading
 from distlab.trace import Kind
 from tests.labs.variants import graded
 
+PATTERNS = ("C", "D", "E1", "E2", "E3")
+
 
 def parts(lab: Lab) -> list[Part]:
-    return [lab.part(code) for code in ("C", "D", "E1", "E2", "E3")]
+    return [lab.part(code) for code in PATTERNS]
 
 
 # -- programs that are wrong even without faults must not earn the points ---------------------------------------------
@@ -131,7 +133,7 @@ def test_a_full_disk_stops_a_node(lab: Lab) -> None:
 
 def test_schedules_have_unique_names(lab: Lab) -> None:
     ours = [directed.name for part in parts(lab) for directed in part.schedules]
-    others = [d.name for part in lab.parts if part not in parts(lab) for d in part.schedules]
+    others = [d.name for part in lab.parts if part.code not in PATTERNS for d in part.schedules]
     assert [name for name in set(ours) if ours.count(name) > 1 or name in others] == []
 
 
