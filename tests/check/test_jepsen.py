@@ -125,7 +125,7 @@ INVOKE = "{:type :invoke, :process 0, :f :write, :value 1}\n"
         ('{"type": "invoke", "process": 0, "f": "read"}\n[]', "line 2: an event is an object"),
         ('{"type": "invoke", "process": 0, "f": "read", "value": ' + "[" * 90 + "]" * 90 + "}",
          "line 1: nested more than 64 deep"),
-        ('{"a": ' + "[" * 9000 + "]" * 9000 + "}", "line 1: cannot read it as JSON"),
+        ('{"a": ' + "[" * 9000 + "]" * 9000 + "}", "line 1: nested more than 64 deep"),
     ],
 )  # fmt: skip
 def test_a_malformed_history_is_refused_with_its_line(text: str, why: str) -> None:

@@ -37,6 +37,7 @@ TXN = "txn"
 """The operation name of a transaction in a history file."""
 STEPS = ("r", "read", "w", "write", "append")
 """The names of a transaction's steps in a history file."""
+_TOO_DEEP = f"nested more than {DEEPEST} deep"
 
 
 class Recorded(Struct):
@@ -210,7 +211,9 @@ def _json_events(text: str) -> Iterator[tuple[int, dict[str, Any]]]:
     for line, row in _json_rows(text):
         try:
             event = decode(row)
-        except (msgspec.DecodeError, RecursionError) as error:
+        except RecursionError:  # the depth at which this happens depends on the version of Python
+            raise BadHistory(line, _TOO_DEEP) from None
+        except msgspec.DecodeError as error:
             raise BadHistory(line, f"cannot read it as JSON: {error}") from None
         if not isinstance(event, dict):
             raise BadHistory(line, f"an event is an object, not {_shown(event)}")
@@ -225,7 +228,9 @@ def _json_rows(text: str) -> Iterator[tuple[int, str | msgspec.Raw]]:
     whole = text.encode()
     try:
         rows = msgspec.json.decode(whole, type=list[msgspec.Raw])
-    except (msgspec.DecodeError, RecursionError) as error:
+    except RecursionError:
+        raise BadHistory(0, _TOO_DEEP) from None
+    except msgspec.DecodeError as error:
         raise BadHistory(0, f"cannot read it as a JSON array: {error}") from None
     line, at = 1, 0
     for row in rows:
@@ -238,7 +243,7 @@ def _json_rows(text: str) -> Iterator[tuple[int, str | msgspec.Raw]]:
 def _frozen(value: Any, line: int, depth: int = 0) -> Any:
     """Make a JSON value hashable by converting arrays to tuples and objects to sorted tuples of pairs."""
     if depth > DEEPEST:
-        raise BadHistory(line, f"nested more than {DEEPEST} deep")
+        raise BadHistory(line, _TOO_DEEP)
     if isinstance(value, list):
         return tuple(_frozen(item, line, depth + 1) for item in value)
     if isinstance(value, dict):

@@ -59,13 +59,14 @@ class RemoteChild(Child):
         return self.exit_code
 
 
-class Connection(Thread):
+class Connection:
     """The connection to one host. The first :meth:`reply` is the agent's ``Listening``, or a ``Problem``."""
 
     link: p.Link
 
     def __init__(self, setup: p.Setup, folder: Path, closing: Event) -> None:
-        super().__init__(name=setup.host.name, daemon=True)
+        # Not a subclass of Thread, whose private names differ between versions of Python.
+        self.thread = Thread(target=self._run, name=setup.host.name, daemon=True)
         self._setup, self._folder, self._closing = setup, folder, closing
         self._children: dict[int, RemoteChild] = {}
         self._numbers, self._forking = count(), Lock()
@@ -92,7 +93,7 @@ class Connection(Thread):
             self.link.send(p.Fork(numbers))
         return siblings
 
-    def run(self) -> None:
+    def _run(self) -> None:
         while True:
             try:
                 with login(self._setup.host, self._setup.forwards, self._closing) as link:

@@ -50,7 +50,8 @@ class Fleet:
         for host in self.hosts:
             ports = [port for node in self.nodes_on(host) for port in self.ports.get(node, ())]
             setup = p.Setup(host, self._lab, run, ports, code, {})
-            (connection := Connection(setup, folder, self._closing)).start()
+            connection = Connection(setup, folder, self._closing)
+            connection.thread.start()
             self.connections[host.name] = connection
         replies = {name: connection.reply() for name, connection in self.connections.items()}
         problems = {name: r.text for name, r in replies.items() if isinstance(r, p.Problem)}
@@ -70,12 +71,15 @@ class Fleet:
         """Stop the agents, and wait for the last events of those that reply."""
         self._closing.set()
         for connection in self.connections.values():
-            connection.join()
+            connection.thread.join()
 
     def warnings(self) -> list[str]:
         """Return one line for each silent host."""
-        silent = (one for one in self.connections.values() if one.is_silent)
-        return [f"{one.name}  state unknown: {one.problem or 'no heartbeat'}" for one in silent]
+        return [
+            f"{name}  state unknown: {connection.problem or 'no heartbeat'}"
+            for name, connection in self.connections.items()
+            if connection.is_silent
+        ]
 
     def unconfirmed(self) -> str:
         """After :meth:`close`, describe the hosts that did not confirm the end of their nodes."""
