@@ -56,6 +56,15 @@ class RepeatsMoreOften(Coordinator):
 
 
 @variant()
+class WaitsAsLongAsAllowed(Coordinator):
+    """Aborts an undecided transaction after 650 ms, which leaves 50 ms of the handout's 700 for the network."""
+
+    def on_start(self) -> None:
+        self.config = structs.replace(self.config, patience=self.config.patience * 13 // 8)
+        super().on_start()
+
+
+@variant()
 class SaysOutcomesTwice(Coordinator):
     """Sends each Outcome to the client twice, in case one copy is lost."""
 

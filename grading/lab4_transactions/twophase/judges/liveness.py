@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from distlab.check import Entry, Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Fail, Info
 from distlab.grade.lab import Run
@@ -9,7 +11,7 @@ from distlab.grade.narrator import counted
 from distlab.grade.unit_tests import MOMENT
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.twophase.cluster import ANSWERED_IN, CLEAN_IN
-from grading.lab4_transactions.twophase.facts import must_be_clean
+from grading.lab4_transactions.twophase.facts import facts, must_be_clean
 from grading.lab4_transactions.twophase.judges.expected import (
     are_committed,
     expected,
@@ -18,7 +20,7 @@ from grading.lab4_transactions.twophase.judges.expected import (
     shown_by,
     words,
 )
-from labs.lab4_transactions.twophase import Desk, Holdings, Transact
+from labs.lab4_transactions.twophase import Desk, Holdings, Prepare, Transact
 
 LONG_WAIT = 200 * MS
 """The longest time that a transaction may take if later transactions overtake it."""
@@ -144,18 +146,21 @@ def _in_turn(run: Run) -> Verdict:
 
 
 def few_syncs(run: Run) -> Verdict:
-    """TX2-C1: Check the numbers of syncs and messages in a fault-free run.
+    """TX2-C1: Check the numbers of syncs and messages in a schedule that measures them.
 
-    ``shape["cost"]`` holds the limits. Counting starts at the time given there as ``since``, or else at the first
-    call.
+    ``shape["cost"]`` holds the limit on messages. Counting starts at the time given there as ``since``, or else at
+    the first call. Syncs are counted at the nodes that never crash.
     """
     most = expected(run, "cost")
     if most is None:
         return kept()
     since = most.get("since", min((call.at for call in run.scenario.calls), default=0))
-    for address, limit in most["syncs"].items():
+    allowed = _allowed_syncs(run)
+    crashed = {event.node for event in run.trace.of(Kind.CRASH)}
+    for address in (*run.cluster.with_role("coordinator"), *run.cluster.with_role("participant")):
         syncs = [e for e in run.trace.of(Kind.SYNC) if e.node == address and e.time >= since]
-        if len(syncs) > limit:
+        limit = allowed[address]
+        if len(syncs) > limit and address not in crashed:
             return broken(
                 f"The test ran {most['what']}. During that test, {named(address)} synced its disk "
                 f"{counted(len(syncs), 'time')}, but the limit is {limit}.",
@@ -173,6 +178,18 @@ def few_syncs(run: Run) -> Verdict:
             got=f"{len(sent)} messages",
         )
     return kept()
+
+
+def _allowed_syncs(run: Run) -> Counter[str]:
+    """Return the number of syncs to which the run's votes and commits entitle each node."""
+    allowed = Counter[str]()
+    asked_to_vote = {(event.node, event.what.txn) for event in run.trace.delivered(Prepare)}
+    for txn, known in facts(run).txns.items():
+        writers = {step.holder for step in known.steps if step.amount}
+        allowed.update(writer for writer in writers if (writer, txn) in asked_to_vote)
+        if known.is_committed and writers:
+            allowed.update((txn.coordinator, *writers))
+    return allowed
 
 
 def _between_tm_and_rm(run: Run) -> list[Event]:

@@ -35,9 +35,7 @@ MANY = (
 )
 
 
-def cheap(
-    name: str, what: str, call: Call, syncs: dict[str, int], messages: int, end: str = "ok"
-) -> Schedule:
+def cheap(name: str, what: str, call: Call, messages: int, end: str = "ok") -> Schedule:
     """Return a schedule that runs one transaction and limits its syncs and messages."""
     return schedule(
         name,
@@ -45,7 +43,7 @@ def cheap(
         (call,),
         rms=3,
         ends=[end],
-        cost={"what": what, "syncs": syncs, "messages": messages},
+        cost={"what": what, "messages": messages},
     )
 
 
@@ -74,28 +72,24 @@ BASIC = (
         "cost of a commit",
         "a transfer between two participants",
         ONE[0],
-        {"tm1": 1, "rm1": 2, "rm2": 2, "rm3": 0},
         12 + MORE,
     ),
     cheap(
         "cost of a commit with a read-only participant",
         "a transfer with a third, read-only participant",
         transact(10 * MS, ("rm1/a", -5), ("rm2/a", 5), "rm3/a"),
-        {"tm1": 1, "rm1": 2, "rm2": 2, "rm3": 0},
         16 + MORE,
     ),
     cheap(
         "cost of a read-only transaction",
         "a read-only transaction",
         audit(10 * MS, THREE),
-        {"tm1": 0, "rm1": 0, "rm2": 0, "rm3": 0},
         12 + MORE,
     ),
     cheap(
         "cost of an abort",
         "a transfer that is aborted for insufficient funds",
         transfer(10 * MS, "rm1/a", "rm2/b", 1000),
-        {"tm1": 0, "rm1": 0, "rm2": 0, "rm3": 0},
         7 + MORE,
         end="refused",
     ),
@@ -107,7 +101,6 @@ BASIC = (
         cost={
             "what": "a coordinator restart after twelve finished transfers",
             "since": 800 * MS,
-            "syncs": {},
             "messages": 4 + MORE,
         },
     ),
@@ -117,11 +110,7 @@ BASIC = (
         ONE,
         (nth("tm1", "rm2", "Prepare"), Delay(450 * MS)),
         *((nth("tm1", "rm2", "Prepare", n), Drop()) for n in range(2, 20)),
-        cost={
-            "what": "a transfer that is aborted after one yes vote",
-            "syncs": {"tm1": 0, "rm1": 1, "rm2": 1},
-            "messages": 40,
-        },
+        cost={"what": "a transfer in which one Prepare is delayed by 450 ms", "messages": 40},
     ),
 )
 
