@@ -1,4 +1,4 @@
-"""Stress runs stay within a part's faults, replay exactly, and cost points only where the reference passes."""
+"""Stress runs stay within a part's faults, replay exactly, and cost points whatever the reference does."""
 
 import pytest
 from msgspec.structs import replace
@@ -8,7 +8,7 @@ from distlab.faults import At, Crash, Delay, Drop, Duplicate, FailSync, Pause, R
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
-from distlab.grade.solution import lab_names, load_lab, load_solution
+from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.engine.grading import Grading
 from distlab.grader.stages.scenarios import RandomRuns
 from distlab.grader.stages.stage import Subject
@@ -20,7 +20,7 @@ def trials(number, code, count, name="reference", **changes):
     lab = load_lab(number)
     part = replace(lab.part(code), **changes)
     solution = load_solution(lab, part, name)
-    stage = StressRuns(Subject(lab, part, solution, part.runs), lambda scenario: True)
+    stage = StressRuns(Subject(lab, part, solution, part.runs))
     return part, solution, [stage.trial(7, n) for n in range(1, count + 1)]
 
 
@@ -71,16 +71,16 @@ def test_a_part_that_may_reuse_ids_gets_no_late_message_together_with_a_crash():
     assert not [each for each in kinds if Crash in each and each & {Duplicate, Redeliver}]
 
 
-def test_a_failure_does_not_count_if_the_reference_fails_too():
+@pytest.mark.parametrize("name", ["reference", "alternative"])
+def test_a_failure_counts_although_the_reference_shares_it(name):
     lab = load_lab("10")
     part = lab.part("C")
     unfair = replace(
         part.promises[0], judge=lambda run: broken("unfair") if run.scenario.plan.faults else kept()
     )
     part = replace(part, promises=[unfair], stress_runs=3)
-    solution = load_solution(lab, part, "alternative")
-    assert not Grading(lab, part, solution, keep=False).first_failure(StressRuns)
-    assert Grading(lab, part, solution, keep=False).first_failure(RandomRuns)
+    solution = load_solution(lab, part, name)
+    assert Grading(lab, part, solution, keep=False).first_failure(StressRuns) == "stress run 1"
 
 
 def test_stress_runs_find_a_bug_in_a_part_whose_generator_draws_no_faults():
@@ -91,15 +91,3 @@ def test_stress_runs_find_a_bug_in_a_part_whose_generator_draws_no_faults():
     assert (
         Grading(lab, part, solution, keep=False).first_failure(StressRuns).startswith("stress run")
     )
-
-
-@pytest.mark.parametrize("name", lab_names())
-def test_the_reference_needs_no_excuse(name):
-    """A grading ignores the stress runs that the reference fails, so its full points do not show that they are fair."""
-    if load_lab(name).is_capstone:
-        pytest.skip(
-            "it holds classes of other labs, which earlier tests in this process have reloaded"
-        )
-    for part in load_lab(name).parts:
-        _, _, made = trials(name, part.code, min(8, part.stress_runs))
-        assert not [(part.code, trial.label) for trial in made if not trial.passes(part.promises)]

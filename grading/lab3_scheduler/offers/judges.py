@@ -6,17 +6,18 @@ placement rules).
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import pairwise
 
 from distlab.check import Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Finished
 from distlab.grade.lab import Run
-from distlab.trace import Event, Kind
+from distlab.trace import Kind
+from grading.lab3_scheduler.containers import facts as containers
 from grading.lab3_scheduler.containers.cluster import machines
 from grading.lab3_scheduler.containers.judges import words
 from grading.lab3_scheduler.offers.cluster import deadline, is_on_requests
-from grading.lab3_scheduler.offers.facts.attempts import total
+from grading.lab3_scheduler.offers.facts.attempts import Attempt, total
 from grading.lab3_scheduler.offers.facts.offers import Facts, facts, judge
 from labs.lab3_scheduler.cluster import Task
 from labs.lab3_scheduler.containers import RunContainer
@@ -210,42 +211,34 @@ def apart_on_both(run: Run) -> Verdict:
         for entry in run.history.of_type(RunJob)
         if isinstance(entry.operation, RunJob) and entry.operation.apart
     }
-    here: dict[tuple[str, str], dict[int, Event]] = {}
-    found = None if is_on_requests(run.scenario) else facts(run)
-    for event in run.trace.of(Kind.JOB, Kind.JOB_END, Kind.CRASH):
-        if event.kind == Kind.CRASH:
-            here = _without(event.node, here)
-            continue
-        job = event.what if event.kind == Kind.JOB else event.what[0]
-        whose, task = _task_of(job)
+    latest: dict[tuple[str, str], Attempt | containers.Attempt] = {}
+    for attempt in _attempts(run):
+        event = attempt.event
+        whose, task = _task_of(event.what)
         if whose not in apart:
             continue
-        concurrent = here.setdefault((whose, event.node), {})
-        if event.kind == Kind.JOB_END:
-            concurrent.pop(event.cause, None)
-            continue
-        for other in concurrent.values():
-            if found is not None:
-                attempt = found.attempts.get(other.what.launch.id)
-                if attempt is None or (attempt.until is not None and attempt.until <= event.time):
-                    continue
+        other = latest.get((whose, event.node))
+        if other is not None and (other.until is None or other.until > event.time):
             return broken(
                 f"Two tasks of framework {whose} ran on machine {event.node} concurrently, although the "
                 "job requires separate machines (`apart`).",
-                other.id,
+                other.event.id,
                 event.id,
                 expected="one task at a time on each machine",
-                got=f"tasks {_task_of(other.what)[1]!r} and {task!r} at once",
+                got=f"tasks {_task_of(other.event.what)[1]!r} and {task!r} at once",
             )
-        concurrent[event.id] = event
-    return kept() if found is None else judge("ME-C2")(run)
+        latest[whose, event.node] = attempt
+    return kept() if is_on_requests(run.scenario) else judge("ME-C2")(run)
 
 
-def _without(
-    node: str, here: dict[tuple[str, str], dict[int, Event]]
-) -> dict[tuple[str, str], dict[int, Event]]:
-    """Return a copy of ``here`` without the tasks on the crashed machine ``node``."""
-    return {key: concurrent for key, concurrent in here.items() if key[1] != node}
+def _attempts(run: Run) -> Iterable[Attempt | containers.Attempt]:
+    """Return the attempts on either kind of cluster, in the order in which they started.
+
+    A task that its machine kills leaves no ``JOB_END`` event, so only these facts know when an attempt ended.
+    """
+    if is_on_requests(run.scenario):
+        return containers.facts(run).attempts
+    return facts(run).attempts.values()
 
 
 def was_on_requests(run: Run) -> bool:

@@ -166,11 +166,23 @@ def number_in(key: str) -> int | None:
 
 
 def broadcasts(run: Run, *kinds: type) -> list[Event]:
-    """Return the coordinator's messages of the given types, with only one event for a message sent to several tasks."""
+    """Return the coordinator's messages of the given types, with only one event for a message sent to several tasks.
+
+    A pause can interrupt a broadcast, so a later copy belongs to it if its recipient has not had one yet.
+    """
     found: list[Event] = []
+    recipients: set[str] = set()
     for event in run.trace.sent(*kinds):
-        if event.node == COORDINATOR:
-            if found and (found[-1].what, found[-1].time) == (event.what, event.time):
-                continue
+        if event.node != COORDINATOR:
+            continue
+        first = found[-1] if found else None
+        is_copy = (
+            first is not None
+            and (first.what, first.incarnation) == (event.what, event.incarnation)
+            and (first.time == event.time or event.peer not in recipients)
+        )
+        if not is_copy:
             found.append(event)
+            recipients = set()
+        recipients.add(event.peer)
     return found

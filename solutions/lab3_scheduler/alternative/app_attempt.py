@@ -88,7 +88,8 @@ class AppAttempt(Node):
         waiting = [t for t in order.tasks if t.name not in busy and t.name not in self.outputs]
         plan = {}
         for worker, seen in self.answers.items():
-            room = self.config.slots - len(seen.running)
+            # A delayed Look of an earlier round can leave a worker with more tasks than slots.
+            room = max(self.config.slots - len(seen.running), 0)
             plan[worker], waiting = tuple(waiting[:room]), waiting[room:]
         return plan
 

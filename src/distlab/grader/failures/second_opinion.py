@@ -2,12 +2,13 @@
 
 If the minimizer removes too much, even a correct program fails the scenario, which then demonstrates nothing. Two
 solutions cannot be loaded in one process, so the reference runs in a forked copy of the process.
+
+A release may lack the reference, so its answer must never decide points.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import closing
 
 from distlab.core.errors import HarnessBug
 from distlab.grade.lab import Lab, Part, Promise
@@ -29,47 +30,34 @@ class SecondOpinion:
 
     def keeps(self, promise: Promise, scenario: Scenario) -> tuple[bool, int]:
         """Return whether the reference satisfies the promise in this scenario, and the number of events in its run."""
-        return self._ask([promise.code], scenario)
-
-    def passes(self, scenario: Scenario) -> bool:
-        """Return whether the reference satisfies all promises in this scenario."""
-        return self._ask([p.code for p in self._part.promises if p.judge is not None], scenario)[0]
+        if not HAS_COPIES:
+            return True, 0
+        if self._copy is None:
+            self._copy = Copy(self._judge)
+        answer: tuple[bool, int] = self._copy.ask((promise.code, scenario))
+        return answer
 
     def close(self) -> None:
         if self._copy is not None:
             self._copy.close()
             self._copy = None
 
-    def _ask(self, codes: list[str], scenario: Scenario) -> tuple[bool, int]:
-        if not HAS_COPIES:
-            return True, 0
-        if self._copy is None:
-            self._copy = Copy(self._judge)
-        answer: tuple[bool, int] = self._copy.ask((codes, scenario))
-        return answer
-
-    def _judge(self) -> Callable[[tuple[list[str], Scenario]], tuple[bool, int]]:
+    def _judge(self) -> Callable[[tuple[str, Scenario]], tuple[bool, int]]:
         try:
             reference = load_solution(self._lab, self._part, "reference")
         except NoSuchThing:
             return lambda question: (True, 0)
         promises = {promise.code: promise for promise in self._part.promises}
 
-        def judged(question: tuple[list[str], Scenario]) -> tuple[bool, int]:
-            codes, scenario = question
+        def judged(question: tuple[str, Scenario]) -> tuple[bool, int]:
+            code, scenario = question
             performance = perform(self._part, reference, scenario)
             try:
-                is_broken = performance.problem is not None or any(
-                    judge(promises[code], performance).is_broken for code in codes
+                is_broken = (
+                    performance.problem is not None or judge(promises[code], performance).is_broken
                 )
             except HarnessBug:  # a scenario that cannot be checked is useless too
                 is_broken = True
             return not is_broken, performance.events
 
         return judged
-
-
-def reference_passes(lab: Lab, part: Part, scenario: Scenario) -> bool:
-    """Return whether the reference satisfies all promises of the part in this scenario."""
-    with closing(SecondOpinion(lab, part)) as reference:
-        return reference.passes(scenario)

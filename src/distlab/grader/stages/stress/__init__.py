@@ -4,18 +4,16 @@ The stage knows nothing about a lab except ``Part.faults``, so it also suits des
 :mod:`.plans` adds faults before a run starts. :mod:`.messages`, :mod:`.echoes` and :mod:`.effects` choose faults during
 the run, and :mod:`.recording` turns them into an ordinary scenario. :mod:`.recipes` combines these means.
 
-The added faults could exceed what a handout allows, so a failure counts only if the reference passes the scenario.
+Every failure counts, so the part's judges must be sound under any number of its faults.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from functools import partial
+from collections.abc import Mapping
 
 from msgspec.structs import replace
 
 from distlab.grade.runs.perform import perform
-from distlab.grade.scenario import Scenario
 from distlab.grader.reports.sources import Source, label, read_label
 from distlab.grader.stages.one_more_fault import OneMoreFault
 from distlab.grader.stages.stage import SearchStage, Subject, Test, Trial
@@ -26,8 +24,8 @@ from distlab.sim import stream
 class StressRuns(SearchStage):
     """Runs ``Part.stress_runs`` scenarios, in proportion to the number of random runs."""
 
-    def __init__(self, subject: Subject, reference_passes: Callable[[Scenario], bool]) -> None:
-        self._subject, self._reference_passes = subject, reference_passes
+    def __init__(self, subject: Subject) -> None:
+        self._subject = subject
         self._count = subject.stress_runs
         self._targets = OneMoreFault.of(subject.lab, subject.part).targets_in
 
@@ -55,5 +53,4 @@ class StressRuns(SearchStage):
             label(Source.STRESS_RUN, number),
             scenario,
             run=replace(done.run, scenario=scenario) if done.run and not done.problem else None,
-            is_fair=partial(self._reference_passes, scenario),
         )
