@@ -76,3 +76,61 @@ class Parent:
     node = load(base, "from labs.lab9_names.base import Base").Base()
     node.heard, node.last_contact = 1, 2
     assert (node.heard, node.obey(), node.result()) == (1, "own", (["base"], 2))
+
+
+OWN_MEMBERS = {
+    "a method with other parameters": """
+    def obey(self, order="own"): return order
+    def mine(self): return self.obey()""",
+    "a method next to the override": """
+    def follow(self): return super().follow()
+    def obey(self): return "own"
+    def mine(self): return self.obey()""",
+    "a field next to the override": """
+    obey: str
+    def follow(self): return super().follow()
+    def mine(self):
+        assert not hasattr(self, "obey")
+        self.obey = "own"
+        return self.obey""",
+    "a field of the same type": """
+    heard: int
+    def mine(self):
+        self.heard = "own"
+        return self.heard""",
+    "a field that the constructor assigns": """
+    def __init__(self): self.heard = "own"
+    def mine(self): return self.heard""",
+    "a property": """
+    heard = obey = property(lambda self: "own")
+    def mine(self): return self.obey""",
+}
+
+
+@pytest.mark.parametrize("members", OWN_MEMBERS.values(), ids=OWN_MEMBERS)
+@pytest.mark.parametrize(
+    "ours", ["pass", "def follow(self): return Base.follow(self)"], ids=["inherits", "overrides"]
+)
+def test_a_subclass_may_use_old_names_for_its_own_members(load, members, ours):
+    user = f"from labs.lab9_names.base import Base\nclass Own(Base):{members}\nclass Ours(Own):\n    {ours}"
+    module = load(BASE.format(**NEW), user)
+    for node in (module.Own(), module.Ours()):
+        node.last_contact = 2
+        assert (node.mine(), node.result()) == ("own", (["base"], 2))
+
+
+def test_a_class_that_uses_the_old_names_may_replace_a_method_without_calling_it(load):
+    user = """
+from labs.lab9_names.base import Base
+class User(Base):
+    def obey(self):
+        self.heard = 7
+        return "replaced"
+"""
+    assert load(BASE.format(**NEW), user).User().result() == ("replaced", 7)
+
+
+def test_our_override_leaves_the_students_own_helper_alone(load):
+    base = BASE.format(**NEW) + "    def obey(self): return 'own'"
+    node = load(base, USER.format(**NEW)).User()
+    assert (node.obey(), node.result()) == ("own", (["base", "ran"], 7))

@@ -172,7 +172,7 @@ def test_what_is_not_declared_is_refused() -> None:
         Solo(Hides)
 
 
-@pytest.mark.parametrize("name", ["log", "disk", "send", "now", "state"])
+@pytest.mark.parametrize("name", ["log", "disk", "send", "now"])
 def test_state_may_not_shadow_node_attributes(name: str) -> None:
     with pytest.raises(HandlerMistake, match=name):
         type(Node)("Raft", (Node,), {"__annotations__": {name: list}})
@@ -221,13 +221,59 @@ def test_a_helper_named_attach_reports_a_name_clash() -> None:
                 self.log.info("sessions", "attached", session=session)
 
 
-@pytest.mark.parametrize("name", ["state", "attach", "config", "handlers", "_context"])
-@pytest.mark.parametrize("kind", [lambda method: method, property, staticmethod])
+@pytest.mark.parametrize(
+    ("name", "kind"),
+    [
+        ("attach", lambda method: method),
+        ("attach", staticmethod),
+        ("attach", property),
+        ("config", property),
+        ("_context", property),
+    ],
+)
 def test_a_member_that_the_runtime_cannot_use_is_named(name: str, kind: Any) -> None:
     body = {name: kind(lambda self, key: key)}
     for bases, own in (((Node,), body), ((type("Mixin", (), body), Node), {})):
         with pytest.raises(HandlerMistake, match=f"every node has '{name}' already"):
             type(Node)("Server", bases, own)
+
+
+@pytest.mark.parametrize("name", ["state", "handlers", "own_handlers", "state_fields"])
+@pytest.mark.parametrize("kind", [lambda method: method, property, staticmethod, classmethod])
+def test_a_node_with_such_a_member_keeps_its_state(name: str, kind: Any) -> None:
+    program = type(Node)("Server", (Keeps,), {name: kind(lambda self, key: key)})
+    assert repr(Solo(program).node) == "Server(term=1, entries=[], limit=3)"
+
+
+def test_a_field_may_be_named_state() -> None:
+    class Server(Node):
+        state: str
+
+        def on_start(self) -> None:
+            assert not hasattr(self, "state")
+            self.state = "follower"
+
+    assert Node.state(Solo(Server).node) == {"state": "follower"}
+
+
+def test_a_field_named_state_must_be_declared() -> None:
+    class Server(Node):
+        def on_start(self) -> None:
+            self.state = "follower"
+
+    with pytest.raises(UndeclaredState, match="add 'state: <type>'"):
+        Solo(Server)
+
+
+def test_the_runtime_follows_an_override_that_extends_state() -> None:
+    class Terse(Keeps):
+        def state(self):
+            return {"term": super().state()["term"]}
+
+    class Server(Terse):
+        state = property(lambda self: "ready")
+
+    assert Solo(Server).node._distlab_state() == {"term": 1}
 
 
 @pytest.mark.parametrize("name", ["state", "probe", "store", "log", "finish"])

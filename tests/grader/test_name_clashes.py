@@ -102,10 +102,24 @@ def test_the_report_shows_the_clash_with_the_failure(
 
 
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
-@pytest.mark.parametrize("name", ["state", "probe", "send", "disk"])
+@pytest.mark.parametrize("name", ["probe", "send", "disk"])
 def test_the_report_names_a_helper_that_hides_a_member_of_node(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str, isolation: str
 ) -> None:
     project(tmp_path, monkeypatch, "lab0_rpc", server=f"\n    def {name}(self, key): ...\n")
     (lab,) = grade(Request(labs=("lab0_rpc",), part="B", runs=1, isolation=isolation)).labs
     assert f"Server.{name}: every node has '{name}' already" in str(lab.parts[0])
+
+
+@pytest.mark.parametrize("isolation", ["plain", "sealed"])
+@pytest.mark.parametrize(
+    "member",
+    ["@property\n    def state(self): return 'ready'", "def state(self, key): ...", "state: str"],
+    ids=["property", "method", "field"],
+)
+def test_a_node_with_its_own_state_keeps_its_points(tmp_path, monkeypatch, member, isolation):
+    project(tmp_path, monkeypatch, "lab0_rpc", server=f"\n    {member}\n")
+    (lab,) = grade(Request(labs=("lab0_rpc",), part="B", runs=1, isolation=isolation)).labs
+    (part,) = lab.parts
+    assert not [promise.broken for promise in part.promises if promise.broken]
+    assert not part.warnings

@@ -32,4 +32,4 @@ class StartupTimerFront(TimerResettingFront):
 
 def entries_at(node: Node) -> int:
     """Return the number of values in the node's state, as counted by ``entries_in``."""
-    return entries_in(node.state())
+    return entries_in(Node.state(node))

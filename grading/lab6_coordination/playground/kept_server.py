@@ -5,7 +5,7 @@ from __future__ import annotations
 import pickle
 from typing import Final
 
-from distlab.core import SECOND, Address, Message, Timer
+from distlab.core import SECOND, Address, Message, Node, Timer
 from grading.lab6_coordination.playground import extended as x
 from grading.lab6_coordination.playground.archive import (
     Archive,
@@ -139,7 +139,7 @@ _UNSAVED: Final = {*Replica.state_fields, *Backlogged.state_fields, *KeptServer.
 
 def _capture(server: KeptServer) -> bytes | None:
     """Return the server's state, or None if one of its values cannot be pickled, such as a lambda."""
-    fields = {name: value for name, value in server.state().items() if name not in _UNSAVED}
+    fields = {name: value for name, value in Node.state(server).items() if name not in _UNSAVED}
     try:
         return pickle.dumps((fields, server.zookeeper_extensions.replicated_state()))
     except (pickle.PicklingError, AttributeError, TypeError, RecursionError):

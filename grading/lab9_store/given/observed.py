@@ -72,9 +72,10 @@ class Observed(Service):
             damage,
         )
 
-    def state(self) -> dict[str, Any]:
+    def _distlab_state(self) -> dict[str, Any]:
         """Omit the bookkeeping of the provided classes, which would only distract in a failure report."""
-        return {name: value for name, value in super().state().items() if name not in _BOOKKEEPING}
+        fields = super()._distlab_state()
+        return {name: value for name, value in fields.items() if name not in _BOOKKEEPING}
 
     def contents(self) -> Contents:
         numbers = range(len(self.partitions))

@@ -76,4 +76,4 @@ class Server(Node):
         return answer
 
     def probe(self) -> Accounts:
-        return Accounts(dict(self.balances), entries_in(self.state()))
+        return Accounts(dict(self.balances), entries_in(Node.state(self)))

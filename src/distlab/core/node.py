@@ -16,7 +16,7 @@ from distlab.core.errors import BadValue, HandlerMistake
 from distlab.core.handlers import HandlerNamespace, Handlers, all_handlers
 from distlab.core.job import Job
 from distlab.core.log import Log
-from distlab.core.reserved import ASSIGNED, check_reserved
+from distlab.core.reserved import ASSIGNED, check_reserved, extends_state
 from distlab.core.state import (
     check_class_body,
     check_declared,
@@ -26,6 +26,7 @@ from distlab.core.state import (
 )
 from distlab.core.store import Store
 from distlab.core.values import Address, Message, Operation, Outcome, Ticket, Timer
+from distlab.old_names.own_names import Unassigned
 
 
 class _NodeMeta(type):
@@ -113,7 +114,7 @@ class Node(metaclass=_NodeMeta):
                 f"{cls.__name__}: a node has no __init__; assign its state in on_start"
             )
         # ``probe`` is checked where it is called, because a program that is never probed may reuse the name.
-        check_reserved(cls, "attach", "state", *ASSIGNED)
+        check_reserved(cls, "attach", *ASSIGNED)
         scope = sys._getframe(
             2
         ).f_locals  # the frame of the class statement, for classes made inside functions
@@ -121,10 +122,11 @@ class Node(metaclass=_NodeMeta):
         cls.own_handlers, cls.handlers = all_handlers(cls, scope)
         cls.state_fields = tuple(name for name in declared_fields(cls) if name not in _NOT_STATE)
         for name in cls.state_fields:
-            if hasattr(Node, name):
+            if name != "state" and hasattr(Node, name):
                 raise HandlerMistake(
                     f"{cls.__name__}.{name}: every node has '{name}' already; give this state another name"
                 )
+        _release_state(cls)
 
     # -- Lifecycle --------------------------------------------------------------------------------------------
 
@@ -220,9 +222,15 @@ class Node(metaclass=_NodeMeta):
         self.config = context.config
 
     def state(self) -> dict[str, Any]:
-        """Return the state fields by name, without copying them. Raise ``UndeclaredState`` for an undeclared one."""
+        """Return the state fields by name, without copying them. Raise ``UndeclaredState`` for an undeclared one.
+
+        A node may use the name ``state`` for a member of its own. ``Node.state(node)`` works even then.
+        """
         check_declared(self, self.state_fields)
         return state_of(self, self.state_fields)
+
+    _distlab_state = state
+    """The name under which the runtime calls :meth:`state`."""
 
     def __repr__(self) -> str:
         fields = ", ".join(
@@ -232,3 +240,13 @@ class Node(metaclass=_NodeMeta):
 
 
 _NOT_STATE = frozenset(("config", "handlers", "state_fields", "_context"))
+
+
+def _release_state(cls: type[Node]) -> None:
+    """Leave the name ``state`` to the class. The runtime follows only an override that extends ``Node.state``."""
+    members = [vars(base)["state"] for base in cls.__mro__ if "state" in vars(base)]
+    overrides = members[: members.index(Node.state)]
+    if overrides and all(map(extends_state, overrides)):
+        cls._distlab_state = overrides[0]
+    elif not overrides and "state" in cls.state_fields:
+        cls.state = Unassigned("state")  # type: ignore[assignment, method-assign]

@@ -1,7 +1,7 @@
-"""Rejects a member of a node class that takes a name which the runtime needs for itself.
+"""Decides what happens if a member of a node class has one of ``Node``'s names.
 
-Other names of ``Node`` may be reused: a helper named ``store`` works in a program that never uses the object store.
-The grader points those out if a part loses points (:mod:`distlab.grader.lints.name_clashes`).
+Only a member with which no program can run is rejected. A helper named ``store`` works in a program that never uses the
+object store, and the grader points it out if a part loses points (:mod:`distlab.grader.lints.name_clashes`).
 """
 
 from __future__ import annotations
@@ -11,8 +11,8 @@ from types import FunctionType
 
 from distlab.core.errors import HandlerMistake
 
-ASSIGNED = ("config", "handlers", "own_handlers", "state_fields", "_context")
-"""The attributes that the runtime assigns."""
+ASSIGNED = ("config", "_context")
+"""The attributes that the runtime assigns to each node."""
 
 
 def check_reserved(cls: type, *names: str) -> None:
@@ -25,11 +25,19 @@ def check_reserved(cls: type, *names: str) -> None:
             )
 
 
+def extends_state(member: object) -> bool:
+    """Return whether a member named ``state`` overrides ``Node.state`` on purpose, which it shows by calling it."""
+    if not isinstance(member, FunctionType) or not _is_usable("state", member):
+        return False
+    names = member.__code__.co_names
+    return "state" in names and ("super" in names or "Node" in names)
+
+
 def _is_usable(name: str, member: object) -> bool:
     if isinstance(member, property):
-        return name in ("config", "_context") and member.fset is not None
+        return name in ASSIGNED and member.fset is not None
     if name in ASSIGNED:
-        return not isinstance(member, FunctionType | staticmethod | classmethod)
+        return True
     function = getattr(member, "__func__", member)
     if not isinstance(function, FunctionType):
         return callable(member) or hasattr(member, "__get__")

@@ -141,7 +141,7 @@ class Solo:
         before = len(self.effects)
         with contextlib.suppress(Halt):
             getattr(self.node, handler)(*arguments)
-        self.node.state()  # raises UndeclaredState if the handler set an undeclared attribute
+        self.node._distlab_state()  # raises UndeclaredState if the handler set an undeclared attribute
         return self.effects[before:]
 
     def _next_ticket(self) -> Ticket:

@@ -75,7 +75,9 @@ def verify(node: Program, remembered: Iterable[tuple[Record, Event]]) -> None:
             again, after = node.run(record, event, Choices(outcome.draws))
             same = tuple(again.sent) == outcome.sent and again.problem is None
             if same and outcome.record.state is not None:
-                same = not again.stopped and frozen(after.state()) == frozen(outcome.record.state)
+                same = not again.stopped and frozen(after._distlab_state()) == frozen(
+                    outcome.record.state
+                )
             if not same:
                 _refuse_at_the_end(node, event)
 
@@ -119,7 +121,7 @@ def _essence(handling: Handling, node: Node, in_order: bool = True) -> tuple[Any
 def _difference(first: Handling, one: Node, second: Handling, other: Node) -> str:
     """Describe the first difference between two runs of a handler."""
     if first.problem is None and second.problem is None:
-        before, after = one.state(), other.state()
+        before, after = one._distlab_state(), other._distlab_state()
         for name in before:
             if frozen({name: before[name]}) != frozen({name: after.get(name)}):
                 return f"self.{name} became {before[name]!r} once and {after.get(name)!r} the other time"

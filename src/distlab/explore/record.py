@@ -99,7 +99,7 @@ def kept(node: Node) -> dict[str, Any]:
     program = type(node).__name__
     twin = {}
     try:
-        for name, value in node.state().items():
+        for name, value in node._distlab_state().items():
             if found := _unknown_in(value, f"self.{name}"):
                 path, number = found
                 raise CannotExplore(

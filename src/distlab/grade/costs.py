@@ -217,7 +217,7 @@ def _costs(
         files = process.device.files
         found["bytes on disk"][address] = sum(map(files.size, files.files()))
         found["bytes read"][address] = process.device.bytes_read
-        fields = {} if solution.is_sandboxed else process.node.state()
+        fields = {} if solution.is_sandboxed else process.node._distlab_state()
         sizes = {f"{address}, in self.{name}": entries(value) for name, value in fields.items()}
         found["entries in memory"].update(sizes)
         found["entries in memory"][address] = solution.entries(process.node) - sum(sizes.values())

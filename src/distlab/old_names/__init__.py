@@ -18,6 +18,7 @@ from types import CodeType, ModuleType
 from typing import Any
 
 from distlab.old_names.labs import add_aliases
+from distlab.old_names.own_names import inherited_names
 from distlab.old_names.tables import (
     ADAPTERS,
     KEYWORDS,
@@ -161,7 +162,10 @@ def _add_old_names(module: ModuleType) -> None:
     if short in NAMES:
         vars(module)["__getattr__"] = functools.partial(_moved, short)
     for path, today in MEMBERS.get(short, {}).items():
-        setattr(*_place(module, path), _member(path, today))
+        cls, old = _place(module, path)
+        # A playground's class may extend a student's, whose own member the alias must not hide.
+        if old not in inherited_names(cls):
+            setattr(cls, old, _member(path, today))
     for path, keywords in KEYWORDS.get(short, {}).items():
         place = _place(module, path)
         setattr(*place, _taking(path, keywords, getattr(*place)))

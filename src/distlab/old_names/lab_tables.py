@@ -1,7 +1,8 @@
 """The names in the labs' solutions and given files that have changed since release 0.1.0.
 
 Each table maps a module to its renamed names. A key is ``function``, ``Class``, ``CONSTANT`` or ``Class.member``, and
-its value is the new last component. A member is listed under the class that first defines it, by that class's new name.
+its value is the new last component. A member is listed under the class that first defines it, by that class's new name,
+and under each class whose skeleton overrides it.
 """
 
 Table = dict[str, dict[str, str]]
@@ -280,6 +281,7 @@ _CLIENTS: Table = {
         "GroupLog.under_way": "in_flight",
     },
     "member": {
+        "Member.go_on": "advance",
         "Member.has_left": "finish_close",
         "PATIENCE": "MAX_ATTEMPTS",
         "Question": "PendingRequest",
@@ -530,10 +532,12 @@ _STREAMING: Table = {
     },
     "barriers": {
         "Alignment.came": "barrier_channels",
+        "BarrierTask.follow": "apply_time_updates",
         "BarrierTask.freeze": "snapshot_task",
         "BarrierTask.go_on_from": "restore_task_watermarks",
         "BarrierTask.pass_cut": "snapshot_and_forward_barrier",
         "BarrierTask.store_part": "store_task_snapshot",
+        "BarrierTask.thaw": "restore_task",
     },
     "chain": {
         "LOOK": "POLL_INTERVAL",
@@ -553,6 +557,7 @@ _STREAMING: Table = {
         "Coordinator.are_over": "all_finished",
         "Coordinator.give_up": "abort_checkpoint",
         "Coordinator.missing": "awaiting_acks",
+        "Coordinator.newest": "find_checkpoint_to_restore",
         "Coordinator.number": "checkpoint_id",
     },
     "eventtime": {
@@ -632,6 +637,7 @@ _STREAMING: Table = {
         "UnalignedTask.cut": "start_snapshot",
         "UnalignedTask.overtake": "receive_barrier",
         "UnalignedTask.part": "pending_snapshot",
+        "UnalignedTask.thaw": "restore_task",
         "UnalignedTask.under_way": "in_flight_inputs",
     },
     "watermarks": {

@@ -91,7 +91,7 @@ class Receiver(ABC):
             else:
                 handler()
             if len(self._attributes) != self._known_attributes:
-                self.node.state()  # raises UndeclaredState if the new attribute is undeclared
+                self.node._distlab_state()  # raises UndeclaredState if the new attribute is undeclared
                 self._known_attributes = len(self._attributes)
         except Halt:
             return

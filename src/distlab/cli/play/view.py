@@ -48,7 +48,7 @@ class View:
         for node, process in playback.up.items():
             state = self.states[node] = {"summary": {}, "fields": {}}
             with contextlib.suppress(Exception):
-                state["fields"] = plain_state(process.node.state())
+                state["fields"] = plain_state(process.node._distlab_state())
                 state["summary"] = dict(self._narrator.view(node, probes.get(node)))
             if process.jobs:
                 state["summary"]["running"] = ", ".join(type(job).__name__ for job in process.jobs)

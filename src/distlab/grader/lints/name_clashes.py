@@ -29,7 +29,8 @@ Name = tuple[str, str]
 
 
 _OF_EVERY_NODE = {*dir(Node), *Node.__annotations__}
-_RESERVED = {n for n in _OF_EVERY_NODE if not n.startswith(("__", "on_"))} - {"config", "probe"}
+_FOR_PROGRAMS = {"config", "probe", "state"}
+_RESERVED = {n for n in _OF_EVERY_NODE if not n.startswith(("__", "on_"))} - _FOR_PROGRAMS
 """The names of ``Node`` that a program is not expected to define."""
 
 

@@ -274,7 +274,7 @@ class Inside:
 
     def _handled(self, hosted: _Hosted) -> fr.Word:
         if len(hosted.attributes) != hosted.known:
-            hosted.node.state()  # raises, and names the undeclared attribute
+            hosted.node._distlab_state()  # raises, and names the undeclared attribute
             hosted.known = len(hosted.attributes)
         return fr.NOTHING
 

@@ -73,6 +73,8 @@ class StandIn(Node):
         """Return an empty dict, because the state is kept and checked in the sandbox."""
         return {}
 
+    _distlab_state = state
+
     def _ask(self, request: fr.Request) -> Any:
         return self._outside.result(self._outside.request(request, self._context))
 

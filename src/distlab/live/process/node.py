@@ -278,7 +278,7 @@ class NodeLoop:
         handler(*arguments)
         context.handler_time = None
         if len(vars(self._node)) > self._width:
-            self._node.state()  # raises, and names the undeclared attribute
+            self._node._distlab_state()  # raises, and names the undeclared attribute
         if cost := context.self_faults.cost:
             time.sleep(cost)
 

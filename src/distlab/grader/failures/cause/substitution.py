@@ -41,7 +41,7 @@ class Reference:
 
     def source(self, function: Function) -> str | None:
         """Return the text of the reference's function with the same name, or None if there is none."""
-        return self._sources.get((function.module, todays_name(function.module, function.name)))
+        return self._sources.get((function.module, _reference_name(function)))
 
     def substitute(self, target: str | Function) -> None:
         """Replace a module, given by its full name, or a function."""
@@ -63,7 +63,7 @@ class Reference:
     def _substitute_function(self, target: Function) -> None:
         ours = {module: self._load(module) for module in self.files}
         original = function_object(sys.modules[target.module], target.name)
-        replacement = function_object(ours[target.module], todays_name(target.module, target.name))
+        replacement = function_object(ours[target.module], _reference_name(target))
         if original is None or replacement is None:
             raise LookupError(target.name)
         for name, module in ours.items():
@@ -84,6 +84,13 @@ class Reference:
         for key, value in vars(module).items():
             vars(sys.modules[name]).setdefault(key, value)
         return module
+
+
+def _reference_name(function: Function) -> str:
+    """Return the reference's name for a student's function. A helper of their own may happen to have an old name."""
+    today = todays_name(function.module, function.name)
+    has_both = function_object(sys.modules[function.module], today) is not None
+    return function.name if has_both else today
 
 
 def _link(ours: ModuleType, theirs: ModuleType) -> None:
