@@ -81,7 +81,7 @@ clean: ## remove .venv, caches and the built site, but keep your labs and saved 
 
 .PHONY: class release gradescope classroom50 dev check test test-all verify-graders skeleton bench lock
 
-class: .venv/stamp ## grade a directory of submissions  [SUBMISSIONS= OUT= ASSIGNMENT= LAB= ROSTER= LATE= SECRET= DRY_RUN=1 ...]
+class: .venv/stamp ## grade a directory of submissions  [SUBMISSIONS= OUT= ASSIGNMENT= LAB= ROSTER= LATE= SECRET= DRY_RUN=1 FRESH=1 ...]
 	@$(run)
 
 release: .venv/stamp-docs ## create a student repository  [ASSIGNMENT= SOLUTIONS= EARLY=1 THROUGH=2 OUT= STYLE=bare]

@@ -25,7 +25,7 @@ def settle(out, labs=("lab0_rpc",), part="", forget=(), is_for_one_student=False
 
 
 def test_every_option_is_stored_or_cannot_affect_a_grade():
-    others = "submissions out assignment lab part student dry_run executor address jobs partial_sandbox forget"
+    others = "submissions out assignment lab part student dry_run fresh executor address jobs partial_sandbox forget"
     assert {one.name for one in class_.params} == {*OPTIONS, *others.split()}
 
 

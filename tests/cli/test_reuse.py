@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from distlab.grade.solution import root
 from distlab.grader.processes import result_cache
+from distlab.grader.processes.cache_files import snapshot
 from distlab.grader.processes.result_cache import Entry, read_entry, write_entry
 from distlab.grader.reports.exports import from_json
 from distlab.grader.reports.result import PartResult, PromiseResult, State
@@ -219,3 +220,22 @@ def test_a_forged_entry_earns_nothing_in_class(tmp_path):
         for name in ("results.json", "classroom50.json"):
             (test,) = json.loads((results / name).read_text())["tests"]
             assert test["score"] == 0
+
+
+def test_a_file_that_the_grader_reads_outside_the_course_is_an_input(tmp_path):
+    toy = planted(tmp_path)
+    append(toy.root / "values.csv")
+    reads = f"\nfrom pathlib import Path\nPath({str(toy.root / 'values.csv')!r}).read_text()\n"
+    append(toy.root / "grading/lab9_toy/__init__.py", reads)
+    assert (quick(toy), quick(toy)) == (["A"], [])
+    append(toy.root / "values.csv")
+    assert quick(toy) == ["A"]
+
+
+def test_a_link_counts_although_its_target_is_listed_too(tmp_path):
+    for name in ("first", "second"):
+        append(tmp_path / name / f"{name}.csv")
+    (tmp_path / "used").symlink_to(tmp_path / "second")
+    (tmp_path / "first/loop").symlink_to(tmp_path)
+    found = {os.path.relpath(path, tmp_path) for path in snapshot([tmp_path])}
+    assert found == {"first/first.csv", "second/second.csv", "used/second.csv"}

@@ -183,6 +183,52 @@ def test_only_what_changed_is_graded_again(place: Path) -> None:
     assert record(place, "right").parts != seed_2
 
 
+DATA_FILES = {
+    "any extension": ("grading/lab9_toy/values.csv", "values.csv"),
+    "hidden": ("grading/lab9_toy/.values", ".values"),
+    "behind a link": ("data/values", "linked/values"),
+    "above the graders": ("data/values", "../../data/values"),
+    "elsewhere": ("../values", "{place}/values"),
+}
+"""The place of a data file in the project, and the path by which the grader in its lab's directory opens it."""
+
+
+@pytest.mark.parametrize(("file", "path"), DATA_FILES.values(), ids=DATA_FILES)
+def test_a_corrected_data_file_of_a_grader_changes_the_grade(place, file, path) -> None:
+    lab, data = place / "project/grading/lab9_toy", place / "project" / file
+    (place / "project/data").mkdir()
+    (lab / "linked").symlink_to(place / "project/data")
+    with (lab / "storing/__init__.py").open("a") as grader:
+        grader.write(f"""
+from pathlib import Path
+from msgspec.structs import replace
+from distlab.check import broken, kept
+def judge(run):
+    data = Path(__file__).parents[1] / {path.format(place=place)!r}
+    return kept() if data.read_text() == "right" else broken("The data is wrong.")
+PARTS = (replace(PARTS[0], promises=[replace(p, judge=judge) for p in PARTS[0].promises]),)
+""")
+
+    def graded(text: str) -> Record:
+        data.write_text(text)
+        run(place, "--runs", "1", "--student", "right")
+        return record(place, "right")
+
+    assert graded("a typing error").earned == 0
+    corrected = graded("right")
+    assert corrected.earned > 0
+    assert graded("right") == corrected
+
+
+def test_fresh_runs_every_program_again(place: Path) -> None:
+    run(place, "--runs", "1", "--student", "right")
+    before = record(place, "right")
+    run(place, "--runs", "1", "--student", "right", "--fresh")
+    after = record(place, "right")
+    assert after.parts["9A"].seconds != before.parts["9A"].seconds
+    assert (after.earned, after.earlier) == (before.earned, ())
+
+
 def test_a_part_is_reused_unless_it_opened_a_changed_file(place: Path) -> None:
     lab, own = place / "project/grading/lab9_toy", place / "in/wrong/labs/lab9_toy"
     with (lab / "storing/__init__.py").open("a") as file:

@@ -8,7 +8,7 @@ import msgspec
 
 from distlab.cli.state_folder import own_folder, write
 from distlab.grade.project.layout import root
-from distlab.grader.processes.inputs import file_digest
+from distlab.grader.processes.cache_files import file_digest
 from distlab.grader.reports.result import PartResult, Report
 
 FILE = "graded-files.json"

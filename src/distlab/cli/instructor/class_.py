@@ -49,6 +49,7 @@ from distlab.grade.limits.signals import uninterrupted
 @click.option(
     "--dry-run", is_flag=True, help="show which files belong to which student, without grading"
 )
+@click.option("--fresh", is_flag=True, help="run every program again, instead of reusing results")
 @click.option(
     "--roster", type=Typed(exists=True, dir_okay=False, path_type=Path),
     help="the class list, such as your platform's gradebook; grades are written to a copy",
@@ -129,6 +130,7 @@ def class_(
     partial_sandbox: bool,
     assignment: str = "",
     forget: str = "",
+    fresh: bool = False,
     **options: Any,
 ) -> int:
     """Grade SUBMISSIONS: a download from a learning platform, or a folder with one folder or archive per student.
@@ -178,7 +180,7 @@ def class_(
             ClassProgress(screen, len(run.submissions)) as progress,
             executors.open_executor(executor, jobs, address) as pool,
         ):
-            run.grade(pool, progress.done)
+            run.grade(pool, progress.done, is_fresh=fresh)
     except KeyboardInterrupt:
         with uninterrupted():
             say_changes(screen, run.grades_before, run.abort())

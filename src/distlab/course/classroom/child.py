@@ -29,6 +29,7 @@ from distlab.course.classroom.time_limits import grade_within
 from distlab.course.classroom.work import Graded, Task
 from distlab.grade.project.layout import root
 from distlab.grader.failures.counterexample import Counterexample
+from distlab.grader.processes.external_files import external_files
 from distlab.grader.processes.runner import Request
 from distlab.grader.pytest_tests.student_tests import is_own_test
 from distlab.grader.reports.result import PartResult, Report
@@ -93,7 +94,7 @@ def main() -> int:
     extra = {name: Bonus(b.points, b.remark.translate(_HARMFUL)) for name, b in extra.items()}
     report = msgspec.structs.replace(clean(report), isolation=level())
     again = msgspec.convert(cleaned(msgspec.to_builtins(again)), dict[str, PartResult])
-    answer = Graded(report, found, _burnt(), traces, extra, again, used)
+    answer = Graded(report, found, _burnt(), traces, extra, again, used, external_files())
     sys.stdout.buffer.write(msgspec.json.encode(answer))
     return 0
 

@@ -9,6 +9,7 @@ has no key, so it is graded again next time. :mod:`.merging` merges new results 
 from __future__ import annotations
 
 import hashlib
+import os
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from concurrent.futures import CancelledError, Executor, Future, as_completed
 from functools import lru_cache
@@ -36,8 +37,11 @@ from distlab.course.classroom.work import (
     carry_out,
     decoded,
 )
+from distlab.grade.project.ignored_files import is_litter
 from distlab.grade.project.layout import lab_names, root
 from distlab.grader.failures.counterexample import Counterexample
+from distlab.grader.processes.cache_files import file_digest, snapshot
+from distlab.grader.processes.external_files import are_unchanged
 from distlab.grader.processes.runner import parts_of
 from distlab.grader.pytest_tests.student_tests import is_own_test
 from distlab.grader.reports.exports import parts_of_all
@@ -126,6 +130,8 @@ class Origin(Struct, frozen=True):
     on_own_modules: bool = False
     """Whether the result that counts is that of the second grading."""
     inputs: PartInputs | None = None
+    external: dict[str, str] = {}
+    """The digests of the files that the graders read outside the course's directories, which ``key`` omits."""
 
     @property
     def is_hidden(self) -> bool:
@@ -246,13 +252,13 @@ def _with_earlier(work: Work, record: Record | None) -> Work:
 
 @lru_cache(maxsize=1)
 def release() -> str:
-    """Return distlab's version, with a hash of its source, the graders and the solutions."""
+    """Return distlab's version, with a hash of all files of its source, the graders and the solutions."""
     total = hashlib.sha256()
     for folder in (Path(distlab.__file__).parent, root() / "grading", root() / "solutions"):
-        for file in sorted(folder.rglob("*")):
-            if file.suffix in (".py", ".toml", ".json", ".pack", ".txt") and file.is_file():
-                total.update(file.relative_to(folder).as_posix().encode() + b"\0")
-                total.update(hashlib.sha256(file.read_bytes()).digest())
+        for file in sorted(map(Path, snapshot([folder]))):
+            name = file.relative_to(folder).as_posix()
+            if not is_litter(name):
+                total.update(os.fsencode(f"{name}\0{file_digest(file)}"))
     return f"{__version__}+{total.hexdigest()[:12]}"
 
 
@@ -275,12 +281,14 @@ def grade_class(
         absent = tuple(p for p, files in parts.items() if files.isdisjoint(submission.files))
         times = dict.fromkeys(parts, submission.timestamp) if submission.timestamp else {}
         newest = replace(_record(submission, key), absent=absent, timestamps=times)
-        record = known(submission)
-        work = _with_earlier(work, record)
+        if record := known(submission):
+            current = {n: one for n, one in record.origins.items() if are_unchanged(one.external)}
+            newest = replace(newest, origins=current)
+        work = _with_earlier(work, record and replace(record, origins=newest.origins))
         if record is not None and work.own_tests and record.key != key:
             record = None  # only the student's own tests may have changed
         if record is not None and parts.keys() <= record.begun.intersection(absent) | {
-            part for part, origin in record.origins.items() if origin.key == key
+            part for part, origin in newest.origins.items() if origin.key == key
         }:
             fields = *_SUBMISSION_FIELDS, "key", "work", "absent", "timestamps", "refused", "failed"
             yield replace(record, **{name: getattr(newest, name) for name in fields})
@@ -332,7 +340,13 @@ def _done(newest: Record, graded: Graded, plan: Plan) -> Record:
         processor_seconds=graded.processor_seconds / max(1, len(parts)),
     )
     faults = {name: part.fault for name, part in (parts | again).items() if part.fault}
-    origins = {n: replace(origin, other=again.get(n), inputs=graded.inputs.get(n)) for n in parts}
+    origins = {}
+    for name in parts:
+        # If the part's result was reused, this grading has not read its files.
+        external = newest.origins.get(name, origin).external | graded.external
+        origins[name] = replace(
+            origin, other=again.get(name), inputs=graded.inputs.get(name), external=external
+        )
     for name in faults:  # without a key, the part is graded again
         origins[name] = replace(origin, key="")
     fault = next((f"part {name}: {text}" for name, text in faults.items()), "")

@@ -89,6 +89,8 @@ class Graded(Struct, frozen=True):
     on_own_modules: dict[str, PartResult] = {}
     """The results of the second grading that may be better than those in ``report``, by part name."""
     inputs: dict[str, PartInputs] = {}
+    external: dict[str, str] = {}
+    """The digests of the files that the graders read outside the course's directories."""
 
 
 class GradingFailed(Exception):

@@ -90,13 +90,19 @@ class ClassRun:
                 if remark.startswith((CHECK, NOT_LISTED, UNMATCHED)):
                     yield f"{submission.name}: {remark}"
 
-    def grade(self, pool: Executor, on_graded: Callable[[Record], None]) -> None:
-        """Store the settings, grade the submissions, and store each record when it arrives."""
+    def grade(
+        self, pool: Executor, on_graded: Callable[[Record], None], *, is_fresh: bool = False
+    ) -> None:
+        """Store the settings, grade the submissions, and store each record. With ``is_fresh``, reuse no result."""
         results, plan = self.results, self.job.plan
         if self._ledger:  # first, because the new settings may replace the source of these terms
             results.store_terms(self._earlier, self._ledger.completed(self._earlier))
         self.job.settings.save(results.folder, is_for_one_student=bool(self._student))
-        for record in grade_class(self.submissions, plan, pool, lambda s: results.find(s.slug)):
+
+        def known(submission: Submission) -> Record | None:
+            return None if is_fresh else results.find(submission.slug)
+
+        for record in grade_class(self.submissions, plan, pool, known):
             on_graded(graded_now(results.keep(record), plan))
             self.slugs.add(record.slug)
 

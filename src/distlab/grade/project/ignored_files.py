@@ -24,6 +24,11 @@ def is_passed_over(path: str) -> bool:
     """Return whether a file is skipped: it is hidden or temporary, or is in such a folder or one of
     :data:`PASSED_OVER`.
     """
-    *folders, _ = parts = path.split("/")
+    folders = path.split("/")[:-1]
     is_ours = _OUR_SOLUTIONS.search(f"{path}/") is not None
-    return is_ours or not PASSED_OVER.isdisjoint(folders) or any(map(_LITTER.fullmatch, parts))
+    return is_ours or not PASSED_OVER.isdisjoint(folders) or is_litter(path)
+
+
+def is_litter(path: str) -> bool:
+    """Return whether a file with this relative path is hidden or temporary, or is in such a folder."""
+    return any(map(_LITTER.fullmatch, path.split("/")))

@@ -53,6 +53,7 @@ from distlab.grader.lints.forbidden_calls import ForbiddenCalls
 from distlab.grader.planted.grade_slips import tried
 from distlab.grader.planted.verify_mutant import Kill, verify_mutant
 from distlab.grader.planted.verify_names import Naming, names_of
+from distlab.grader.processes.external_files import external_files, watch_external_files
 from distlab.grader.processes.inputs import InputRecorder
 from distlab.grader.processes.request import (
     Answer,
@@ -97,6 +98,7 @@ def prepare(lab: str) -> None:
     with Path(os.devnull).open("wb") as nowhere:
         os.dup2(nowhere.fileno(), 2)
     slowness()
+    watch_external_files()
     if lab:
         # Children with a nonzero hash seed only repeat a few scenarios, so they do not need Hypothesis.
         if not sys.flags.hash_randomization:
@@ -278,7 +280,7 @@ def _run(
             if result.substituted:
                 chosen = choose_integration_tests(lab, part, grading.events)
                 result = msgspec.structs.replace(result, integration_tests=chosen)
-            return Graded(result, grading.sample, inputs)
+            return Graded(result, grading.sample, inputs, external_files())
         case Explain():
             import_problem(part, solution)  # the search for a cause covers only loaded modules
             runs = itertools.count(1)

@@ -24,6 +24,7 @@ from distlab.core.errors import HarnessBug
 from distlab.grade.limits.hang_detector import LOOK_EVERY, HangDetector
 from distlab.grade.project.layout import NoSuchThing, root
 from distlab.grade.runs.perform import frame_at
+from distlab.grader.processes.external_files import add_external_files
 from distlab.grader.processes.request import (
     Answer,
     Ask,
@@ -35,7 +36,7 @@ from distlab.grader.processes.request import (
     Refused,
     TrySlips,
 )
-from distlab.grader.reports.result import Frame
+from distlab.grader.reports.result import Frame, PartResult
 from distlab.live.system.forkserver import ForkServer
 from distlab.live.system.rlimits import allow_many_files
 
@@ -79,11 +80,14 @@ class Children:
                     case Lost(promises):
                         on_lost(promises)
                     case Judged(result, sample):
-                        verdict = Graded(result, sample)
+                        verdict = Graded(_unexplained(result), sample)
                     case Refused(text):
                         raise NoSuchThing("such thing", text, [])
                     case OurFault(text, trace):
                         raise HarnessBug(f"{text}\n{trace}")
+                    case Graded(external=external):
+                        add_external_files(external)
+                        return answer
                     case _:
                         return answer
             if last_frames is not None and verdict is None:
@@ -224,3 +228,14 @@ def _last_place(child: int, last_words: int) -> list[Frame]:
         for file, line, function in reversed(places)
         if Path(file).is_relative_to(labs)
     ]
+
+
+def _unexplained(result: PartResult) -> PartResult:
+    """Return the result that counts if the child dies after its verdict, while it explains the failures."""
+    promises = (
+        msgspec.structs.replace(promise, broken=promise.broken.after_death_of_explainer())
+        if promise.broken
+        else promise
+        for promise in result.promises
+    )
+    return msgspec.structs.replace(result, promises=tuple(promises))

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import hashlib
 import os
 import sys
 import sysconfig
@@ -26,8 +25,8 @@ from msgspec import Struct
 from distlab.grade.limits.cpu_limit import processor_time
 from distlab.grade.project.layout import root
 from distlab.grade.solution import Solution
-
-MISSING = "missing"
+from distlab.grader.processes import external_files
+from distlab.grader.processes.cache_files import file_digest, kind_of, listing_digest
 
 _LISTS = frozenset({"os.listdir", "os.scandir"})
 _EVENTS = _LISTS | {"open", "sqlite3.connect"}
@@ -44,37 +43,14 @@ class Inputs(Struct, frozen=True):
     """The :func:`listing_digest` of each directory that was listed."""
     borrowed: tuple[str, ...]
     """The modules of other parts that were imported from the reference solution instead of ``labs/``."""
+    external: dict[str, str] = {}
+    """The digests of the grader's :mod:`.external_files`."""
 
     def are_unchanged(self) -> bool:
         checks = (file_digest, self.files), (kind_of, self.kinds), (listing_digest, self.listings)
+        if not external_files.are_unchanged(self.external):
+            return False
         return all(now(Path(path)) == was for now, seen in checks for path, was in seen.items())
-
-
-def kind_of(path: Path) -> str:
-    """Return a string that says whether the path is a file, something else, missing or unreadable."""
-    try:
-        return "file" if path.is_file() else "not a file" if path.exists() else MISSING
-    except OSError:
-        return "unreadable"
-
-
-def file_digest(path: Path) -> str:
-    """Return a hash of the file's contents, or a string that says why it cannot be read."""
-    if (kind := kind_of(path)) != "file":
-        return kind
-    try:
-        return hashlib.sha256(path.read_bytes()).hexdigest()
-    except OSError:
-        return "unreadable"
-
-
-def listing_digest(directory: Path) -> str:
-    """Return a hash of the names in the directory."""
-    try:
-        names = sorted(path.name for path in directory.iterdir() if path.name != "__pycache__")
-    except (OSError, ValueError):
-        return "unreadable"
-    return hashlib.sha256(os.fsencode("/".join(names))).hexdigest()
 
 
 class InputRecorder(MetaPathFinder):
@@ -101,7 +77,8 @@ class InputRecorder(MetaPathFinder):
         self._is_recording = False
         if not self._is_complete or processor_time.has_expired:
             return None
-        return Inputs(self._files, self._kinds, self._listings, solution.borrowed())
+        external = external_files.external_files()
+        return Inputs(self._files, self._kinds, self._listings, solution.borrowed(), external)
 
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None

@@ -209,6 +209,8 @@ class Graded(Struct, frozen=True, tag=True):
     sample: list[tuple[str, int]]
     """The name and trace digest of the first scenarios, for comparison with :class:`Digests`."""
     inputs: Inputs | None = None
+    external: dict[str, str] = {}
+    """The digests of the grader's :mod:`.external_files`."""
 
 
 class Explained(Struct, frozen=True, tag=True):

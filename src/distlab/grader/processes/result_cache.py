@@ -30,8 +30,8 @@ from distlab.grade.project.released import withheld_parts
 from distlab.grade.solution import Solution, layers_of
 from distlab.grader.failures import counterexample
 from distlab.grader.lints.lint import BANNED, lint
-from distlab.grader.processes.cache_files import snapshot
-from distlab.grader.processes.inputs import MISSING, Inputs, file_digest
+from distlab.grader.processes.cache_files import MISSING, file_digest, snapshot
+from distlab.grader.processes.inputs import Inputs
 from distlab.grader.processes.request import GradePart
 from distlab.grader.processes.skeleton_results import read_results
 from distlab.grader.reports.result import PartResult, State

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from enum import StrEnum
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from distlab.core.plot import Plot
 from distlab.grade.problems import NO_ANSWER as NO_ANSWER
@@ -93,6 +94,22 @@ class Break(Struct, frozen=True):
     """Whether the explanation was left for later: the scenario is not minimized, and there is no cause or trace."""
     event_budget: int = 0
     """For a deferred failure: the events that minimizing it may take, or 0 for the default."""
+    unexplained: tuple[str, ...] = ()
+    """The steps of the explanation that failed in distlab's own code, each with its error."""
+
+    def after_death_of_explainer(self) -> Break:
+        """Return the failure with a note that the process which was explaining it has died."""
+        return replace(self, unexplained=("explain this run (its process died)",))
+
+    @property
+    def apology(self) -> str:
+        """Return the sentences that say why the explanation is incomplete, or "" if it is complete."""
+        if not self.unexplained:
+            return ""
+        return (
+            f"This report is incomplete, because distlab could not {' or '.join(self.unexplained)}. "
+            "That is a bug in distlab, not in your code, and it does not affect your points. Please report it."
+        )
 
     @property
     def source(self) -> Source:

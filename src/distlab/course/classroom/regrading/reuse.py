@@ -20,7 +20,7 @@ from distlab import __version__
 from distlab.course.classroom.work import PartInputs, Work
 from distlab.grade.lab import Lab
 from distlab.grade.project.layout import lab_names, root
-from distlab.grader.processes.inputs import file_digest
+from distlab.grader.processes.cache_files import file_digest
 from distlab.grader.processes.runner import Children, Request, grade, lint_warnings, parts_of
 from distlab.grader.reports.result import LabResult, PartResult, Report, State
 
