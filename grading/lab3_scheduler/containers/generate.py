@@ -42,6 +42,8 @@ from labs.lab3_scheduler.scheduling import ANY, BAD_RESOURCES, UNKNOWN_LABEL, UN
 HORIZON = 400 * MS
 """All faults end by this time, except in scenarios with a long or permanent one."""
 LONG = 1_500 * MS
+HANDOVERS = 1_200 * MS
+"""The part of SC-L1's 1.5 s that may pass between the ends of tasks and the starts of the next ones."""
 NODE_STEPS = (("send", "RegisterNode"), ("send", "NodeHeartbeat"), ("send", "Started"), ("job", ""))
 
 
@@ -89,8 +91,32 @@ def draw_a(random: Random) -> Scenario:
     if is_large:
         calls = [run_app(tasks(random.randint(30, 70), random.choice([20, 100])))]
     noise = replace(draw_noise(random, around), straggle_by=random.choice([150, 300]) * MS)
+    drop_tasks_beyond_deadline(calls, shape, noise.delay[1])
     scenario = Scenario(tuple(calls), draw_plan(random, around), noise, shape)
     return random.choice([scenario, *[with_focused_faults(random, scenario, around)] * 2])
+
+
+def drop_tasks_beyond_deadline(calls: list[Call], shape: dict[str, Any], delay: int) -> None:
+    """Shorten the applications until a correct scheduler can meet SC-L1's deadline, with this longest message delay.
+
+    The deadline allows nothing for each task, but a task that waits for another one also waits for two heartbeats and
+    for several messages.
+    """
+    apps = [call.arguments["spec"]["tasks"] for call in calls if call.operation == "RunApp"]
+    most_turns = HANDOVERS / (40 * MS + 3 * delay)
+    while sum(share_of_cluster(one, shape) for app in apps for one in app) > most_turns:
+        max(apps, key=len).pop()
+
+
+def share_of_cluster(wanted: dict[str, Any], shape: dict[str, Any]) -> float:
+    """Return the inverse of the number of such tasks that can run at once, or 0 for an invalid task."""
+    memory, vcores = wanted["capability"]["memory"], wanted["capability"]["vcores"]
+    places = sum(
+        min(most.memory // memory, most.vcores // vcores)
+        for _, most, label in machines(shape)
+        if label == wanted["label"] and memory > 0 and vcores > 0
+    )
+    return 1 / places if places else 0
 
 
 def draw_calls(random: Random, shape: dict[str, Any]) -> list[Call]:

@@ -236,7 +236,7 @@ def _unreported(known: Facts) -> Iterator[Verdict]:
             step = known.log[known.fetched_before(ping)[0]]
             later = [s for s in known.log[step.zxid :] if s.time <= due]
             if (
-                step.leader == stay.server
+                step.leader in ("", stay.server)  # the log may have appointed no leader yet
                 or later[-1].epoch != step.epoch
                 or due >= open_until(known, stay)
             ):
