@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from distlab.grader.reports.exports import from_json
-from tests.cli.test_commands import Toy
+from tests.cli.test_commands import FORGETFUL, Toy, planted
 
 ROOT = Path(__file__).resolve().parents[2]
 BUG = "--part", "b", "--solution", "mutant:no-table"
@@ -86,3 +86,67 @@ def test_a_deferred_unit_test_gets_the_same_cause(project):
     assert not deferred.counterexample
     assert deferred.cause is not None
     assert deferred == at_once
+
+
+NARRATOR = """
+from distlab.grade.narrator import Narrator
+class Faulty(Narrator):
+    def why(self): return {}["reason"]
+NARRATORS = {"A": Faulty}
+"""
+WITH_FIELD = """
+import os
+class Odd:
+    def __repr__(self): {}
+cycle = []
+cycle.append(cycle)
+class Keeper(Keeper):
+    odd: object
+    def on_start(self):
+        self.odd = {}
+        super().on_start()
+"""
+
+
+def said(toy, *words):
+    done = toy.run(*words)
+    assert (done.returncode, done.stderr) == (1, "")
+    return " ".join(done.stdout.split())
+
+
+@pytest.mark.parametrize(
+    ("narrator", "field", "missing"),
+    [
+        (
+            NARRATOR,
+            "0",
+            "describe the run in this lab's terms (KeyError: 'reason', at narrators.py:4)",
+        ),
+        ("NARRATORS = {}", "cycle", "show the nodes' state (RecursionError"),
+    ],
+    ids=["narrator", "state"],
+)
+def test_an_error_in_an_explanation_is_reported_as_ours(tmp_path, narrator, field, missing):
+    toy = planted(tmp_path, FORGETFUL + WITH_FIELD.format("pass", field))
+    (toy.root / "grading/lab9_toy/narrators.py").write_text(narrator)
+    for report in (said(toy, "grade", "--lab", "9"), said(toy, "replay")):
+        assert f"distlab could not {missing}" in report
+        assert "a bug in distlab, not in your code" in report
+        assert "The smallest run that breaks it" in report
+        assert "Crashed" not in report
+
+
+@pytest.mark.parametrize(
+    "options", [(), ("--export", "junit:all.xml")], ids=["deferred", "at once"]
+)
+def test_the_death_of_the_explaining_process_is_reported(tmp_path, options):
+    toy = planted(tmp_path, FORGETFUL + WITH_FIELD.format("os._exit(1)", "Odd()"))
+    report = said(toy, "grade", "--lab", "9", *options)
+    assert "distlab could not explain this run (its process died)" in report
+
+
+def test_a_students_faulty_repr_is_not_reported_as_our_bug(tmp_path):
+    toy = planted(tmp_path, FORGETFUL + WITH_FIELD.format("raise ValueError", "Odd()"))
+    report = said(toy, "grade", "--lab", "9")
+    assert "The smallest run that breaks it" in report
+    assert "distlab could not" not in report

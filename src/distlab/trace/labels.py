@@ -82,7 +82,10 @@ def written(value: Any) -> str:
     if hasattr(value, "__dataclass_fields__"):
         fields = (f"{name}={written(getattr(value, name))}" for name in value.__dataclass_fields__)
         return f"{type(value).__name__}({', '.join(fields)})"
-    return repr(value)
+    try:
+        return repr(value)
+    except Exception as error:
+        return f"<a {type(value).__name__}, whose __repr__ raised {type(error).__name__}>"
 
 
 def _describe(value: Any) -> Any:

@@ -78,6 +78,7 @@ def _section(
         ("Got", found.got),
         ("Like a known bug", promise.like),
         ("Found", found_by(found.found)),
+        ("Our fault", found.apology),
     )
     frames = found.decisive or (found.problem.frames if found.problem is not None else ())
     code = "".join(map(_frame, frames[-3:]))

@@ -108,6 +108,7 @@ class FailureScreen:
             *_preceding_steps(broken, width),
             *self._story(broken, width),
             *self._found(broken, width),
+            *_apology(broken, width),
         ]
         steps = [Text(), *self._next_steps(broken, width)] if self.shows_next_steps else []
         if self.story is None:
@@ -413,6 +414,11 @@ def _preceding_steps(broken: Break, width: int) -> list[Text]:
         for line in wrapped(step, width, " " * (across + 4), f"  {number:>{across}}. ")
     ]
     return [Text(), styled(f"{title}:"), *lines] if lines else []
+
+
+def _apology(broken: Break, width: int) -> list[Text]:
+    lines = [styled(line, "odd") for line in wrapped(broken.apology, width)]
+    return [Text(), *lines] if broken.apology else []
 
 
 def _printed(broken: Break, width: int) -> list[Text]:

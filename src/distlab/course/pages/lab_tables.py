@@ -86,6 +86,8 @@ def _row(promise: PromiseResult, pictures: Container[str]) -> str:
             else:
                 more += adapt_commands(f" <code>make show ID={escape(name)}</code>")
         more += "".join(f"<br>{escape(line)}" for line in cause_as_text(promise.broken.cause))
+        if promise.broken.apology:
+            more += f"<br>{escape(promise.broken.apology)}"
         more += chart_as_html(promise.broken.plot)
     return (
         f'<tr><td class="{style}">{word}<td>{promise.earned}/{promise.points}<td class="dim">{escape(promise.code)}'

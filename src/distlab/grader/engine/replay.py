@@ -38,6 +38,7 @@ from distlab.grader.failures.failure_location import (
     standing,
     troubled_by,
 )
+from distlab.grader.failures.own_errors import collected_errors
 from distlab.grader.failures.prints import printed_in_run
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.story import with_story
@@ -87,24 +88,27 @@ def replay(
     progress: Callable[[int, int], None] = lambda done, of: None,
 ) -> Replayed:
     """Run a counterexample again, and record it."""
-    recording = record(part, solution, saved.scenario)
-    performance = recording.performance
-    broken, evidence = _judged(part, solution, saved, performance)
-    promise = next((p for p in part.promises if p.code == saved.promise), None)
-    also = []
-    if broken is not None and broken.problem is None and promise is not None:
-        locator = Locator(part, solution, lambda: progress(0, neighbours))
-        cause = locator.cause(promise, saved.scenario, broken.decisive, recording)
-        broken = msgspec.structs.replace(broken, cause=cause)
-        also = [cause.event] if cause else []
+    with collected_errors() as errors:
+        recording = record(part, solution, saved.scenario)
+        performance = recording.performance
+        broken, evidence = _judged(part, solution, saved, performance)
+        promise = next((p for p in part.promises if p.code == saved.promise), None)
+        also = []
+        if broken is not None and broken.problem is None and promise is not None:
+            locator = Locator(part, solution, lambda: progress(0, neighbours))
+            cause = locator.cause(promise, saved.scenario, broken.decisive, recording)
+            broken = msgspec.structs.replace(broken, cause=cause)
+            also = [cause.event] if cause else []
+        recording = with_story(lab, part, solution, recording, promise, also)
     trace = ""
     if performance.run is not None:
         whose = "today" if solution.name == saved.solution else solution.name.replace(":", "-")
         file = folder() / f"{saved.id}.{whose}.trace.jsonl"
-        with_story(lab, part, solution, recording, promise, also).save(saved.id, evidence, file)
+        recording.save(saved.id, evidence, file)
         trace = str(file)
     if broken is not None:
-        broken = msgspec.structs.replace(broken, printed=printed_in_run(performance))
+        printed = printed_in_run(performance)
+        broken = msgspec.structs.replace(broken, printed=printed, unexplained=tuple(errors))
         return Replayed(Outcome.BROKEN, broken, trace=trace, digest=performance.digest)
     if missed := _missed(saved.scenario, performance):
         return Replayed(Outcome.VOID, missed=tuple(map(trigger_words, missed)), trace=trace)

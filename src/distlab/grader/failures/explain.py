@@ -2,7 +2,7 @@
 
 The verdict is final before this begins. Minimization has a budget of runs and events, rather than seconds, and
 returns the smallest scenario found. The original scenario is saved first. If anything fails here, the report
-shows the original, and the points do not change.
+shows the original and says that the fault is ours. The points do not change.
 """
 
 from __future__ import annotations
@@ -33,6 +33,7 @@ from distlab.grader.failures.failure_location import (
     troubled_by,
 )
 from distlab.grader.failures.minimise import BUDGET, minimise
+from distlab.grader.failures.own_errors import attempting, collected_errors
 from distlab.grader.failures.prints import printed_in_run
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.second_opinion import SecondOpinion
@@ -133,21 +134,21 @@ class Explainer:
 
     def smaller(self, found: Found) -> Break:
         """Minimize and save the scenario, and return the failure. If minimization fails, keep the original scenario."""
-        plain = self.as_found(found)
+        shown = self.as_found(found)
+        with collected_errors() as errors, attempting("explain this run", self.solution):
+            shown = self._explained(found, shown)
+        return msgspec.structs.replace(shown, unexplained=tuple(errors))
+
+    def _explained(self, found: Found, plain: Break) -> Break:
         if found.unit_test is not None:
             cause = self._locator.cause(*found.unit_test, plain.decisive)
             return msgspec.structs.replace(plain, cause=cause)
         if found.scenario is None or not _can_be_smaller(found):
             return plain
-        try:
-            if found.promise is None:
-                small = self._smaller_problem(found, found.scenario)
-            else:
-                small = self._smaller_break(found, found.promise, found.scenario)
-        except (Exception, SystemExit, Stuck):
-            if self.solution.name != "own":
-                raise  # with our own solutions, this can only be a bug in distlab
-            return plain
+        if found.promise is None:
+            small = self._smaller_problem(found, found.scenario)
+        else:
+            small = self._smaller_break(found, found.promise, found.scenario)
         if small.counterexample != plain.counterexample:
             forget(plain.counterexample)
         return small

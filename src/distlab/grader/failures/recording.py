@@ -15,6 +15,7 @@ import msgspec
 from msgspec import Struct
 
 from distlab.core.cluster import Cluster, Member
+from distlab.core.errors import UndeclaredState
 from distlab.core.node import Node
 from distlab.grade.lab import Part, Stage
 from distlab.grade.limits.cpu_limit import RUN_LIMIT
@@ -22,6 +23,7 @@ from distlab.grade.runs.perform import ENOUGH_EVENTS, Performance, frame_at, per
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.counterexample import trace_file
+from distlab.grader.failures.own_errors import described, note_error
 from distlab.grader.reports.result import State
 from distlab.trace import EVERYTHING, Trace
 from distlab.trace.files import write
@@ -30,6 +32,8 @@ from distlab.trace.story import Story
 
 _States = dict[str, Any]
 """For each event ID: ``[before, after]``, the state variables of the node that handled the event, as text."""
+
+_STATES = "show the nodes' state"
 
 _BUSY = 5_000
 """The limit on the events kept from a crashed or stuck run, and on the handlers whose states are recorded."""
@@ -86,10 +90,11 @@ def record(
     limit *= _PATIENCE if ends else 1
     if not solution.is_sandboxed:
         states: _States = {}
-        watched = _with_states(part, states)
+        watched = _with_states(part, solution, states)
         found = perform(watched, solution, scenario, record=EVERYTHING, limit=limit)
         if not ends or not _runs_out_of_time(found):
             return Recording(found, states)
+        note_error(_STATES, "that took too long")
     return Recording(perform(part, solution, scenario, record=EVERYTHING, limit=limit))
 
 
@@ -104,19 +109,31 @@ def _place(line: tuple[str, int, str]) -> list[str]:
     return [f"{frame.file}:{frame.line}", frame.code]
 
 
-def _with_states(part: Part, states: _States) -> Part:
+def _with_states(part: Part, solution: Solution, states: _States) -> Part:
     """Return a copy of the part whose node classes record their states in ``states``."""
     size = 0
+
+    def state_of(node: Node) -> dict[str, str]:
+        """An error must not escape from here, because it would count as a crash of the student's handler."""
+        try:
+            return plain_state(node._distlab_state())
+        except UndeclaredState:  # the simulator reports it after the handler
+            return {}
+        except Exception as error:
+            if solution.name != "own":
+                raise
+            note_error(_STATES, described(error))
+            return {}
 
     def watch(node: Node, event: int, handle: Callable[[], None]) -> None:
         nonlocal size
         if len(states) >= _BUSY or size >= _STATE_TEXT:
             return handle()
-        before = plain_state(node.state())
+        before = state_of(node)
         try:
             return handle()
         finally:
-            states[str(event)] = [before, plain_state(node.state())]
+            states[str(event)] = [before, state_of(node)]
             size += 2 * sum(map(len, before.values()))
 
     return with_watched_handlers(part, watch)

@@ -20,6 +20,7 @@ from distlab.grade.narrator import DesignNarrator, Narrator, first_of_each
 from distlab.grade.runs.perform import judge
 from distlab.grade.solution import Solution
 from distlab.grader.failures.failure_location import last_news, troubled_by
+from distlab.grader.failures.own_errors import attempting
 from distlab.grader.failures.recording import Recording
 from distlab.grader.failures.story_events import (
     EFFECTS,
@@ -57,14 +58,11 @@ def tell(
     """
     run = recording.performance.run
     assert run is not None
-    try:
+    with attempting("describe the run in this lab's terms", solution):
         narrator = narrator_of(lab, part)(run, promise, verdict)
         return _Telling(part, solution, recording, narrator, also).story()
-    except Exception:
-        if solution.name != "own":
-            raise
-        # A narrator may fail on the malformed messages of a student's program. The default one does not read them.
-        return _Telling(part, solution, recording, Narrator(run, promise, verdict), also).story()
+    # A narrator may fail on the malformed messages of a student's program. The default one does not read them.
+    return _Telling(part, solution, recording, Narrator(run, promise, verdict), also).story()
 
 
 def with_story(
@@ -87,7 +85,9 @@ def with_story(
         return recording
     else:
         code = promise.code
-    return replace(recording, story=tell(lab, part, solution, recording, code, verdict, also))
+    with attempting("list the run's steps", solution):
+        return replace(recording, story=tell(lab, part, solution, recording, code, verdict, also))
+    return recording
 
 
 def narrator_of(lab: Lab, part: Part) -> type[Narrator]:

@@ -29,15 +29,16 @@ class Explanations:
         self._cache = cache
 
     def explain(self, lab: str, part: str, promise: str, broken: Break) -> None:
-        """Explain a deferred failure. If the child dies, the failure stays as it was found."""
+        """Explain a deferred failure. If the child dies, the failure stays as it was found, and says so."""
         report = self.report
         ask = Explain(
             lab, part, promise, broken, report.solution, report.prior, report.seed, self._isolation
         )
         answer = self._children.ask(ask, "0")
-        if not isinstance(answer, Explained):
-            return
-        change = partial(_with_break, broken, answer.broken)
+        shown = (
+            answer.broken if isinstance(answer, Explained) else broken.after_death_of_explainer()
+        )
+        change = partial(_with_break, broken, shown)
         labs = (
             replace(each, parts=tuple(change(p) if p.code == part else p for p in each.parts))
             if each.name == lab
@@ -45,7 +46,7 @@ class Explanations:
             for each in report.labs
         )
         self.report = replace(report, labs=tuple(labs))
-        if self._cache is not None:
+        if self._cache is not None and isinstance(answer, Explained):
             self._cache.amend(lab, part, change)
 
 

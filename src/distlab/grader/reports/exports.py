@@ -197,6 +197,8 @@ def in_words(promise: PromiseResult) -> str:
     frames = broken.decisive or (broken.problem.frames if broken.problem else ())
     lines += [f"{frame.file}:{frame.line}: {frame.code}" for frame in frames]
     lines += cause_as_text(broken.cause)
+    if broken.apology:
+        lines.append(broken.apology)
     if broken.counterexample:
         lines.append(adapt_commands(f"replay: make replay ID={broken.counterexample}"))
     return "\n".join(lines)

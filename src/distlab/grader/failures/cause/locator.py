@@ -52,6 +52,7 @@ from distlab.grader.failures.cause.ranking import (
 )
 from distlab.grader.failures.cause.substitution import Reference
 from distlab.grader.failures.failure_location import decisive_event
+from distlab.grader.failures.own_errors import attempting
 from distlab.grader.failures.recording import Recording, record
 from distlab.grader.failures.story import narrator_of
 from distlab.grader.failures.story_events import step_of
@@ -135,12 +136,11 @@ class Locator:
         """
         if self._solution.name != "own" or self._part.has_free_design:
             return None
-        try:
+        with attempting("look for the cause", self._solution):
             if self._solution.is_sandboxed:
                 return self._from_run(promise, recording) if recording else None
             return self._locate(promise, test, observed, recording)
-        except (Exception, SystemExit, Stuck):  # the report is still useful without a cause
-            return None
+        return None
 
     def _locate(
         self, promise: Promise, test: Test, observed: Sequence[Frame], recording: Recording | None
@@ -227,10 +227,9 @@ class Locator:
         run = recording.performance.run
         assert run is not None
         narrator = narrator_of(self._solution.lab, self._part)
-        try:
+        names: dict[str, None] = {}
+        with attempting("describe the run in this lab's terms", self._solution):
             names = dict.fromkeys(narrator(run, promise.code, verdict).suspected_methods())
-        except Exception:  # a narrator may fail on the malformed messages of a student's program
-            return []
         return [f for name in names for f in among if name in (f.short_name, f.name)]
 
     def _with_helpers(self, functions: Sequence[Function]) -> list[Function]:
