@@ -16,7 +16,7 @@ from distlab.cli.student.data_directory import locked_data
 from tests.cli.kept_log import PATIENCE, Project, until
 from tests.cli.redis_store import MACHINES, Store
 from tests.cli.zookeeper import Ensemble
-from tests.stored import unpack
+from tests.stored import COMMITS, unpack
 
 pytestmark = pytest.mark.timeout(3 * PATIENCE)
 
@@ -102,24 +102,30 @@ def test_lab_2_keeps_its_records_and_committed_offsets(tmp_path):
             assert [line for line in seen if line.startswith(("killed", "stopped"))] == lines
 
 
-def with_stored_data(kind, folder):
-    """Start a cluster on the directory that commit abee0590 wrote."""
-    unpack("abee0590", f"data/{kind.lab}/", folder / "my data")
+since_data_directories = pytest.mark.parametrize("commit", COMMITS[3:])
+
+
+def with_stored_data(kind, folder, commit):
+    """Start a cluster on the directory that this commit wrote."""
+    unpack(commit, f"data/{kind.lab}/", folder / "my data")
     return with_data(kind, folder)
 
 
-def test_lab_9_opens_stored_baselines_and_later_writes(tmp_path):
-    with with_stored_data(Store, tmp_path) as store, store.gateway() as client:
+@since_data_directories
+def test_lab_9_opens_stored_baselines_and_later_writes(tmp_path, commit):
+    with with_stored_data(Store, tmp_path, commit) as store, store.gateway() as client:
         assert client.mget("order-1", "order-2", "order-3") == ["old", "new", None]
 
 
-def test_lab_6_opens_stored_znodes(tmp_path):
-    with with_stored_data(Ensemble, tmp_path) as ensemble, kazoo(ensemble) as client:
+@since_data_directories
+def test_lab_6_opens_stored_znodes(tmp_path, commit):
+    with with_stored_data(Ensemble, tmp_path, commit) as ensemble, kazoo(ensemble) as client:
         assert [client.get(path)[0] for path in ("/team", "/team/n-0000000000")] == [b"ada", b"bob"]
 
 
-def test_lab_2_opens_stored_records_and_committed_offsets(tmp_path):
-    with with_stored_data(Project, tmp_path) as log:
+@since_data_directories
+def test_lab_2_opens_stored_records_and_committed_offsets(tmp_path, commit):
+    with with_stored_data(Project, tmp_path, commit) as log:
         options = "--from-beginning", "--group", "audit", "--max-messages", "1"
         assert "order-3" in log.log("consume", "orders", *options).splitlines()
 

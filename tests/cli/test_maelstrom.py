@@ -271,8 +271,11 @@ def test_a_stalled_tester_does_not_blame_the_program(tmp_path, monkeypatch, mode
 
 
 @needs_node
-def test_a_stored_run_without_a_seed_version_replays_exactly(run, tmp_path):
-    words = "--seed-version 1 --time-limit 2 --rate 10 --latency 0"
+@pytest.mark.parametrize(
+    ("commit", "version"), [("abee0590", "--seed-version 1"), ("18049dd1", "")]
+)
+def test_a_stored_run_replays_exactly(run, tmp_path, commit, version):
+    words = f"{version} --time-limit 2 --rate 10 --latency 0"
     assert run(*server("lin-kv", "correct", *words.split()))[0] == 0
-    stored = files_of("abee0590", "maelstrom/")["history.jsonl"]
+    stored = files_of(commit, "maelstrom/")["history.jsonl"]
     assert (tmp_path / "store/latest/history.jsonl").read_bytes() == stored

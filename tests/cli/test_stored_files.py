@@ -4,6 +4,9 @@ import csv
 import json
 import lzma
 import shutil
+import subprocess
+import sys
+import tomllib
 from pathlib import Path
 
 import msgspec
@@ -11,6 +14,9 @@ import pytest
 from msgspec.structs import replace
 
 from distlab import __version__
+from distlab.cli.hosts_file import read_hosts
+from distlab.cli.play import play
+from distlab.cli.play.server import PlayServer
 from distlab.cli.program import FAILED, PASSED, run
 from distlab.cli.views.replayed import ReplayVerdict
 from distlab.course.assignments.loading import parse_course
@@ -27,6 +33,7 @@ from tests.stored import COMMITS, files_of, unpack
 ROOT = Path(__file__).resolve().parents[2]
 every_commit = pytest.mark.parametrize("commit", COMMITS)
 since_course_files = pytest.mark.parametrize("commit", COMMITS[2:])
+since_settings = pytest.mark.parametrize("commit", COMMITS[3:])
 needs_sandbox = pytest.mark.skipif(bool(hindrance()), reason="this machine has no sandbox")
 
 
@@ -97,7 +104,9 @@ def test_a_course_file_opens(commit):
 
 
 @needs_sandbox
-@pytest.mark.parametrize(("commit", "points"), [("64a83ddd", "12"), ("abee0590", "15")])
+@pytest.mark.parametrize(
+    ("commit", "points"), [("64a83ddd", "12"), ("abee0590", "15"), ("18049dd1", "15")]
+)
 def test_class_results_open_and_get_another_student(project, commit, points):
     students = unpack(commit, "class/", project / "out") / "students"
     before = json.loads((students / "ada/report.json").read_text())
@@ -105,32 +114,34 @@ def test_class_results_open_and_get_another_student(project, commit, points):
     shutil.copy(ROOT / "labs/lab0_rpc/framing.py", project / "in/eve")
     assert run(["class", "in", "--out", "out", "--runs", "1", "--part", "0a"]) == PASSED
     rows = csv.DictReader((project / "out/class.csv").read_text().splitlines())
-    assert {row["student"]: row["points"] for row in rows} == {
-        "ada": points,
-        "bob": "0",
-        "eve": "0",
-    }
+    expected = {"ada": points, "bob": "0", "eve": "0"}
+    expected |= {"cyd": "15"} if commit == "18049dd1" else {}
+    assert {row["student"]: row["points"] for row in rows} == expected
     after = json.loads((students / "ada/report.json").read_text())
     assert after["labs"][0]["parts"][0]["promises"] == before["labs"][0]["parts"][0]["promises"]
 
 
 @needs_sandbox
-def test_a_class_keeps_its_stored_seed_and_penalty(project):
-    out = unpack("abee0590", "class/", project / "out")
+@pytest.mark.parametrize(
+    ("commit", "late"),
+    [("abee0590", {"ada": "11.25"}), ("18049dd1", {"ada": "11.25", "cyd": "12"})],
+)
+def test_a_class_keeps_its_stored_seed_and_penalties(project, commit, late):
+    out = unpack(commit, "class/", project / "out")
     calculation = out / "grades/calculation-lab0_rpc-a.csv"
 
-    def grade_of_ada():
+    def late_grades():
         rows = csv.DictReader(calculation.read_text("utf-8-sig").splitlines())
-        return next(row["grade"] for row in rows if row["student"] == "ada")
+        return {row["student"]: row["grade"] for row in rows if row["student"] in late}
 
-    before = grade_of_ada()
+    before = late_grades()
     calculation.unlink()
-    (project / "in/eve").mkdir(parents=True)
-    shutil.copy(ROOT / "labs/lab0_rpc/framing.py", project / "in/eve")
+    for student in ("eve", *late):
+        shutil.copytree(ROOT / "solutions/lab0_rpc/reference", project / "in" / student)
     assert run(["class", "in", "--out", "out", "--part", "0a"]) == PASSED
-    assert grade_of_ada() == before == "11.25"
+    assert late_grades() == before == late
     rows = csv.DictReader((out / "class.csv").read_text().splitlines())
-    assert [row["seed"] for row in rows] == ["7"] * 3
+    assert {row["seed"] for row in rows} == {"7"}
 
 
 @pytest.mark.parametrize(
@@ -149,8 +160,16 @@ def test_a_counterexample_of_a_consensus_protocol_still_fails(
     assert f"still broken: {name} breaks {promise}" in capsys.readouterr().out
 
 
-def test_a_quiz_keeps_its_questions_when_a_sheet_is_added(project):
-    file = unpack("abee0590", "quiz/", project / "quiz") / "quiz.json"
+@pytest.mark.parametrize(("name", "promise"), [("e9d0ad", "DP-S1"), ("305ad3", "TX2-C1")])
+def test_a_counterexample_of_a_mutant_fails_as_before(project, name, promise, capsys):
+    unpack("18049dd1", "search/", project)
+    assert run(["replay", "--id", name]) == FAILED
+    assert f"still broken: {name} breaks {promise}, as before" in capsys.readouterr().out
+
+
+@since_settings
+def test_a_quiz_keeps_its_questions_when_a_sheet_is_added(project, commit):
+    file = unpack(commit, "quiz/", project / "quiz") / "quiz.json"
     (before,) = msgspec.json.decode(file.read_bytes(), type=Quiz).sheets
     run(["quiz", "--lab", "0", "--part", "a", "--out", "quiz", "--jobs", "1"])
     added, kept = msgspec.json.decode(file.read_bytes(), type=Quiz).sheets
@@ -158,6 +177,48 @@ def test_a_quiz_keeps_its_questions_when_a_sheet_is_added(project):
     assert kept.questions.steps[0].exhibit.handler == "Server.on_call"
 
 
-def test_a_history_of_maelstrom_can_be_checked_again(project):
-    history = unpack("abee0590", "maelstrom/", project / "store") / "history.jsonl"
+@since_settings
+def test_a_history_of_maelstrom_can_be_checked_again(project, commit):
+    history = unpack(commit, "maelstrom/", project / "store") / "history.jsonl"
     assert run(["check", str(history), "--model", "cas"]) == PASSED
+
+
+def test_a_link_of_play_shows_the_same_run(project):
+    link = files_of("18049dd1", "play/")["link.txt"].decode().strip().partition("=")[2]
+    start = play._of_link(link)
+    with PlayServer(start) as server:
+        shown = json.loads(server.ask(start))
+    unpack("18049dd1", "play/", project)
+    assert (shown["time"], shown["digest"]) == (start.time, load("887004").digest)
+    assert "RPC-S3" in [row["code"] for row in shown["promises"] if row["status"] == "broken"]
+
+
+def test_a_run_and_a_test_that_play_saved_still_judge_a_program(project, capsys):
+    unpack("18049dd1", "play/", project)
+    assert run(["replay", "--id", "887004"]) == FAILED
+    assert "still broken: 887004 breaks RPC-S3, as before" in capsys.readouterr().out
+    assert pytest_in(project, "labs/lab0_rpc/test_played.py").returncode == 1
+    shutil.copytree(
+        ROOT / "solutions/lab0_rpc/reference", project / "labs/lab0_rpc", dirs_exist_ok=True
+    )
+    assert "1 passed" in pytest_in(project, "labs/lab0_rpc/test_played.py").stdout
+
+
+def test_a_run_of_check_protocol_is_replayed_and_tried_first(project, capsys):
+    unpack("18049dd1", "protocol/", project)
+    assert run(["replay", "--id", "75e2eb"]) == FAILED
+    assert "still broken: 75e2eb" in capsys.readouterr().out
+    assert "saved as 75e2eb" in " ".join(pytest_in(project, "test_counter.py").stdout.split())
+
+
+def test_a_file_of_hosts_opens(project):
+    file = unpack("18049dd1", "", project / "stored") / "hosts.toml"
+    plain, full = read_hosts(str(file))
+    assert (plain.name, plain.python) == ("ada@pc1", "~/distlab/.venv/bin/python")
+    written = tomllib.loads(file.read_text())["host"][1]
+    assert written.items() <= json.loads(msgspec.json.encode(full)).items()
+
+
+def pytest_in(project, file):
+    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", file]
+    return subprocess.run(command, cwd=project, capture_output=True, text=True)
