@@ -2,7 +2,8 @@
 
 import pytest
 
-from distlab.core import MS, SECOND, Address
+from distlab.core import MS, SECOND, Address, Node
+from distlab.core.cluster import Cluster, Member
 from distlab.core.errors import ScenarioError
 from distlab.faults import (
     At,
@@ -12,13 +13,16 @@ from distlab.faults import (
     Delay,
     Doing,
     Drop,
+    FailSync,
     Fault,
     JumpClock,
     Nth,
     Partition,
     Pause,
+    Plan,
     Twin,
 )
+from distlab.sim import Simulation
 from tests.sim.puppets import Note, deliveries, events, play, stage
 
 
@@ -120,6 +124,19 @@ def test_crashing_a_down_node_has_no_effect() -> None:
 
 def test_a_node_that_stopped_itself_starts_when_the_plan_heals() -> None:
     sim = play((5 * MS, "a", lambda me: me.stop("tired")), heal_at=50 * MS)
+    assert [e.time for e in events(sim, "start", "a")] == [0, 50 * MS]
+
+
+def test_a_node_that_learns_of_a_failed_sync_as_the_plan_heals_starts_again() -> None:
+    class Writer(Node):
+        def on_start(self) -> None:
+            self.disk.append("file", Note(1))
+            self.disk.sync("file")
+
+    faults = (Fault(Doing("a", "sync"), FailSync("a")), Fault(At(1), Pause("a", SECOND)))
+    sim = Simulation(Cluster({"a": Member(Writer)}), plan=Plan(faults, heal_at=50 * MS))
+    sim.run(until=SECOND)
+    assert [e.time for e in events(sim, "stop", "a")] == [50 * MS]
     assert [e.time for e in events(sim, "start", "a")] == [0, 50 * MS]
 
 

@@ -323,6 +323,7 @@ class Injector:
         """End all faults, restart all crashed nodes, and stop random message faults."""
         sim = self._sim
         sim.remark(Kind.HEAL, "", None)
+        sim.healed_at = sim.time
         self._waiting.clear()
         self._chooser = None
         self._set_watch()
