@@ -1,5 +1,7 @@
 """A lab's modules work together whether they use the released names or today's."""
 
+import sys
+
 import pytest
 
 from distlab.core.overlay import overlay
@@ -134,3 +136,9 @@ def test_our_override_leaves_the_students_own_helper_alone(load):
     base = BASE.format(**NEW) + "    def obey(self): return 'own'"
     node = load(base, USER.format(**NEW)).User()
     assert (node.obey(), node.result()) == ("own", (["base", "ran"], 7))
+
+
+def test_an_annotation_is_not_evaluated(load):
+    later = "Undefined" if sys.version_info >= (3, 14) else "'Undefined'"
+    module = load(BASE.format(**NEW), USER.format(**NEW) + f"    other: {later}")
+    assert module.User().result() == (["base", "ran"], 7)

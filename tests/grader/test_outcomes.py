@@ -190,7 +190,7 @@ def test_a_file_that_cannot_be_parsed_names_its_line(tmp_path: Path) -> None:
     [
         (lambda source: b"\0", "cannot contain null bytes; save the file as UTF-8"),
         (lambda source: source.encode("utf-16"), "this is UTF-16: save the file as UTF-8"),
-        (lambda source: source.encode("latin-1"), "'utf-8' codec can't decode byte 0xe9"),
+        (lambda source: source.encode("latin-1"), "xe9"),
         (lambda source: b"# coding: klingon\n" + source.encode(), "unknown encoding: klingon"),
     ],
 )

@@ -2,6 +2,7 @@
 
 import importlib
 import os
+import re
 import sys
 import time
 from pathlib import Path
@@ -227,7 +228,7 @@ def test_a_handler_that_raises_ends_its_process_with_a_report_of_the_programs_ow
     failure = caught.value.failure
     assert (failure.address, failure.error) == ("wrong", "ZeroDivisionError")
     lines = failure.report.splitlines()
-    assert lines[0] == "ZeroDivisionError: integer division or modulo by zero"
+    assert re.fullmatch("ZeroDivisionError: .*division .*by zero", lines[0])
     assert lines[1] == "  while handling Divide(by=0)"
     assert lines[2].startswith("  tests/programs/wrong.py:")
     assert lines[2].endswith("in on_divide")

@@ -9,12 +9,12 @@ names is left alone, and a subclass loses the alias for which it has a member of
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Mapping
 from types import ModuleType
 from typing import Any
 from weakref import WeakKeyDictionary
 
+from distlab.class_annotations import annotations_of
 from distlab.old_names.lab_tables import RENAMED
 from distlab.old_names.own_names import (
     Unassigned,
@@ -134,8 +134,8 @@ def _is_override(cls: type, base: type, alias: str) -> bool:
     if alias not in renamed:  # it is the current name, which the base class lacked
         return True
     if is_field:
-        declared = inspect.get_annotations(base).get(name)
-        is_same_type = inspect.get_annotations(cls).get(alias, declared) == declared
+        declared = annotations_of(base).get(name)
+        is_same_type = annotations_of(cls).get(alias, declared) == declared
         return is_same_type and uses_old_names(cls, renamed)
     return calls_inherited(cls, alias) or uses_old_names(cls, renamed)
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import dis
-import inspect
 from collections.abc import Iterator, Mapping
 from itertools import pairwise
 from types import CodeType, FunctionType
 from typing import Any
+
+from distlab.class_annotations import annotations_of
 
 
 class Unassigned:
@@ -26,7 +27,7 @@ def fields_of(cls: type) -> set[str]:
     constructor = vars(cls).get("__init__")
     steps = dis.get_instructions(constructor) if isinstance(constructor, FunctionType) else ()
     assigned = {step.argval for step in steps if step.opname == "STORE_ATTR"}
-    return assigned | inspect.get_annotations(cls).keys()
+    return assigned | annotations_of(cls).keys()
 
 
 def inherited_names(cls: type) -> set[str]:
