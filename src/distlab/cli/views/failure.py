@@ -7,7 +7,6 @@ drawn as a diagram in the remaining space. Only the student's own stack frames a
 
 from __future__ import annotations
 
-import os
 from collections.abc import Sequence
 
 from msgspec import Struct
@@ -370,13 +369,19 @@ class FailureScreen:
 
 def from_the_difference(expected: str, got: str, width: int) -> tuple[str, str]:
     """Return both values, with their common prefix and suffix shortened if these are longer than a line."""
-    start = len(os.path.commonprefix([expected, got]))  # noqa: RUF071 - compares characters
-    end = len(os.path.commonprefix([expected[start:][::-1], got[start:][::-1]]))  # noqa: RUF071
+    start = _common_length(expected, got)
+    end = _common_length(expected[start:][::-1], got[start:][::-1])
     if end > width:
         expected, got = f"{expected[: CONTEXT - end]}...", f"{got[: CONTEXT - end]}..."
     if start > width:
         expected, got = f"...{expected[start - CONTEXT :]}", f"...{got[start - CONTEXT :]}"
     return expected, got
+
+
+def _common_length(one: str, other: str) -> int:
+    """Return the length of the longest common prefix."""
+    differences = (place for place, (a, b) in enumerate(zip(one, other, strict=False)) if a != b)
+    return next(differences, min(len(one), len(other)))
 
 
 def _value_lines(name: str, value: str, width: int) -> list[str]:

@@ -10,6 +10,7 @@ import inspect
 from collections.abc import Iterator
 from types import CodeType
 
+from distlab.class_annotations import annotations_of
 from distlab.core import Node
 from distlab.grade.lab import Part
 from distlab.grade.solution import Solution
@@ -27,7 +28,7 @@ def students_fields(program: type[Node], part: Part, solution: Solution) -> set[
         return set(program.state_fields)
     names: set[str] = set()
     for cls in own:
-        names.update(inspect.get_annotations(cls))
+        names.update(annotations_of(cls))
         for member in vars(cls).values():
             if inspect.isfunction(member):
                 names.update(_names_in(member.__code__))
