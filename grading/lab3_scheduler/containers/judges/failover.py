@@ -265,7 +265,10 @@ def _only_the_silent_die(run: Run) -> Verdict:
             key = event.node, event.peer, what.life, what.epoch
             if key not in first:
                 first[key] = event
-                last_contact[event.node, event.peer] = handled.get(event.id, event.time)
+                pair, start = (event.node, event.peer), (what.life, what.epoch, -1)
+                last_contact[pair] = handled.get(event.id, event.time)
+                # A late heartbeat of an earlier incarnation is no sign of life of this one.
+                newest[pair] = max(newest.get(pair, start), start)
         elif isinstance(what, p.Resync) and what.epoch == what.heard:
             key = event.node, event.peer, what.life, what.epoch
             if key in first and key not in silent:

@@ -216,6 +216,12 @@ def nothing_twice(run: Run) -> Verdict:
         what, node = event.what, event.node
         if event.kind == Kind.START:
             begun.pop(node, None)
+            # A worker's restart voids its reports, but the requests that they answered stay answered.
+            asked = {
+                key: look
+                for key, look in asked.items()
+                if key[1] != node or not _is_answered(look, seen.get(key))
+            }
             seen = {key: value for key, value in seen.items() if node not in key}
             spoken = {key for key in spoken if key[0] != node}
         elif event.kind == Kind.DELIVER and isinstance(what, p.StartAttempt):
@@ -318,7 +324,7 @@ def _not_asked_of_two(
         if (node, other.what.attempt) != (event.node, event.what.attempt) or worker == event.peer:
             continue
         told = seen.get((node, worker))
-        is_answered = told is not None and told.what.number >= other.what.number
+        is_answered = _is_answered(other, told)
         last_contact = since if told is None else told.time
         twice = sorted(names & {task.name for task in other.what.start})
         if twice and not is_answered and event.time - last_contact < p.AttemptConfig("").patience:
@@ -330,6 +336,10 @@ def _not_asked_of_two(
                 event.id,
             )
     return kept()
+
+
+def _is_answered(look: Event, told: Event | None) -> bool:
+    return told is not None and told.what.number >= look.what.number
 
 
 def _has_slots(event: Event, told: Event | None) -> Verdict:
