@@ -266,8 +266,8 @@ def _order_leaks(node: ast.AST, sets: set[str]) -> _Found:
         yield node.iter, ast.unparse(node.iter), ORDER
     elif isinstance(node, (ast.ListComp, ast.DictComp, ast.GeneratorExp)):
         first = node.generators[0].iter
-        parts = [node.key, node.value] if isinstance(node, ast.DictComp) else [node.elt]
-        if _is_set(first, sets) and any(_has_effect(part) for part in parts if part):
+        parts = [part for part in ast.iter_child_nodes(node) if isinstance(part, ast.expr)]
+        if _is_set(first, sets) and any(map(_has_effect, parts)):
             yield first, ast.unparse(first), ORDER
     elif isinstance(node, ast.Call) and _tells_order(node, sets):
         yield node, ast.unparse(node), ORDER
