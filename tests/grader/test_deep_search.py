@@ -1,8 +1,11 @@
 """The deep search finds bugs that need several faults, and accuses no correct solution."""
 
+import time
+
 import pytest
 from msgspec.structs import replace
 
+from distlab.check import broken
 from distlab.core.errors import StudentError
 from distlab.grade.runs.perform import judge, perform
 from distlab.grade.scenario import Scenario
@@ -57,6 +60,19 @@ def test_the_reference_has_no_finding_and_the_seed_decides_the_runs():
     assert first.findings == ()
     assert first.runs > 100
     assert (first.runs, first.contexts) == (second.runs, second.contexts)
+
+
+@pytest.mark.parametrize("name", ["reference", "alternative"])
+def test_a_search_of_our_solution_reports_a_failure_that_the_reference_shares(
+    name, saved, tmp_path
+):
+    lab = load_lab("lab0")
+    unfair = replace(lab.part("B").promises[0], judge=lambda run: broken("unfair"))
+    part = replace(lab.part("B"), promises=[unfair])
+    deep = DeepSearch(lab, part, load_solution(lab, part, name), seed=1)
+    until = time.monotonic() + 60
+    result = deep.find_first(until, "reference", tmp_path / "scratch", lambda found: None)
+    assert [promise.broken.reason for promise in result.promises] == ["unfair"]
 
 
 FALSE_ALARMS = {
