@@ -245,6 +245,11 @@ def test_a_node_with_such_a_member_keeps_its_state(name: str, kind: Any) -> None
     assert repr(Solo(program).node) == "Server(term=1, entries=[], limit=3)"
 
 
+def test_a_node_runs_after_its_module_was_unloaded() -> None:
+    body = {"__module__": "unloaded", "__annotations__": {"config": "Config"}}
+    assert Solo(type(Node)("Server", (Keeps,), body)).node.term == 1
+
+
 def test_a_field_may_be_named_state() -> None:
     class Server(Node):
         state: str

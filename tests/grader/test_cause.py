@@ -186,10 +186,13 @@ def test_a_crash_keeps_its_traceback(grade):
     assert promise.broken.problem.frames[-1].function == "write"
 
 
-def test_an_error_in_the_locator_loses_only_the_cause(grade, monkeypatch):
+def test_an_error_in_the_locator_loses_only_the_cause_and_is_reported(grade, monkeypatch):
     whole = grade(NO_SYNC).promises[0]
     monkeypatch.setattr(locator, "weights", lambda *arguments: 1 / 0)
-    assert grade(NO_SYNC).promises[0] == replace(whole, broken=replace(whole.broken, cause=None))
+    partial = grade(NO_SYNC).promises[0]
+    (error,) = partial.broken.unexplained
+    assert error.startswith("look for the cause (ZeroDivisionError")
+    assert partial == replace(whole, broken=replace(whole.broken, cause=None, unexplained=(error,)))
 
 
 def test_a_replay_names_the_same_cause(grade):
