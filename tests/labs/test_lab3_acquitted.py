@@ -17,14 +17,14 @@ from tests.labs.acquittal import assert_acquitted
 
 def _surviving(attempt):
     """Return the attempt as if a crash of its machine had not ended it."""
-    return replace(attempt, until=None) if attempt.is_cut and attempt.end is None else attempt
+    return attempt if attempt.ended else replace(attempt, until=None)
 
 
 WHO_BEGAN_FIRST = (liveness, "_owner", lambda run, _: facts(run).entries[0][0])
 NOBODY_BEGINS_ANEW = (failover, "_is_known_to_be_over", lambda *_: False)
 ANSWERS_LEAVE_AT_ONCE = (failover, "_handled", lambda _: {})
 ANY_HEARTBEAT_COUNTS = (failover, "_is_newer", lambda *_: True)
-NOTHING_DIES = (judges, "_attempts", lambda run: map(_surviving, Facts(run).attempts.values()))
+NOTHING_DIES = (judges, "_attempts", lambda run: map(_surviving, facts(run).attempts))
 OFFERS_COME_ONCE = (Facts, "_answers_an_offer", lambda *_: False)
 STARTS_LEAVE_AT_ONCE = (failover, "_is_overtaken_by_its_end", lambda *_: False)
 ANY_ANSWER_IS_NEWS = (safety, "_arrival_time", lambda run, told, reports: told.time)
