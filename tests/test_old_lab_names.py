@@ -7,7 +7,7 @@ import pytest
 from distlab.core.overlay import overlay
 from distlab.old_names.lab_tables import RENAMED
 
-OLD = {"run": "stand", "field": "heard", "method": "obey"}
+OLD = {"run": "stand", "field": "contact", "method": "obey"}
 NEW = {"run": "become_candidate", "field": "last_contact", "method": "follow"}
 BASE = """
 def {run}(): return "ran"
@@ -27,7 +27,7 @@ class User(Base):
 
 @pytest.fixture
 def load(tmp_path, monkeypatch):
-    names = {"stand": "become_candidate", "Base.heard": "last_contact", "Base.obey": "follow"}
+    names = {"stand": "become_candidate", "Base.contact": "last_contact", "Base.obey": "follow"}
     monkeypatch.setitem(RENAMED, "lab9_names.base", names)
 
     def load(base, user):
@@ -59,25 +59,25 @@ def test_a_students_own_members_may_have_old_names(load):
     user = """
 from labs.lab9_names.base import Base
 class Mixin:
-    heard: int
+    contact: int
     def obey(self): return "own"
 class User(Base, Mixin): pass
 """
     node = load(BASE.format(**NEW), user).User()
-    node.heard, node.last_contact = 1, 2
-    assert (node.heard, node.obey(), node.result()) == (1, "own", (["base"], 2))
+    node.contact, node.last_contact = 1, 2
+    assert (node.contact, node.obey(), node.result()) == (1, "own", (["base"], 2))
 
 
 def test_a_students_own_base_class_may_have_members_with_old_names(load):
     parent = """
 class Parent:
-    heard: int
+    contact: int
     def obey(self): return "own"
 """
     base = parent + BASE.format(**NEW).replace("class Base:", "class Base(Parent):")
     node = load(base, "from labs.lab9_names.base import Base").Base()
-    node.heard, node.last_contact = 1, 2
-    assert (node.heard, node.obey(), node.result()) == (1, "own", (["base"], 2))
+    node.contact, node.last_contact = 1, 2
+    assert (node.contact, node.obey(), node.result()) == (1, "own", (["base"], 2))
 
 
 OWN_MEMBERS = {
@@ -96,15 +96,15 @@ OWN_MEMBERS = {
         self.obey = "own"
         return self.obey""",
     "a field of the same type": """
-    heard: int
+    contact: int
     def mine(self):
-        self.heard = "own"
-        return self.heard""",
+        self.contact = "own"
+        return self.contact""",
     "a field that the constructor assigns": """
-    def __init__(self): self.heard = "own"
-    def mine(self): return self.heard""",
+    def __init__(self): self.contact = "own"
+    def mine(self): return self.contact""",
     "a property": """
-    heard = obey = property(lambda self: "own")
+    contact = obey = property(lambda self: "own")
     def mine(self): return self.obey""",
 }
 
@@ -126,7 +126,7 @@ def test_a_class_that_uses_the_old_names_may_replace_a_method_without_calling_it
 from labs.lab9_names.base import Base
 class User(Base):
     def obey(self):
-        self.heard = 7
+        self.contact = 7
         return "replaced"
 """
     assert load(BASE.format(**NEW), user).User().result() == ("replaced", 7)

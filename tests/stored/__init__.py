@@ -20,7 +20,7 @@ The archives of abee0590 and 18049dd1 also have:
 
 The archive of 18049dd1 also has:
 
-- a third student in ``class``: cyd is two days late, and has a penalty of 10% that applies to nobody else.
+- a third student in ``class``: cyd is two days late, and has an individual penalty of 10% per day.
 - ``play``: a link, a saved run and a test from ``play``, in which part 0B's mutant ``no-table`` gets a duplicate.
 - ``protocol``: the manual's test of a counter, and the run that ``check_protocol`` saved for it.
 - ``hosts.toml``: the manual's host, and one with every optional key.
