@@ -238,12 +238,12 @@ def key_of(work: Work) -> str:
     return hashlib.sha256(msgspec.json.encode(inputs)).hexdigest()
 
 
-def _with_earlier(work: Work, record: Record | None) -> Work:
+def _with_earlier(work: Work, record: Record | None, origins: dict[str, Origin]) -> Work:
     """Add the results that may be reused. A second grading overwrites the counterexamples of the first."""
     results = record.parts if record else {}
     earlier = {
         name: (results[name], origin.inputs)
-        for name, origin in (record.origins.items() if record else ())
+        for name, origin in origins.items()
         if origin.inputs and not origin.other
         if not (work.tries_own_modules and any(counterexample_ids([results[name]])))
     }
@@ -284,7 +284,7 @@ def grade_class(
         if record := known(submission):
             current = {n: one for n, one in record.origins.items() if are_unchanged(one.external)}
             newest = replace(newest, origins=current)
-        work = _with_earlier(work, record and replace(record, origins=newest.origins))
+        work = _with_earlier(work, record, newest.origins)
         if record is not None and work.own_tests and record.key != key:
             record = None  # only the student's own tests may have changed
         if record is not None and parts.keys() <= record.begun.intersection(absent) | {

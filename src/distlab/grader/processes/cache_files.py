@@ -10,6 +10,10 @@ from pathlib import Path
 
 MISSING = "missing"
 
+LISTING_EVENTS = frozenset({"os.listdir", "os.scandir"})
+FILE_EVENTS = LISTING_EVENTS | {"open", "sqlite3.connect"}
+"""The audit events (PEP 578) that read a file or a directory. Their first argument is its path."""
+
 
 def snapshot(tops: Iterable[Path]) -> dict[str, tuple[int, ...]]:
     """Return the size and timestamps of every file below these directories. Any write changes them, even if undone."""

@@ -19,9 +19,8 @@ from typing import Any
 import distlab
 from distlab.grade.project.ignored_files import is_litter
 from distlab.grade.project.layout import root
-from distlab.grader.processes.cache_files import MISSING, file_digest, listing_digest
+from distlab.grader.processes.cache_files import FILE_EVENTS, MISSING, file_digest, listing_digest
 
-_EVENTS = frozenset({"open", "os.listdir", "os.scandir", "sqlite3.connect"})
 _SYSTEM = ("/dev", "/proc", "/sys")
 
 _paths: set[str] = set()
@@ -41,7 +40,7 @@ def watch_external_files() -> None:
     )
 
     def audit(event: str, arguments: tuple[Any, ...]) -> None:
-        if event not in _EVENTS or not isinstance(arguments[0], str | bytes | os.PathLike):
+        if event not in FILE_EVENTS or not isinstance(arguments[0], str | bytes | os.PathLike):
             return
         path = str(Path(os.fsdecode(arguments[0])).absolute())
         with contextlib.suppress(ValueError):

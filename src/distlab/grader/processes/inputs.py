@@ -26,10 +26,13 @@ from distlab.grade.limits.cpu_limit import processor_time
 from distlab.grade.project.layout import root
 from distlab.grade.solution import Solution
 from distlab.grader.processes import external_files
-from distlab.grader.processes.cache_files import file_digest, kind_of, listing_digest
-
-_LISTS = frozenset({"os.listdir", "os.scandir"})
-_EVENTS = _LISTS | {"open", "sqlite3.connect"}
+from distlab.grader.processes.cache_files import (
+    FILE_EVENTS,
+    LISTING_EVENTS,
+    file_digest,
+    kind_of,
+    listing_digest,
+)
 
 
 class Inputs(Struct, frozen=True):
@@ -98,8 +101,8 @@ class InputRecorder(MetaPathFinder):
         return None
 
     def _audit(self, event: str, arguments: tuple[Any, ...]) -> None:
-        if event in _EVENTS:
-            self._record(arguments[0], "list" if event in _LISTS else "read")
+        if event in FILE_EVENTS:
+            self._record(arguments[0], "list" if event in LISTING_EVENTS else "read")
 
     def _recording(self, function: Callable[..., Any]) -> Callable[..., Any]:
         @functools.wraps(function)
