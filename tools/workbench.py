@@ -247,7 +247,7 @@ def write_service_worker(site: Path) -> None:
     checked = {path: "" if path.endswith(".html") else value for path, value in hashes.items()}
     text = (HERE / "offline.js").read_text().replace("VERSION", version)
     text = text.replace("[/* FILES */]", json.dumps([*first, "workbench/parts.json"]))
-    (site / "offline.js").write_text(text.replace("{/* HASHES */}", json.dumps(checked)))
+    (site / "offline.js").write_text(text.replace("/* HASHES */ {}", json.dumps(checked)))
 
 
 def _integrity(file: Path) -> str:

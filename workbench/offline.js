@@ -5,10 +5,14 @@
 const SCOPE = self.registration.scope;
 const PREFIX = `distlab ${SCOPE} `;
 const CACHE = `${PREFIX}VERSION`;
-const HASHES = {/* HASHES */}; // path -> integrity value; empty for HTML, which some servers add scripts to
-const FIRST = [/* FILES */];
+// The integrity value of each path. It is empty for HTML, which some servers add scripts to.
+const HASHES = /* HASHES */ {};
+const FIRST = [
+  /* FILES */
+];
 
-const download = (path) => new Request(SCOPE + path, { cache: "reload", integrity: HASHES[path] ?? "" });
+const download = (path) =>
+  new Request(SCOPE + path, { cache: "reload", integrity: HASHES[path] ?? "" });
 
 self.addEventListener("install", (event) => {
   self.skipWaiting();
@@ -16,7 +20,8 @@ self.addEventListener("install", (event) => {
 });
 self.addEventListener("activate", (event) => event.waitUntil(activate()));
 self.addEventListener("fetch", (event) => {
-  if (event.request.method === "GET" && event.request.url.startsWith(SCOPE)) event.respondWith(respond(event.request));
+  if (event.request.method === "GET" && event.request.url.startsWith(SCOPE))
+    event.respondWith(respond(event.request));
 });
 
 async function activate() {
@@ -27,14 +32,17 @@ async function activate() {
   }
   await clients.claim();
   // Not awaited: the reload's requests are only handled once activation has finished.
-  for (const page of outdated) if (page.url.startsWith(`${SCOPE}workbench/`)) page.navigate(page.url).catch(() => {});
+  for (const page of outdated)
+    if (page.url.startsWith(`${SCOPE}workbench/`)) page.navigate(page.url).catch(() => {});
 }
 
 // Earlier releases named their caches "distlab-…" without the course, so another course may still use this one.
 async function leaveSharedCache(name) {
   const cache = await caches.open(name);
-  for (const request of await cache.keys()) if (request.url.startsWith(`${SCOPE}workbench/`)) await cache.delete(request);
-  if (!(await cache.keys()).some(({ url }) => url.endsWith("/workbench/packages.zip"))) await caches.delete(name);
+  for (const request of await cache.keys())
+    if (request.url.startsWith(`${SCOPE}workbench/`)) await cache.delete(request);
+  if (!(await cache.keys()).some(({ url }) => url.endsWith("/workbench/packages.zip")))
+    await caches.delete(name);
 }
 
 async function respond(request) {

@@ -12,15 +12,21 @@ export const watchCode = () => {};
 // The address names a part and perhaps a scene, as in ?part=4A&scene=blocked. The default is the Raft scene.
 export function start() {
   const query = new URLSearchParams(location.search);
-  const [name, scene] = query.has("part") ? [query.get("part"), query.get("scene") ?? ""] : ["2D3", "raft"];
+  const [name, scene] = query.has("part")
+    ? [query.get("part"), query.get("scene") ?? ""]
+    : ["2D3", "raft"];
   const found = parts.find((part) => part.name === name.toUpperCase());
   if (!found) throw new Error(`This site has no part ${name}. Follow a link in a handout.`);
   return { subject: { lab: found.lab, part: found.part, scene } };
 }
 
 export async function ask({ subject, ...rest }) {
-  const labs = new Set(parts.filter((part) => part.lab === subject.lab).flatMap((part) => part.labs));
+  const labs = new Set(
+    parts.filter((part) => part.lab === subject.lab).flatMap((part) => part.labs),
+  );
   if (!labs.size) throw new Error(`This site has no lab ${subject.lab}.`);
   const solution = subject.solution === "own" ? "reference" : subject.solution;
-  return python.call([...labs], "play", [JSON.stringify({ subject: { ...subject, solution }, ...rest })]);
+  return python.call([...labs], "play", [
+    JSON.stringify({ subject: { ...subject, solution }, ...rest }),
+  ]);
 }

@@ -11,7 +11,10 @@ const fetched = async (file) => {
 
 const started = (async () => {
   const [python, packages] = await Promise.all([
-    loadPyodide({ indexURL: new URL("./pyodide/", import.meta.url).href, env: { DISTLAB_ROOT: "/project" } }),
+    loadPyodide({
+      indexURL: new URL("./pyodide/", import.meta.url).href,
+      env: { DISTLAB_ROOT: "/project" },
+    }),
     fetched("packages.zip"),
   ]);
   python.unpackArchive(packages, "zip", { extractDir: "/packages" });
@@ -21,7 +24,7 @@ const started = (async () => {
 
 const unpacked = new Set();
 
-onmessage = async ({ data: { id, labs, name, values } }) => {
+self.onmessage = async ({ data: { id, labs, name, values } }) => {
   try {
     const python = await started;
     for (const lab of labs.filter((one) => !unpacked.has(one))) {
@@ -29,7 +32,9 @@ onmessage = async ({ data: { id, labs, name, values } }) => {
       unpacked.add(lab);
     }
     const progressed = (done, of) => postMessage({ id, progress: [done, of] });
-    const answer = name ? python.pyimport("distlab.cli.workbench").call(name, JSON.stringify(values), progressed) : "null";
+    const answer = name
+      ? python.pyimport("distlab.cli.workbench").call(name, JSON.stringify(values), progressed)
+      : "null";
     postMessage({ id, answer: JSON.parse(answer) });
   } catch (error) {
     postMessage({ id, error: error.message });

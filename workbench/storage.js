@@ -19,7 +19,8 @@ function attempt(action, otherwise) {
 }
 
 export const isAvailable = attempt(() => localStorage.length >= 0, false);
-export const load = (name) => unsaved.get(keyOf(name)) ?? attempt(() => localStorage.getItem(keyOf(name)), null);
+export const load = (name) =>
+  unsaved.get(keyOf(name)) ?? attempt(() => localStorage.getItem(keyOf(name)), null);
 
 // A value of null deletes the entry.
 export function store(name, value) {
@@ -34,7 +35,8 @@ export function store(name, value) {
 }
 
 // Resolves to whether the browser promises not to evict the storage. It may ask the student first.
-export const requestPersistence = async () => (await navigator.storage?.persist?.().catch(() => false)) ?? false;
+export const requestPersistence = async () =>
+  (await navigator.storage?.persist?.().catch(() => false)) ?? false;
 
 // -- work saved by earlier releases ---------------------------------------------------------------------------------
 // Their keys do not name a course. The first course that is opened copies the work, and the others offer to.

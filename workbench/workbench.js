@@ -17,7 +17,11 @@ let part = firstOfCourse;
 
 // -- files saved in the browser, by path (such as lab0_rpc/echo.py) -------------------------------------------------
 
-const served = new Map(parts.flatMap((one) => Object.entries(one.files).map(([file, text]) => [`${one.lab}/${file}`, text])));
+const served = new Map(
+  parts.flatMap((one) =>
+    Object.entries(one.files).map(([file, text]) => [`${one.lab}/${file}`, text]),
+  ),
+);
 const legacyOwner = storage.migrate();
 const written = storage.load;
 const textOf = (path) => written(path) ?? served.get(path);
@@ -54,9 +58,11 @@ function offerLegacyWork() {
   $("legacy-ignore").onclick = decide(storage.ignoreLegacyWork);
 }
 
-const filesOf = (paths) => Object.fromEntries(paths.map((path) => [path.split("/")[1], textOf(path)]));
+const filesOf = (paths) =>
+  Object.fromEntries(paths.map((path) => [path.split("/")[1], textOf(path)]));
 // A release may withhold our solutions of other parts, in which case grading uses the student's.
-const filesOfLab = () => filesOf([...served.keys()].filter((path) => path.startsWith(`${part.lab}/`)));
+const filesOfLab = () =>
+  filesOf([...served.keys()].filter((path) => path.startsWith(`${part.lab}/`)));
 
 // -- the editor -----------------------------------------------------------------------------------------------------
 
@@ -68,13 +74,26 @@ const stateOf = (path, text) =>
   EditorState.create({
     doc: text,
     extensions: [
-      Prec.highest(keymap.of([{ key: "Mod-Enter", run: () => (grade(), true) }, indentWithTab])),
+      Prec.highest(
+        keymap.of([
+          {
+            key: "Mod-Enter",
+            run: () => {
+              grade();
+              return true;
+            },
+          },
+          indentWithTab,
+        ]),
+      ),
       basicSetup,
       pythonSyntax(),
       EditorView.lineWrapping,
       indentUnit.of("    "),
       EditorState.readOnly.of(!served.has(path)),
-      EditorView.contentAttributes.of({ "aria-label": "Program. Escape, then Tab, leaves the editor." }),
+      EditorView.contentAttributes.of({
+        "aria-label": "Program. Escape, then Tab, leaves the editor.",
+      }),
       EditorView.updateListener.of(({ state, docChanged }) => {
         states.set(path, state);
         if (docChanged) keep(path, state.doc.toString());
@@ -90,8 +109,14 @@ function show(file, line = 0) {
   for (const tab of $("files").children) tab.ariaSelected = String(tab.textContent === file);
   $("given").value = served.has(path) ? "" : file;
   $("reset").disabled = !served.has(path);
-  const anchor = line ? view.state.doc.line(Math.min(line, view.state.doc.lines)).from : view.state.selection.main.head;
-  if (anchor || line) view.dispatch({ selection: { anchor }, effects: EditorView.scrollIntoView(anchor, { y: "center" }) });
+  const anchor = line
+    ? view.state.doc.line(Math.min(line, view.state.doc.lines)).from
+    : view.state.selection.main.head;
+  if (anchor || line)
+    view.dispatch({
+      selection: { anchor },
+      effects: EditorView.scrollIntoView(anchor, { y: "center" }),
+    });
   else view.scrollDOM.scrollTop = 0; // scroll only the editor; on a phone, the page would otherwise move too
   if (line) view.focus();
 }
@@ -104,9 +129,14 @@ function choose() {
   const isNewLab = parts.find((one) => one.lab === part.lab) === part && earnedIn(part) === null;
   read(isNewLab ? part.handout.split("#")[0] : part.handout);
   $("files").replaceChildren(
-    ...Object.keys(part.files).map((file) => element("button", { role: "tab", onclick: () => show(file) }, file)),
+    ...Object.keys(part.files).map((file) =>
+      element("button", { role: "tab", onclick: () => show(file) }, file),
+    ),
   );
-  $("given").replaceChildren(new Option("Given files (read-only)", ""), ...Object.keys(given[part.lab]).map((file) => new Option(file)));
+  $("given").replaceChildren(
+    new Option("Given files (read-only)", ""),
+    ...Object.keys(given[part.lab]).map((file) => new Option(file)),
+  );
   $("result").innerHTML = FIRST_WORDS;
   show(Object.keys(part.files)[0]);
 }
@@ -142,7 +172,9 @@ async function busy(status, work) {
     python = new Python();
     const isStopped = error instanceof Stopped;
     say(isStopped ? "Stopped" : "Something went wrong; your files are unchanged");
-    const why = isStopped ? "If grading made no progress, look for a call that does not return." : error.message;
+    const why = isStopped
+      ? "If grading made no progress, look for a call that does not return."
+      : error.message;
     $("result").replaceChildren(element(isStopped ? "p" : "pre", {}, why));
   }
   setBusy(false);
@@ -171,30 +203,47 @@ function report(answer) {
 }
 
 const earnedIn = (one) => storage.load(`points:${one.name}`);
-const label = (one) => `${one.name} ${earnedIn(one) === null ? "" : `(${earnedIn(one)}/${one.points}) `}${one.title}`;
+const label = (one) =>
+  `${one.name} ${earnedIn(one) === null ? "" : `(${earnedIn(one)}/${one.points}) `}${one.title}`;
 
 function notePoints(earned) {
   storage.store(`points:${part.name}`, String(earned));
   $("part").selectedOptions[0].text = label(part);
   if (earned < part.points) return;
-  const total = (of) => parts.filter((one) => one.lab === part.lab).reduce((sum, one) => sum + Number(of(one)), 0);
+  const total = (of) =>
+    parts.filter((one) => one.lab === part.lab).reduce((sum, one) => sum + Number(of(one)), 0);
   const score = `In this lab you have ${total(earnedIn)} of ${total((one) => one.points)} points.`;
   const text = `All promises are kept. ${part.is_tutorial ? "You have finished the tutorial." : score} `;
   const next = parts[parts.indexOf(part) + 1];
-  const onwards = next ? element("button", { onclick: () => go(next.name) }, `Continue with ${next.name} ${next.title}`) : "";
+  const onwards = next
+    ? element(
+        "button",
+        { onclick: () => go(next.name) },
+        `Continue with ${next.name} ${next.title}`,
+      )
+    : "";
   $("result").prepend(element("p", {}, text, onwards));
 }
 
-const grade = () => busy(`Grading ${part.name} …`, async () => report(await ask("grade", part.lab, part.part, filesOfLab())));
-const replay = (id) => busy("Replaying …", async () => report(await ask("replay", counterexamples[id], filesOfLab())));
+const grade = () =>
+  busy(`Grading ${part.name} …`, async () =>
+    report(await ask("grade", part.lab, part.part, filesOfLab())),
+  );
+const replay = (id) =>
+  busy("Replaying …", async () => report(await ask("replay", counterexamples[id], filesOfLab())));
 
 // -- opening and saving files -------------------------------------------------------------------------------------------
 
 const save = () =>
   busy("Packing …", async () => {
     const paths = [...served.keys()].filter((path) => path.startsWith(`${part.lab}/`));
-    const content = Uint8Array.from(atob(await ask("archive", part.lab, filesOf(paths))), (byte) => byte.charCodeAt(0));
-    const link = element("a", { href: URL.createObjectURL(new Blob([content])), download: "submission.tar.gz" });
+    const content = Uint8Array.from(atob(await ask("archive", part.lab, filesOf(paths))), (byte) =>
+      byte.charCodeAt(0),
+    );
+    const link = element("a", {
+      href: URL.createObjectURL(new Blob([content])),
+      download: "submission.tar.gz",
+    });
     link.click();
     URL.revokeObjectURL(link.href);
     say(`${link.download} contains all your files for this lab: hand it in, or open it here again`);
@@ -203,7 +252,10 @@ const save = () =>
 const base64 = (file) =>
   new Promise((resolve, reject) => {
     const onload = ({ target }) => resolve(target.result.split(",")[1] ?? "");
-    Object.assign(new FileReader(), { onload, onerror: ({ target }) => reject(target.error) }).readAsDataURL(file);
+    Object.assign(new FileReader(), {
+      onload,
+      onerror: ({ target }) => reject(target.error),
+    }).readAsDataURL(file);
   });
 
 const take = (files) =>
@@ -214,10 +266,14 @@ const take = (files) =>
       const found = await ask("opened", part.lab, file.name, await base64(file));
       const own = Object.entries(found.files).filter(([path]) => served.has(path));
       Object.assign(sources, Object.fromEntries(own));
-      if (!own.length) remarks.push(`${file.name}: ${found.refused || "no part has a file of this name"}`);
+      if (!own.length)
+        remarks.push(`${file.name}: ${found.refused || "no part has a file of this name"}`);
     }
-    const lost = Object.keys(sources).filter((path) => (written(path) ?? sources[path]) !== sources[path]);
-    if (lost.length && !confirm(`Replace what you have written in ${lost.join(", ")}?`)) return say("Nothing was opened");
+    const lost = Object.keys(sources).filter(
+      (path) => (written(path) ?? sources[path]) !== sources[path],
+    );
+    if (lost.length && !confirm(`Replace what you have written in ${lost.join(", ")}?`))
+      return say("Nothing was opened");
     const count = Object.keys(sources).filter((path) => sources[path] !== served.get(path)).length;
     say([`${count} ${count === 1 ? "file" : "files"} opened`, ...remarks].join("; "));
     for (const [path, text] of Object.entries(sources)) keep(path, text);
@@ -238,7 +294,9 @@ $("save").onclick = save;
 $("open").onchange = () => take([...$("open").files]).then(() => ($("open").value = ""));
 $("reset").onclick = () => {
   if (!confirm(`Throw away what you have written in ${open}?`)) return;
-  view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: served.get(`${part.lab}/${open}`) } });
+  view.dispatch({
+    changes: { from: 0, to: view.state.doc.length, insert: served.get(`${part.lab}/${open}`) },
+  });
 };
 $("result").onclick = (event) => {
   const target = event.target.closest("a")?.getAttribute("href");

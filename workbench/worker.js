@@ -11,7 +11,8 @@ export class Python {
   #timer;
 
   constructor() {
-    this.#worker.onerror = (event) => this.stop(new Error(event.message || "This browser cannot start Python."));
+    this.#worker.onerror = (event) =>
+      this.stop(new Error(event.message || "This browser cannot start Python."));
     this.#worker.onmessage = ({ data: { id, progress, answer, error } }) => {
       const call = this.#calls.get(id);
       if (!progress) this.#calls.delete(id);
@@ -41,6 +42,7 @@ export class Python {
   // Loading has no time limit, because the network may be slow.
   #watch() {
     clearTimeout(this.#timer);
-    if ([...this.#calls.values()].some((call) => call.name)) this.#timer = setTimeout(() => this.stop(), SILENCE);
+    if ([...this.#calls.values()].some((call) => call.name))
+      this.#timer = setTimeout(() => this.stop(), SILENCE);
   }
 }

@@ -10,7 +10,8 @@ class IFrameWorker extends EventTarget {
     document.body.append(frame);
     this.inside = frame.contentWindow;
     this.inside.postMessage = (data) => this.dispatchEvent(new MessageEvent("message", { data }));
-    this.inside.importScripts = (...urls) => urls.reduce((before, next) => before.then(() => this.load(next)), Promise.resolve());
+    this.inside.importScripts = (...urls) =>
+      urls.reduce((before, next) => before.then(() => this.load(next)), Promise.resolve());
     this.load(url).then(() => {
       this.early.forEach((data) => this.tell(data));
       this.early = null;

@@ -1,10 +1,22 @@
 // Filters lists of bugs by words, lab, part, promise, kind, system and paper. The current filter is stored in the URL.
-const FILTERS = { lab: "Lab", part: "Part", promise: "Promise", kind: "Kind", system: "System", paper: "Paper" };
+const FILTERS = {
+  lab: "Lab",
+  part: "Part",
+  promise: "Promise",
+  kind: "Kind",
+  system: "System",
+  paper: "Paper",
+};
 const bugs = [...document.querySelectorAll(".bugs li")].map((item) => ({
   item,
   words: item.textContent.toLowerCase(),
   lab: [item.dataset.part[0]],
-  ...Object.fromEntries(["part", "promise", "kind", "system", "paper"].map((name) => [name, (item.dataset[name] ?? "").split("|")])),
+  ...Object.fromEntries(
+    ["part", "promise", "kind", "system", "paper"].map((name) => [
+      name,
+      (item.dataset[name] ?? "").split("|"),
+    ]),
+  ),
 }));
 
 const form = document.createElement("form");
@@ -14,7 +26,9 @@ const chosen = (name) => form.elements[name]?.value ?? "";
 let asked = [];
 const matches = (bug, without) =>
   asked.every((word) => bug.words.includes(word)) &&
-  Object.keys(FILTERS).every((name) => name === without || !chosen(name) || bug[name].includes(chosen(name)));
+  Object.keys(FILTERS).every(
+    (name) => name === without || !chosen(name) || bug[name].includes(chosen(name)),
+  );
 
 function field(name, label, control) {
   const box = document.createElement("label");
@@ -28,10 +42,15 @@ function offer(name) {
   const select = form.elements[name];
   const before = select.value;
   const counts = new Map();
-  for (const bug of bugs) if (matches(bug, name)) for (const value of bug[name]) if (value) counts.set(value, (counts.get(value) ?? 0) + 1);
+  for (const bug of bugs)
+    if (matches(bug, name))
+      for (const value of bug[name]) if (value) counts.set(value, (counts.get(value) ?? 0) + 1);
   if (before && !counts.has(before)) counts.set(before, 0);
   const values = [...counts.keys()].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
-  select.replaceChildren(new Option("all", ""), ...values.map((value) => new Option(`${value} (${counts.get(value)})`, value)));
+  select.replaceChildren(
+    new Option("all", ""),
+    ...values.map((value) => new Option(`${value} (${counts.get(value)})`, value)),
+  );
   select.value = before;
 }
 
@@ -41,7 +60,10 @@ function show() {
   // The list of all labs' bugs is too long to read, so it stays empty until there is a filter.
   const isFiltered = asked.length > 0 || Object.keys(FILTERS).some(chosen);
   const isWaiting = !isFiltered && Boolean(form.elements.lab);
-  for (const bug of bugs) left += !(bug.item.hidden = isWaiting || !matches(bug));
+  for (const bug of bugs) {
+    bug.item.hidden = isWaiting || !matches(bug);
+    if (!bug.item.hidden) left += 1;
+  }
   for (const list of document.querySelectorAll(".bugs")) {
     const heading = list.previousElementSibling;
     list.hidden = !list.querySelector("li:not([hidden])");
@@ -59,10 +81,14 @@ function keep() {
   history.replaceState(null, "", (query ? `?${query}` : location.pathname) + location.hash);
 }
 
-const words = Object.assign(document.createElement("input"), { type: "search", autocomplete: "off" });
+const words = Object.assign(document.createElement("input"), {
+  type: "search",
+  autocomplete: "off",
+});
 field("words", "Words", words);
 for (const [name, label] of Object.entries(FILTERS)) {
-  if (new Set(bugs.flatMap((bug) => bug[name])).size > 1) field(name, label, document.createElement("select"));
+  if (new Set(bugs.flatMap((bug) => bug[name])).size > 1)
+    field(name, label, document.createElement("select"));
 }
 form.append(document.createElement("output"));
 const wanted = new URLSearchParams(location.search);
@@ -72,7 +98,10 @@ for (const control of form.elements) {
   if (control.tagName === "SELECT") control.append(new Option(value, value));
   control.value = value;
 }
-form.addEventListener("input", () => (show(), keep()));
+form.addEventListener("input", () => {
+  show();
+  keep();
+});
 form.addEventListener("submit", (event) => event.preventDefault());
 document.getElementById("find-bugs").append(form);
 show();

@@ -25,12 +25,22 @@ class OverloadModel {
 
   static stream(seed) {
     let state = seed * 123456789;
-    return () => (state = (state * 48271) % 2147483647) / 2147483647;
+    return () => {
+      state = (state * 48271) % 2147483647;
+      return state / 2147483647;
+    };
   }
 
   get second() {
     const index = Math.floor(this.now / 1000);
-    return (this.seconds[index] ??= { requests: 0, executions: 0, failures: 0, latencies: [], stalled: false });
+    this.seconds[index] ??= {
+      requests: 0,
+      executions: 0,
+      failures: 0,
+      latencies: [],
+      stalled: false,
+    };
+    return this.seconds[index];
   }
 
   get queued() {
@@ -41,7 +51,8 @@ class OverloadModel {
     for (const end = this.now + duration; this.now < end; this.now++) {
       this.second.stalled ||= this.now < this.stalledUntil;
       const rate = (this.options.load * this.servers.length) / OverloadModel.MEAN_SERVICE;
-      for (; this.nextArrival <= this.now; this.nextArrival -= Math.log(this.arrivals()) / rate) this.arrive();
+      for (; this.nextArrival <= this.now; this.nextArrival -= Math.log(this.arrivals()) / rate)
+        this.arrive();
       for (const action of this.timers.get(this.now) ?? []) action();
       this.timers.delete(this.now);
       if (this.now >= this.stalledUntil) for (const server of this.servers) this.work(server);
@@ -62,18 +73,27 @@ class OverloadModel {
   arrive() {
     this.second.requests++;
     this.budget = Math.min(5, this.budget + 0.1);
-    this.attempt({ start: this.now, primary: this.turn = 1 - (this.turn ?? 0) }, true);
+    this.turn = 1 - (this.turn ?? 0);
+    this.attempt({ start: this.now, primary: this.turn }, true);
   }
 
   attempt(request, isFirst) {
-    const attempt = { request, deadline: this.now + OverloadModel.TIMEOUT, ended: false, copies: [] };
+    const attempt = {
+      request,
+      deadline: this.now + OverloadModel.TIMEOUT,
+      ended: false,
+      copies: [],
+    };
     const [primary, backup] = request.primary ? [...this.servers].reverse() : this.servers;
     this.send(attempt, primary);
     if (this.options.tied) this.send(attempt, backup);
     attempt.tied = this.options.tied;
     if (!attempt.copies.length) return void this.second.failures++; // a refused request is not retried
     if (this.options.hedging && !attempt.tied) {
-      this.after(OverloadModel.HEDGE_DELAY, () => attempt.ended || (this.spend() && this.send(attempt, backup)));
+      this.after(
+        OverloadModel.HEDGE_DELAY,
+        () => attempt.ended || (this.spend() && this.send(attempt, backup)),
+      );
     }
     this.after(OverloadModel.TIMEOUT, () => {
       if (attempt.ended) return;

@@ -23,9 +23,13 @@
   }
 
   function drawChart(svg, seconds, height) {
-    const bar = (x, h, kind) => `<rect class="${kind}" x="${x}" y="${1 - h}" width=".85" height="${h}"/>`;
+    const bar = (x, h, kind) =>
+      `<rect class="${kind}" x="${x}" y="${1 - h}" width=".85" height="${h}"/>`;
     svg.innerHTML = seconds
-      .map((second, x) => (second.stalled ? bar(x, 1, "stall") : "") + bar(x, Math.min(1, height(second)), "value"))
+      .map(
+        (second, x) =>
+          (second.stalled ? bar(x, 1, "stall") : "") + bar(x, Math.min(1, height(second)), "value"),
+      )
       .join("");
   }
 
@@ -38,7 +42,9 @@
     fields.successes.value = `${successes(recent).toFixed(0)}%`;
     fields.p99.value = p99(recent) < Infinity ? `${p99(recent)} ms` : "failed";
     fields.queued.value = model.queued;
-    fields.work.value = (total(recent, (s) => s.executions) / total(recent, (s) => s.requests)).toFixed(2);
+    fields.work.value = (
+      total(recent, (s) => s.executions) / total(recent, (s) => s.requests)
+    ).toFixed(2);
     fields.pause.textContent = isPaused ? "Resume" : "Pause";
   }
 

@@ -12,7 +12,9 @@ addEventListener("load", () => {
   });
   const counts = {};
   let heading = document.title;
-  for (const one of document.querySelectorAll(".md-typeset :is(h1, h2, h3, h4, .md-typeset__scrollwrap, pre > code)")) {
+  for (const one of document.querySelectorAll(
+    ".md-typeset :is(h1, h2, h3, h4, .md-typeset__scrollwrap, pre > code)",
+  )) {
     if (/^H\d$/.test(one.tagName)) {
       heading = one.firstChild.textContent.trim();
       continue;

@@ -5,7 +5,10 @@ for (const run of document.querySelectorAll(".steps")) {
   const told = [...run.querySelectorAll("li")];
   const broken = run.querySelector(".broken");
   const button = (text, by) => {
-    const made = Object.assign(document.createElement("button"), { type: "button", textContent: text });
+    const made = Object.assign(document.createElement("button"), {
+      type: "button",
+      textContent: text,
+    });
     made.onclick = () => step(by);
     return made;
   };
@@ -19,7 +22,8 @@ for (const run of document.querySelectorAll(".steps")) {
   run.append(bar);
   run.querySelector("ol").hidden = false;
 
-  let at = 0, timer = 0;
+  let at = 0,
+    timer = 0;
   function step(by) {
     clearTimeout(timer);
     timer = 0;
@@ -30,10 +34,13 @@ for (const run of document.querySelectorAll(".steps")) {
   function play() {
     toggle.textContent = "Pause";
     run.querySelector("ol").ariaLive = "off";
-    timer = setTimeout(() => {
-      show((at + 1) % rows.length);
-      play();
-    }, at === rows.length - 1 ? 3500 : 1200);
+    timer = setTimeout(
+      () => {
+        show((at + 1) % rows.length);
+        play();
+      },
+      at === rows.length - 1 ? 3500 : 1200,
+    );
   }
   function show(place) {
     at = Math.max(0, Math.min(place, rows.length - 1));

@@ -5,17 +5,23 @@
 // the time of the next timer, or -1.
 "use strict";
 
-const crypto = require("crypto");
-const fs = require("fs");
-const { syncBuiltinESMExports } = require("module");
-const { PassThrough } = require("stream");
-const timers = require("timers");
-const promised = require("timers/promises");
-const { promisify } = require("util");
+const crypto = require("node:crypto");
+const fs = require("node:fs");
+const { syncBuiltinESMExports } = require("node:module");
+const { PassThrough } = require("node:stream");
+const timers = require("node:timers");
+const promised = require("node:timers/promises");
+const { promisify } = require("node:util");
 
 const [seed, index, seedVersion] = process.env.DISTLAB_VIRTUAL_TIME.split(" ").map(Number);
 process.env.NODE_OPTIONS = process.env.DISTLAB_NODE_OPTIONS; // child processes run in real time
-const real = { setTimeout, setImmediate, clearImmediate, Date, write: process.stdout.write.bind(process.stdout) };
+const real = {
+  setTimeout,
+  setImmediate,
+  clearImmediate,
+  Date,
+  write: process.stdout.write.bind(process.stdout),
+};
 const EPOCH = Date.UTC(2025, 0, 1);
 let now = 0;
 
@@ -23,12 +29,17 @@ let now = 0;
 
 const dateNow = () => EPOCH + Math.floor(now / 1000);
 globalThis.Date = new Proxy(real.Date, {
-  construct: (target, args, derived) => Reflect.construct(target, args.length ? args : [dateNow()], derived),
+  construct: (target, args, derived) =>
+    Reflect.construct(target, args.length ? args : [dateNow()], derived),
   apply: () => new real.Date(dateNow()).toString(),
 });
 real.Date.now = dateNow;
 let latest = 0; // as on a real machine, two readings of a precise clock differ
-const precise = () => (seedVersion > 1 ? (latest = Math.max(latest + 100, now * 1000 + index)) : now * 1000);
+const precise = () => {
+  if (seedVersion <= 1) return now * 1000;
+  latest = Math.max(latest + 100, now * 1000 + index);
+  return latest;
+};
 performance.now = () => precise() / 1e6;
 process.uptime = () => now / 1e6;
 process.hrtime = ([seconds, nanoseconds] = [0, 0]) => {
@@ -44,18 +55,24 @@ const key = crypto.createHash("sha256").update(`${seed} ${index}`).digest();
 const stream = crypto.createCipheriv("aes-256-ctr", key, Buffer.alloc(16));
 const bytes = (count) => stream.update(Buffer.alloc(count));
 Math.random = () => bytes(6).readUIntBE(0, 6) / 2 ** 48;
-const orCall = (value, callback) => (callback ? void process.nextTick(callback, null, value) : value);
+const orCall = (value, callback) =>
+  callback ? void process.nextTick(callback, null, value) : value;
 crypto.randomBytes = (count, callback) => orCall(bytes(count), callback);
 crypto.randomInt = (...args) => {
   const [low, high] = [0, ...args.filter(Number.isInteger)].slice(-2);
-  return orCall(low + Math.floor(Math.random() * (high - low)), args.find((x) => typeof x === "function"));
+  return orCall(
+    low + Math.floor(Math.random() * (high - low)),
+    args.find((x) => typeof x === "function"),
+  );
 };
 crypto.randomFillSync = crypto.webcrypto.getRandomValues = (array) => {
   new Uint8Array(array.buffer, array.byteOffset, array.byteLength).set(bytes(array.byteLength));
   return array;
 };
 crypto.randomUUID = crypto.webcrypto.randomUUID = () =>
-  bytes(16).toString("hex").replace(/(.{8})(.{4}).(.{3}).(.{3})(.{12})/, "$1-$2-4$3-8$4-$5");
+  bytes(16)
+    .toString("hex")
+    .replace(/(.{8})(.{4}).(.{3}).(.{3})(.{12})/, "$1-$2-4$3-8$4-$5");
 
 // -- Timers
 
@@ -75,11 +92,22 @@ class Timer {
     pending.set(this.id, this);
     return this;
   }
-  close() { return pending.delete(this.id), this; }
-  ref() { return this; }
-  unref() { return this; }
-  hasRef() { return true; }
-  [Symbol.toPrimitive]() { return this.id; }
+  close() {
+    pending.delete(this.id);
+    return this;
+  }
+  ref() {
+    return this;
+  }
+  unref() {
+    return this;
+  }
+  hasRef() {
+    return true;
+  }
+  [Symbol.toPrimitive]() {
+    return this.id;
+  }
 }
 
 function earliest() {
@@ -95,19 +123,30 @@ const replacements = {
   clearTimeout: (timer) => void pending.delete(Number(timer)),
   clearInterval: (timer) => void pending.delete(Number(timer)),
   setImmediate(callback, ...args) {
-    const immediate = real.setImmediate(() => (immediates.delete(immediate), callback(...args)));
-    return immediates.add(immediate), immediate;
+    const immediate = real.setImmediate(() => {
+      immediates.delete(immediate);
+      callback(...args);
+    });
+    immediates.add(immediate);
+    return immediate;
   },
-  clearImmediate: (immediate) => (immediates.delete(immediate), real.clearImmediate(immediate)),
+  clearImmediate(immediate) {
+    immediates.delete(immediate);
+    real.clearImmediate(immediate);
+  },
 };
 Object.assign(globalThis, replacements);
 Object.assign(timers, replacements);
 promised.setTimeout = setTimeout[promisify.custom] = (delay, value, { signal } = {}) =>
   new Promise((resolve, reject) => {
     const timer = setTimeout(resolve, delay, value);
-    signal?.addEventListener("abort", () => (timer.close(), reject(signal.reason)));
+    signal?.addEventListener("abort", () => {
+      timer.close();
+      reject(signal.reason);
+    });
   });
-promised.setImmediate = setImmediate[promisify.custom] = (value) => new Promise((resolve) => setImmediate(resolve, value));
+promised.setImmediate = setImmediate[promisify.custom] = (value) =>
+  new Promise((resolve) => setImmediate(resolve, value));
 promised.setInterval = async function* (delay, value, options) {
   for (;;) yield await promised.setTimeout(delay, value, options);
 };
@@ -115,7 +154,10 @@ promised.scheduler.wait = (delay, options) => promised.setTimeout(delay, undefin
 promised.scheduler.yield = promised.setImmediate;
 AbortSignal.timeout = (delay) => {
   const controller = new AbortController();
-  setTimeout(() => controller.abort(new DOMException("The operation timed out", "TimeoutError")), delay);
+  setTimeout(
+    () => controller.abort(new DOMException("The operation timed out", "TimeoutError")),
+    delay,
+  );
   return controller.signal;
 };
 syncBuiltinESMExports();
@@ -152,11 +194,13 @@ async function serve() {
     const command = readCommand();
     const space = command.indexOf(" ");
     now = Number(command.toString("latin1", 0, space));
-    for (let timer; (timer = earliest())?.due <= now; await idle()) {
+    for (let timer = earliest(); timer?.due <= now; timer = earliest()) {
       timer.repeats ? timer.refresh() : timer.close();
       setImmediate(() => timer.callback(...timer.args));
+      await idle();
     }
-    if (command.length > space + 2) input.write(command.subarray(space + 1).map((byte) => byte || 10));
+    if (command.length > space + 2)
+      input.write(command.subarray(space + 1).map((byte) => byte || 10));
   }
 }
 

@@ -7,11 +7,16 @@
 const [CUSTOM, IMPORTS, CODE] = [0, 2, 10];
 const FUNCTION_NAMES = 1;
 const LARGE_FRAME = Buffer.of(0x23, 2, 0xa7, 0x28, 2, 16, 0x41); // stackguard0, and the start of a constant
-const SHARED_STATE = /^(runtime\.(map|growslice)|internal_runtime_maps\.|internal_sync\.|encoding_json\.(Unm|M)arshal$)/;
-const LIBRARY = /^(runtime|internal|reflect|encoding|strconv|unicode|bytes|strings|fmt|syscall|type|go)[._]|^[^.]*$/;
+const SHARED_STATE =
+  /^(runtime\.(map|growslice)|internal_runtime_maps\.|internal_sync\.|encoding_json\.(Unm|M)arshal$)/;
+const LIBRARY =
+  /^(runtime|internal|reflect|encoding|strconv|unicode|bytes|strings|fmt|syscall|type|go)[._]|^[^.]*$/;
 
 class Reader {
-  constructor(bytes) { this.bytes = bytes, this.at = 0; }
+  constructor(bytes) {
+    this.bytes = bytes;
+    this.at = 0;
+  }
   number() {
     for (let value = 0, scale = 1; ; scale *= 128) {
       value += (this.bytes[this.at] & 127) * scale;
@@ -20,9 +25,12 @@ class Reader {
   }
   block() {
     const size = this.number();
-    return this.bytes.subarray(this.at, (this.at += size));
+    this.at += size;
+    return this.bytes.subarray(this.at - size, this.at);
   }
-  list(read) { return Array.from({ length: this.number() }, () => read(this)); }
+  list(read) {
+    return Array.from({ length: this.number() }, () => read(this));
+  }
   sections() {
     const found = [];
     while (this.at < this.bytes.length) found.push([this.number(), this.block()]);
@@ -58,18 +66,32 @@ function withoutOverflow(body) {
 // Returns the changed module, or the same one if it lacks the names or the stack checks of Go's functions.
 exports.preemptible = (bytes) => {
   const sections = new Reader(bytes.subarray(8)).sections();
-  const readers = (kind, among = sections) => among.filter(([id]) => id === kind).map(([, body]) => new Reader(body));
-  const table = readers(CUSTOM).find((reader) => `${reader.block()}` === "name")?.sections() ?? [];
-  const names = readers(FUNCTION_NAMES, table)[0]?.list((reader) => (reader.number(), `${reader.block()}`));
-  if (!names?.includes("runtime.newstack") || !bytes.includes(LARGE_FRAME)) return bytes;
-  const imports = readers(IMPORTS)[0].list((reader) => `${[reader.block(), reader.block(), reader.number(), reader.number()][1]}`);
-  const added = check(imports.indexOf("random_get"));
-  const bodies = readers(CODE)[0].list((reader) => withoutOverflow(reader.block())).map((body, index) => {
-    if (LIBRARY.test(names[index]) && !SHARED_STATE.test(names[index])) return body;
-    const locals = new Reader(body);
-    locals.list((reader) => [reader.number(), reader.number()]);
-    return Buffer.concat([body.subarray(0, locals.at), added, body.subarray(locals.at)]);
+  const readers = (kind, among = sections) =>
+    among.filter(([id]) => id === kind).map(([, body]) => new Reader(body));
+  const table =
+    readers(CUSTOM)
+      .find((reader) => `${reader.block()}` === "name")
+      ?.sections() ?? [];
+  const names = readers(FUNCTION_NAMES, table)[0]?.list((reader) => {
+    reader.number(); // the index
+    return `${reader.block()}`;
   });
+  if (!names?.includes("runtime.newstack") || !bytes.includes(LARGE_FRAME)) return bytes;
+  const imports = readers(IMPORTS)[0].list(
+    (reader) => `${[reader.block(), reader.block(), reader.number(), reader.number()][1]}`,
+  );
+  const added = check(imports.indexOf("random_get"));
+  const bodies = readers(CODE)[0]
+    .list((reader) => withoutOverflow(reader.block()))
+    .map((body, index) => {
+      if (LIBRARY.test(names[index]) && !SHARED_STATE.test(names[index])) return body;
+      const locals = new Reader(body);
+      locals.list((reader) => [reader.number(), reader.number()]);
+      return Buffer.concat([body.subarray(0, locals.at), added, body.subarray(locals.at)]);
+    });
   const code = Buffer.concat([Buffer.from(number(bodies.length)), ...bodies.flatMap(block)]);
-  return Buffer.concat([bytes.subarray(0, 8), ...sections.flatMap(([id, body]) => [Buffer.of(id), ...block(id === CODE ? code : body)])]);
+  return Buffer.concat([
+    bytes.subarray(0, 8),
+    ...sections.flatMap(([id, body]) => [Buffer.of(id), ...block(id === CODE ? code : body)]),
+  ]);
 };

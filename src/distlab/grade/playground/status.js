@@ -68,8 +68,13 @@ function showProcess(process) {
 function figures(line) {
   const [label, ...cells] = line.trim().split(/ {2,}/);
   const emphasized = (cell) =>
-    cell.split(/(?<!\S)(-?\d[\d,.]*)(?!\S)/).map((text, index) => (index % 2 ? element("b", text) : text));
-  return [element("dt", label), element("dd", ...cells.map((cell) => element("span", ...emphasized(cell))))];
+    cell
+      .split(/(?<!\S)(-?\d[\d,.]*)(?!\S)/)
+      .map((text, index) => (index % 2 ? element("b", text) : text));
+  return [
+    element("dt", label),
+    element("dd", ...cells.map((cell) => element("span", ...emphasized(cell)))),
+  ];
 }
 
 function show(state) {
@@ -82,10 +87,14 @@ function show(state) {
 }
 
 async function poll() {
-  const state = await fetch("state").then((response) => response.json()).catch(() => null);
+  const state = await fetch("state")
+    .then((response) => response.json())
+    .catch(() => null);
   if (document.body.classList.contains("stale") !== !state) {
     document.body.classList.toggle("stale");
-    find("#notice").textContent = state ? "" : "The cluster has stopped. A new run prints a new address.";
+    find("#notice").textContent = state
+      ? ""
+      : "The cluster has stopped. A new run prints a new address.";
   }
   if (state && state.seconds !== shownAt) show(state);
   setTimeout(poll, state ? POLL_MS / 2 : 4 * POLL_MS);

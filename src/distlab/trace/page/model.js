@@ -6,6 +6,7 @@
 
 const WORLD = "world";
 
+// biome-ignore lint/correctness/noUnusedVariables: the page joins this file with steer.js
 class Run {
   constructor(data) {
     Object.assign(this, data);
@@ -73,8 +74,8 @@ class Run {
 
   // Return the ID of the nearest event in this event's chain of causes that has a mark, or 0 if there is none.
   causeOf(id) {
-    let cause = (this.known.get(id) || {}).cause;
-    while (cause && !this.markOf.has(cause)) cause = (this.known.get(cause) || {}).cause;
+    let cause = this.known.get(id)?.cause;
+    while (cause && !this.markOf.has(cause)) cause = this.known.get(cause)?.cause;
     return cause || 0;
   }
 

@@ -1,13 +1,26 @@
 // Handles user input: selecting an event, moving between events, and showing an event's causes and effects.
 
 const SIGNS = {
-  call: "an operation begins", return: "an operation ends", timer: "a timer fires", sync: "data is on disk", write: "a write that is not yet synced",
-  store: "the shared store", job: "a job", start: "a node starts", crash: "a node crashes", pause: "a node is paused",
-  fault: "a fault", session: "a session",
+  call: "an operation begins",
+  return: "an operation ends",
+  timer: "a timer fires",
+  sync: "data is on disk",
+  write: "a write that is not yet synced",
+  store: "the shared store",
+  job: "a job",
+  start: "a node starts",
+  crash: "a node crashes",
+  pause: "a node is paused",
+  fault: "a fault",
+  session: "a session",
 };
 const KEYS = [
-  ["j k", "next, previous visible event"], ["n p", "next, previous event, including hidden ones"], ["← →", "previous, next on the same node"],
-  ["c", "go to the cause"], ["d", "go to the decisive event"], ["a", "show all events or only key events"],
+  ["j k", "next, previous visible event"],
+  ["n p", "next, previous event, including hidden ones"],
+  ["← →", "previous, next on the same node"],
+  ["c", "go to the cause"],
+  ["d", "go to the decisive event"],
+  ["a", "show all events or only key events"],
   ["Tab", "switch to the other run"],
   ["Esc", "clear the selection"],
 ];
@@ -24,13 +37,16 @@ class View {
     this.box.innerHTML =
       (run.name ? `<h2>${escaped(run.name)}</h2>` : "") +
       '<div class="heads"><div></div></div>' +
-      `<div class="scroll" tabindex="0" aria-label="diagram${run.name ? " of " + escaped(run.name) : ""}"></div>`;
+      `<div class="scroll" tabindex="0" aria-label="diagram${run.name ? ` of ${escaped(run.name)}` : ""}"></div>`;
     byId("runs").append(this.box);
     this.box.addEventListener("click", (event) => this.clicked(event));
     this.box.addEventListener("focusin", () => (present = this));
     this.heads = this.box.querySelector(".heads");
     this.picture = this.box.querySelector(".scroll");
-    this.picture.addEventListener("scroll", () => (this.heads.scrollLeft = this.picture.scrollLeft));
+    this.picture.addEventListener(
+      "scroll",
+      () => (this.heads.scrollLeft = this.picture.scrollLeft),
+    );
   }
 
   draw() {
@@ -38,7 +54,10 @@ class View {
     const [names] = this.heads.children;
     names.style.width = `${frame.width}px`;
     names.innerHTML = this.run.columns
-      .map((name, n) => `<span style="left:${frame.x[n]}px;max-width:${frame.step - 4}px" title="${escaped(name)}">${escaped(name)}</span>`)
+      .map(
+        (name, n) =>
+          `<span style="left:${frame.x[n]}px;max-width:${frame.step - 4}px" title="${escaped(name)}">${escaped(name)}</span>`,
+      )
       .join("");
     this.picture.innerHTML = draw(this.run, this.run.rows(), frame);
     this.svg = this.picture.firstChild;
@@ -50,7 +69,8 @@ class View {
     const gap = target.closest(".gap");
     const row = target.closest(".row");
     if (gap) {
-      for (let place = Number(gap.dataset.from); place < Number(gap.dataset.to); place++) this.run.open.add(place);
+      for (let place = Number(gap.dataset.from); place < Number(gap.dataset.to); place++)
+        this.run.open.add(place);
       this.draw();
     } else if (row) this.choose(Number(row.dataset.place), false);
   }
@@ -82,8 +102,18 @@ class View {
     this.svg.classList.toggle("asked", Boolean(isKnown));
     for (const row of this.svg.querySelectorAll(".row")) {
       const other = this.run.marks[row.dataset.place];
-      const side = other === mark ? "chosen" : past.has(other.anchor) ? "past" : future.has(other.anchor) ? "future" : "";
-      row.setAttribute("class", `row ${side}${other.faults.length || other.shape === "bar" ? " struck" : ""}`);
+      const side =
+        other === mark
+          ? "chosen"
+          : past.has(other.anchor)
+            ? "past"
+            : future.has(other.anchor)
+              ? "future"
+              : "";
+      row.setAttribute(
+        "class",
+        `row ${side}${other.faults.length || other.shape === "bar" ? " struck" : ""}`,
+      );
       row.querySelector(".side").textContent = { past: "↑", future: "↓" }[side] || "";
       if (side in this.around) this.around[side]++;
     }
@@ -93,7 +123,7 @@ class View {
   step(by) {
     const shown = [...this.run.open].sort((a, b) => a - b);
     const at = shown.indexOf(this.chosen);
-    this.choose(at < 0 ? shown[by > 0 ? 0 : shown.length - 1] : shown[at + by] ?? this.chosen);
+    this.choose(at < 0 ? shown[by > 0 ? 0 : shown.length - 1] : (shown[at + by] ?? this.chosen));
   }
 
   decisive() {
@@ -108,14 +138,19 @@ function tell(view) {
   const mark = run.marks[chosen];
   const node = run.columns[mark.at] ?? "";
   const from = run.columns[mark.from];
-  const title = mark.name ? `${mark.name}${from && from !== node ? ` from ${from} to ${node}` : ""}` : mark.words || mark.said;
+  const title = mark.name
+    ? `${mark.name}${from && from !== node ? ` from ${from} to ${node}` : ""}`
+    : mark.words || mark.said;
   const said = [
     `<h2>${escaped(title)}</h2>`,
     `<p>${escaped(node || "the environment")}, ${milliseconds(mark.time)} ms, event ${chosen + 1} of ${run.marks.length}${mark.decisive ? ", <b>the decisive event</b>" : ""}</p>`,
     mark.name && mark.words ? `<p>${escaped(mark.words)}</p>` : "",
     mark.faults.length ? `<p>planned fault ${mark.faults.join(", ")}</p>` : "",
     table(mark.fields),
-    lineOf(run, mark.anchor === mark.event && mark.name ? run.known.get(mark.event)?.cause : mark.anchor),
+    lineOf(
+      run,
+      mark.anchor === mark.event && mark.name ? run.known.get(mark.event)?.cause : mark.anchor,
+    ),
     why(run, mark),
     effectsOf(run, mark.event),
     stateOf(run, mark.event),
@@ -127,7 +162,9 @@ function tell(view) {
 }
 
 const table = (pairs) =>
-  pairs.length ? `<table>${pairs.map(([name, text]) => `<tr><td>${escaped(name)}<td>${escaped(text)}</tr>`).join("")}</table>` : "";
+  pairs.length
+    ? `<table>${pairs.map(([name, text]) => `<tr><td>${escaped(name)}<td>${escaped(text)}</tr>`).join("")}</table>`
+    : "";
 
 function lineOf(run, event) {
   const line = run.lines[event];
@@ -149,7 +186,10 @@ function effectsOf(run, event) {
   if (!event || !effects.length) return "";
   const shown = effects.slice(0, 12).map((id) => {
     const arrival = (run.effects.get(id) || []).find((later) => run.markOf.has(later));
-    const words = run.markOf.has(id) || !arrival ? goTo(run, id) : goTo(run, arrival).replace(escaped(run.words[arrival]), escaped(run.words[id]));
+    const words =
+      run.markOf.has(id) || !arrival
+        ? goTo(run, id)
+        : goTo(run, arrival).replace(escaped(run.words[arrival]), escaped(run.words[id]));
     return `<li>${words}${lineOf(run, id)}</li>`;
   });
   const more = effects.length > 12 ? `<li>and ${effects.length - 12} more</li>` : "";
@@ -165,7 +205,9 @@ function stateOf(run, event) {
     return `${old}<ins>${escaped(name)} = ${escaped(text)}</ins>`;
   });
   const same = Object.entries(before).filter(([name]) => !(name in entry.set));
-  const rest = same.length ? `<details><summary>${same.length === 1 ? "1 unchanged field" : same.length + " unchanged fields"}</summary>${table(same)}</details>` : "";
+  const rest = same.length
+    ? `<details><summary>${same.length === 1 ? "1 unchanged field" : `${same.length} unchanged fields`}</summary>${table(same)}</details>`
+    : "";
   return `<h3>state of ${escaped(entry.node)}</h3>${changes.join("") || "<p>unchanged</p>"}${rest}`;
 }
 
@@ -173,15 +215,27 @@ function showHelp() {
   const found = new Set(views.flatMap(({ run }) => run.marks.map((mark) => mark.symbol)));
   const signs = Object.entries(SIGNS).filter(([symbol]) => found.has(symbol));
   byId("help").innerHTML =
-    KEYS.map(([keys, words]) => `<span>${keys.split(" ").map((key) => `<kbd>${key}</kbd>`).join(" ")} ${words}</span>`).join("") +
-    signs.map(([symbol, words]) => `<span><svg width="24" height="20" style="display:inline">${sign(symbol, 12, 10)}</svg>${words}</span>`).join("") +
+    KEYS.map(
+      ([keys, words]) =>
+        `<span>${keys
+          .split(" ")
+          .map((key) => `<kbd>${key}</kbd>`)
+          .join(" ")} ${words}</span>`,
+    ).join("") +
+    signs
+      .map(
+        ([symbol, words]) =>
+          `<span><svg width="24" height="20" style="display:inline">${sign(symbol, 12, 10)}</svg>${words}</span>`,
+      )
+      .join("") +
     "<span>→ a message; ✗ a lost message; dashed: a message in flight</span><span>no line: the node is down; dotted: the node is paused</span>";
 }
 
 function press(what) {
   const button = document.querySelector(`[data-do="${what}"]`);
   if (what === "all" || what === "essence") {
-    for (const name of ["all", "essence"]) document.querySelector(`[data-do="${name}"]`).setAttribute("aria-pressed", name === what);
+    for (const name of ["all", "essence"])
+      document.querySelector(`[data-do="${name}"]`).setAttribute("aria-pressed", name === what);
     for (const view of views) {
       what === "all" ? view.run.showAll() : view.run.showEssence();
       if (view.chosen >= 0) view.run.open.add(view.chosen);
@@ -189,21 +243,37 @@ function press(what) {
     }
     if (present.chosen >= 0) present.choose(present.chosen);
   } else if (what === "decisive") views.forEach((view) => view.decisive());
-  else if (what === "differ") views.forEach((view) => view.choose(Math.min(view.run.differs, view.run.marks.length - 1)));
-  else if (what === "help") button.setAttribute("aria-expanded", !(byId("help").hidden = !byId("help").hidden));
+  else if (what === "differ")
+    views.forEach((view) => view.choose(Math.min(view.run.differs, view.run.marks.length - 1)));
+  else if (what === "help") {
+    byId("help").hidden = !byId("help").hidden;
+    button.setAttribute("aria-expanded", !byId("help").hidden);
+  }
 }
 
 function keyed(event) {
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   const { run, chosen } = present;
   const doing = {
-    j: () => present.step(1), k: () => present.step(-1), ArrowDown: () => present.step(1), ArrowUp: () => present.step(-1),
-    n: () => present.choose(chosen + 1), p: () => present.choose(chosen - 1),
+    j: () => present.step(1),
+    k: () => present.step(-1),
+    ArrowDown: () => present.step(1),
+    ArrowUp: () => present.step(-1),
+    n: () => present.choose(chosen + 1),
+    p: () => present.choose(chosen - 1),
     ArrowLeft: () => chosen >= 0 && present.choose(run.neighbour(chosen, -1)),
     ArrowRight: () => chosen >= 0 && present.choose(run.neighbour(chosen, 1)),
-    c: () => chosen >= 0 && present.choose(run.markOf.get(run.causeOf(run.marks[chosen].anchor)) ?? -1),
-    d: () => press("decisive"), Escape: () => present.none(), "?": () => press("help"),
-    a: () => press(document.querySelector('[data-do="all"]').getAttribute("aria-pressed") === "true" ? "essence" : "all"),
+    c: () =>
+      chosen >= 0 && present.choose(run.markOf.get(run.causeOf(run.marks[chosen].anchor)) ?? -1),
+    d: () => press("decisive"),
+    Escape: () => present.none(),
+    "?": () => press("help"),
+    a: () =>
+      press(
+        document.querySelector('[data-do="all"]').getAttribute("aria-pressed") === "true"
+          ? "essence"
+          : "all",
+      ),
   }[event.key];
   if (doing) {
     event.preventDefault();
@@ -217,14 +287,20 @@ function list() {
   const total = views.reduce((sum, { run }) => sum + run.events.length, 0);
   box.hidden = false;
   box.querySelector("summary").textContent = `All ${total} events as text (time in ms)`;
-  box.addEventListener("toggle", () => {
-    box.querySelector("table").innerHTML = views
-      .flatMap(({ run }) => [
-        run.name ? `<tr><th colspan="2">${escaped(run.name)}</tr>` : "",
-        ...run.events.map(([, , , time, words]) => `<tr><td>${milliseconds(time)}<td>${escaped(words)}</tr>`),
-      ])
-      .join("");
-  }, { once: true });
+  box.addEventListener(
+    "toggle",
+    () => {
+      box.querySelector("table").innerHTML = views
+        .flatMap(({ run }) => [
+          run.name ? `<tr><th colspan="2">${escaped(run.name)}</tr>` : "",
+          ...run.events.map(
+            ([, , , time, words]) => `<tr><td>${milliseconds(time)}<td>${escaped(words)}</tr>`,
+          ),
+        ])
+        .join("");
+    },
+    { once: true },
+  );
 }
 
 async function unpacked() {
@@ -233,14 +309,17 @@ async function unpacked() {
   return new Response(stream).json();
 }
 
-let views = [], present;
+let views = [],
+  present;
 
 unpacked().then((runs) => {
   byId("stage").hidden = false;
   views = runs.map((data) => new View(new Run(data)));
   present = views[0];
   document.querySelector('[data-do="differ"]').hidden = present.run.differs === null;
-  document.querySelector('[data-do="decisive"]').hidden = !views.some(({ run }) => run.marks.some((mark) => mark.decisive));
+  document.querySelector('[data-do="decisive"]').hidden = !views.some(({ run }) =>
+    run.marks.some((mark) => mark.decisive),
+  );
   showHelp();
   list();
   views.forEach((view) => view.draw());
