@@ -154,6 +154,7 @@ def serve(
         program = _NODE
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     tie_to_parent(parent)
+    _apply_niceness_to_session()
     gc.disable()  # the imported modules are never garbage
     module = importlib.import_module(program)
     module.prepare(*arguments)
@@ -185,3 +186,10 @@ def serve(
         for descriptor in descriptors:
             os.close(descriptor)
         asked.sendall(_ANSWER.pack(child))
+
+
+def _apply_niceness_to_session() -> None:
+    """Keep the effect of ``nice``. Linux shares the cores equally among sessions, and the server has its own."""
+    if (niceness := os.nice(0)) > 0:
+        with contextlib.suppress(OSError):  # other systems do not schedule by session
+            Path("/proc/self/autogroup").write_text(str(niceness))
