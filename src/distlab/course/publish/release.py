@@ -112,7 +112,7 @@ def release_tree(
         }
         tree |= _solution_packs(project, lab, edition)
     tree |= _warmup_runs(project, labs)
-    for name in ("Makefile", "pyproject.toml"):
+    for name in ("Makefile", "pyproject.toml", ".gitattributes"):
         tree[name] = released(tree[name].decode(), through, name).encode()
     bugs = {lab: list(_known_bugs(project, [lab])) for lab in labs}
     judges = _telling_judges(project, tree)
