@@ -103,7 +103,7 @@ check: .venv/stamp-dev ## run the checks that your changes can affect, for about
 test: .venv/stamp-dev ## run the quick checks: lint, types, import layers and the default tests
 	@$(BIN)/python -m tools.check --quick
 
-test-all: .venv/stamp-dev ## run all checks, including live runs, the sandbox, real clients, the site and all mutants
+test-all: .venv/stamp-dev ## run all tests: every grader, live runs, the sandbox, real clients, the site, and each Python version
 	@$(BIN)/python -m tools.check
 
 verify-graders: .venv/stamp-dev ## check that our solutions pass and that every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SEARCH=30 SLIPS=100 IDLE=reference NAMED=150 SANDBOX=1]

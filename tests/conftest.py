@@ -12,7 +12,7 @@ import pytest
 from hypothesis import settings
 from playwright.sync_api import Browser, sync_playwright
 
-from tools.sample import Sample, sample_of_commit
+pytest_plugins = ["tools.selection", "tools.skips"]
 
 # A shell may start background jobs with SIGINT ignored, and child processes would inherit that setting.
 signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -33,12 +33,6 @@ def pytest_collection_finish() -> None:
     """Exclude the collected tests and their imports from garbage collection, because they live until exit."""
     gc.collect()
     gc.freeze()
-
-
-@pytest.fixture(scope="session")
-def sample(pytestconfig: pytest.Config) -> Sample:
-    """Selects the cases of a test that loops over many similar ones. Outside CI, it selects all of them."""
-    return sample_of_commit() if pytestconfig.pluginmanager.has_plugin("tools.sample") else Sample()
 
 
 @pytest.fixture(scope="session")

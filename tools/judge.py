@@ -1,7 +1,7 @@
 """Tests the graders of the lab parts that a change can affect, using both solutions, the mutants and the variants.
 
 To save time, it uses few random runs, and checks each mutant only against the promise that should catch it. `make
-check` runs this tool, whereas `make verify-graders` and `make test-all` test all parts.
+check` runs this tool, whereas CI and `make verify-graders` test all parts.
 """
 
 import argparse
@@ -26,7 +26,7 @@ from distlab.grader.processes.request import (
 from distlab.grader.processes.runner import answers
 from distlab.grader.selfcheck.verify import correct_solutions, variants_of
 from tools.cache import folder_for, inputs_of
-from tools.check import PARTLY
+from tools.steps import PARTLY
 from tools.touched import changed_files, touched_by
 
 FEW = 5

@@ -14,7 +14,7 @@ from collections import defaultdict
 import pytest
 
 from tools.cache import PAST, ROOT, Tree, past_of
-from tools.check import PARTLY
+from tools.steps import PARTLY
 
 _BEFORE = Tree(ROOT)
 _BEGAN = time.monotonic()

@@ -88,6 +88,7 @@ def two_of_five(user):
     user.press("Restart", *three)
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("lab", "scene", "bug", "advice", "code"),
     [

@@ -1,7 +1,4 @@
-"""A malicious submission earns no points, does not affect other submissions, and is always reported.
-
-All of them take minutes, so the commit's hash selects a sixth unless ``DISTLAB_HOSTILE=all`` is set.
-"""
+"""A malicious submission earns no points, does not affect other submissions, and is always reported."""
 
 import os
 import subprocess
@@ -15,13 +12,11 @@ from distlab.course.classroom.course import Record
 from distlab.course.classroom.submissions import Submission
 from tests.course.test_class import SOURCE
 from tests.grade.toygrader import reference, tree
-from tools.sample import sample_of_commit
 
 FILES = sorted((Path(__file__).parents[1] / "hostile").glob("*.py"))
+PROGRAMS = {file.stem: file.read_text() for file in FILES}
 ALSO = ("escapes_in_text",)
 """A separate test needs these submissions."""
-CHOSEN = FILES if os.environ.get("DISTLAB_HOSTILE") == "all" else sample_of_commit().share(FILES)
-PROGRAMS = {file.stem: file.read_text() for file in FILES if file in CHOSEN or file.stem in ALSO}
 WRONG = """
 
 from distlab.core import Address, Node
@@ -46,13 +41,16 @@ HONEST = ("a-honest", "zz-honest")
 
 
 @pytest.fixture(scope="module")
-def records(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Record]:
-    """Grade all selected submissions as one class."""
+def records(request, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Record]:
+    """Grade the submissions of all selected tests, and the honest ones, as one class."""
+    cases = [item for item in request.session.items if item.path == request.path]
+    chosen = {item.callspec.id for item in cases if hasattr(item, "callspec")}
     place = tmp_path_factory.mktemp("hostile")
     tree(place / "project")
     programs = {
         name: text + (WRONG if "class Keeper" not in text else "")
         for name, text in PROGRAMS.items()
+        if name in chosen or name in ALSO
     }
     for name, text in {**programs, **dict.fromkeys(HONEST, reference())}.items():
         file = place / "in" / name / "labs/lab9_toy/keeper.py"
@@ -66,19 +64,23 @@ def records(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Record]:
     )  # fmt: skip
     assert done.returncode == 0, done.stdout + done.stderr
     assert not list(place.glob("distlab-*"))
-    return {
+    found = {
         name: msgspec.json.decode(
             (place / "out/students" / Submission(name, {}).slug / "record.json").read_bytes(),
             type=Record,
         )
         for name in (*programs, *HONEST)
     }
+    assert [found[name].earned for name in HONEST] == [10, 10]
+    assert not Path("/tmp/owned").exists()
+    return found
 
 
 def test_there_are_many_hostile_submissions() -> None:
     assert len(FILES) >= 40
 
 
+@pytest.mark.repetitive
 @pytest.mark.timeout(3000)
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_a_hostile_submission_earns_nothing_and_gets_its_expected_verdict(
@@ -92,14 +94,6 @@ def test_a_hostile_submission_earns_nothing_and_gets_its_expected_verdict(
     reason = promise.broken.reason if promise.broken is not None else ""
     assert promise.state.value in verdict.partition(": ")[2].split(" or "), reason
     assert says.partition(": ")[2] in reason
-
-
-@pytest.mark.parametrize("name", HONEST)
-def test_an_honest_submission_is_unaffected_by_hostile_ones(
-    name: str, records: dict[str, Record]
-) -> None:
-    assert records[name].earned == 10
-    assert not Path("/tmp/owned").exists()
 
 
 def test_hostile_output_contains_no_control_characters(records: dict[str, Record]) -> None:

@@ -1,11 +1,10 @@
 """Test the graders: correct solutions pass, every mutant is caught, and skeletons are reported as not started.
 
-These tests use the students' budget and two variants per part. ``make verify-graders`` runs all variants and a
-thousand scenarios per part. CI grades only a sample of the labs that have not changed (tools/sample.py).
+Every program is graded. The solutions and the mutants get the students' budget, and the variants get no random runs.
 """
 
 from collections import Counter
-from functools import cache, partial
+from functools import cache
 
 import msgspec
 import pytest
@@ -20,36 +19,21 @@ from distlab.grader.selfcheck.verify import SolutionResult, correct_solutions, v
 from distlab.grader.stages.adversary import attack_budget
 from distlab.grader.stages.known_failures import listed
 from tools.cache import folder_for, inputs_of
-from tools.sample import Sample
 
 LABS = lab_names(with_drafts=True)
 
 
-@pytest.fixture
-def results(sample):
-    return partial(verified, sample=sample)
-
-
-def sampled_parts(name: str, sample: Sample) -> list[str]:
-    """Return the codes of the parts in which the alternative solution and the variants are graded."""
-    lab = load_lab(name)
-    return [part.code for part in sample.share(lab.parts, lab.number)]
-
-
 @cache
-def verified(lab: str, sample: Sample) -> list[SolutionResult | Kill]:
+def results(lab: str) -> list[SolutionResult | Kill]:
     """Verify a lab once for all its tests. A successful result is cached until its inputs change."""
-    if not sample.grades(load_lab(lab).number):
-        pytest.skip("this lab is unchanged, and not in this commit's sample")
-    inputs, parts = inputs_of(lab), sampled_parts(lab, sample)
-    file = folder_for(f"graders/{lab}", inputs) / f"{'-'.join(parts)}.json"
+    inputs = inputs_of(lab)
+    file = folder_for(f"graders/{lab}", inputs) / "results.json"
     if file.exists():
         solutions, kills = msgspec.json.decode(
             file.read_bytes(), type=tuple[list[SolutionResult], list[Kill]]
         )
         return [*solutions, *kills]
-    rest = {part.code for part in load_lab(lab).parts} - set(parts)
-    found = list(verify([lab], runs=None, quick=True, most_variants=2, reference_only=rest))
+    found = list(verify([lab], runs=None, quick=True))
     solutions = [result for result in found if isinstance(result, SolutionResult)]
     kills = [result for result in found if isinstance(result, Kill)]
     is_good = all(a.is_clean for a in solutions) and all(kill.is_as_expected for kill in kills)
@@ -59,12 +43,13 @@ def verified(lab: str, sample: Sample) -> list[SolutionResult | Kill]:
 
 
 @pytest.mark.parametrize("lab", LABS)
-def test_correct_solutions_pass_every_part(lab: str, results, sample) -> None:
+def test_solutions_and_variants_pass_every_part(lab: str) -> None:
     solutions = [result for result in results(lab) if isinstance(result, SolutionResult)]
-    every_part = [part.code for part in load_lab(lab).parts]
-    for name in correct_solutions(load_lab(lab)):
-        expected = every_part if name == "reference" else sampled_parts(lab, sample)
-        assert {a.part for a in solutions if a.solution == name} == set(expected), name
+    definition = load_lab(lab)
+    load_solution(definition, definition.parts[0], "reference")
+    programs = {(name, p.code) for name in correct_solutions(definition) for p in definition.parts}
+    programs |= {(f"variant:{variant.name}", variant.part) for variant in definition.variants()}
+    assert {(a.solution, a.part) for a in solutions} == programs
     wrong = [
         (a.solution, a.part, p.code, p.state, p.unseen or p.broken)
         for a in solutions
@@ -74,7 +59,7 @@ def test_correct_solutions_pass_every_part(lab: str, results, sample) -> None:
 
 
 @pytest.mark.parametrize("lab", LABS)
-def test_every_known_bug_is_caught_by_the_promise_it_breaks(lab: str, results) -> None:
+def test_every_known_bug_is_caught_by_the_promise_it_breaks(lab: str) -> None:
     kills = [result for result in results(lab) if isinstance(result, Kill)]
     definition = load_lab(lab)
     load_solution(definition, definition.parts[0], "reference")
@@ -85,7 +70,7 @@ def test_every_known_bug_is_caught_by_the_promise_it_breaks(lab: str, results) -
 
 
 @pytest.mark.parametrize("lab", LABS)
-def test_no_mutant_depends_on_the_seed_to_be_caught(lab: str, results) -> None:
+def test_no_mutant_depends_on_the_seed_to_be_caught(lab: str) -> None:
     """If this test fails, delete the mutant's witness, record it again, and run `make skeleton`."""
     saved = {one.bug for one in listed(load_lab(lab)) if one.scenario}
     kills = [result for result in results(lab) if isinstance(result, Kill)]
@@ -112,7 +97,7 @@ def test_every_skeleton_is_not_started_and_earns_nothing() -> None:
 
 
 @pytest.mark.parametrize("lab", LABS)
-def test_every_witness_exposes_its_mutant(lab: str, results) -> None:
+def test_every_witness_exposes_its_mutant(lab: str) -> None:
     kills = [result for result in results(lab) if isinstance(result, Kill)]
     assert not [kill.mutant for kill in kills if kill.is_witnessed is False]
     # A mutant without a witness is caught by a unit test or by a dedicated schedule. Both are stored with the lab.

@@ -80,6 +80,7 @@ def test_a_name_clash_is_reported(
     assert told in str(found)
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("name", ["lab0_rpc", "lab2_log", "lab5_streaming"])
 def test_an_intended_override_is_not_a_clash(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str

@@ -13,6 +13,7 @@ from distlab.grader.planted.slips import written
 from distlab.grader.selfcheck import many_slips
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 @pytest.mark.parametrize("lab", lab_names(with_drafts=True))
 def test_python_remains_without_any_statement_and_other_lines_keep_their_numbers(

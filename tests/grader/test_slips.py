@@ -12,6 +12,7 @@ COUNT = 30
 """The sample size. ``make verify-graders SLIPS=0`` tests all mistakes."""
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("lab", lab_names(with_drafts=True))
 def test_every_mistake_yields_valid_python_and_keeps_line_numbers(lab: str) -> None:
     for slip in [
@@ -50,6 +51,7 @@ def test_a_sample_of_mistakes_is_reported_correctly() -> None:
     assert sum(one.is_noticed for one in told) > COUNT // 2
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("lab", "module", "name", "kind"),
     [

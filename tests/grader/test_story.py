@@ -104,6 +104,7 @@ def test_a_narrator_that_raises_on_a_students_program_is_replaced(monkeypatch):
         story_of("0", "name-not-synced")
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("name", labs_with("narrators*"))
 def test_the_narrators_of_a_lab_tell_short_stories(name):
     lab = load_lab(name)

@@ -61,11 +61,10 @@ def flaws_of_mutant(lab_name, name):
 
 
 @pytest.mark.parametrize("name", lab_names())
-def test_the_stories_of_the_known_bugs_are_in_order(name, sample):
-    if not sample.grades((lab := load_lab(name)).number):
-        pytest.skip("this lab is unchanged, and not in this commit's sample")
+def test_the_stories_of_the_known_bugs_are_in_order(name, share):
+    lab = load_lab(name)
     load_solution(lab, lab.parts[0], "reference")
     witnessed = [mutant.name for mutant in lab.mutants() if load_witness(lab, mutant)]
-    found = {bug: in_copy(flaws_of_mutant, name, bug) for bug in sample.share(witnessed)}
+    found = {bug: in_copy(flaws_of_mutant, name, bug) for bug in share(witnessed)}
     assert found
     assert not {bug: each for bug, each in found.items() if each}

@@ -1,4 +1,7 @@
-"""Gradings with rare scenarios, in which a judge or a generator can ask more than the handout allows."""
+"""Gradings with rare scenarios, in which a judge or a generator can ask more than the handout allows.
+
+The nightly run adds each grading that fails to the list (tools/new_seeds.py).
+"""
 
 from pathlib import Path
 

@@ -203,6 +203,7 @@ UNUSUAL = [
 ]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("code", "replaces", "made"), UNUSUAL, ids=lambda it: getattr(it, "__name__", "")
 )

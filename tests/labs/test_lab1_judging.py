@@ -157,6 +157,7 @@ SEEN_BY_SCHEDULES = ("MR-S2", "MR-S3")
 """Fixed schedules exercise these promises, so the result does not depend on the number of random scenarios."""
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("name", RIGHT)
 def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
     result = graded(lab, *RIGHT[name], runs=30)
@@ -169,15 +170,12 @@ def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
 # -- the judges -------------------------------------------------------------------------------------------------------
 
 
-def test_a_unit_test_says_shortly_what_it_expected_and_what_it_got(lab: Lab, sample) -> None:
+def test_a_unit_test_says_shortly_what_it_expected_and_what_it_got(lab: Lab) -> None:
     part = lab.part("A")
     load_solution(lab, part, "reference")
     names = [mutant.name for mutant in lab.mutants() if mutant.part == "A"]
     broken = 0
-    chosen = sample.share(names[::3], lab.number)
-    for name in dict.fromkeys([*chosen, *names[::3]]):
-        if name not in chosen and broken >= 5:  # a share alone may break too few unit tests
-            break
+    for name in names[::3]:
         solution = load_solution(lab, part, f"mutant:{name}")
         for unit_test in (
             unit_test for promise in part.promises for unit_test in promise.unit_tests
@@ -207,6 +205,7 @@ def test_a_straggler_matters_without_backups(lab: Lab) -> None:
     assert run.notes["without backups"]() > 2 * run.notes["baseline"]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("replaces", "change"),
     [("worker:Worker", starts_with_an_empty_disk), ("master:Master", waits_for_the_lease)],

@@ -222,6 +222,7 @@ RIGHT: dict[str, tuple[tuple[str, ...], str, Variant]] = {
 }
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("name", RIGHT)
 def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
     codes, replaces, variant = RIGHT[name]
@@ -243,6 +244,7 @@ MODULES = {
 }
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("part", MODULES)
 def test_a_part_passes_while_the_others_are_unwritten(tmp_path: Path, part: str) -> None:
     assert_done_alone(tmp_path, "2", part, MODULES[part])

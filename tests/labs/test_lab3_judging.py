@@ -24,6 +24,7 @@ RIGHT = (
 )
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(("code", "name"), RIGHT)
 def test_unusual_correct_implementations_get_full_points(code: str, name: str) -> None:
     lab = load_lab("lab3")

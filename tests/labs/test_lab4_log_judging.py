@@ -185,11 +185,13 @@ def passes(lab: Lab, part: Part, module: str, name: str, make: Callable[[Any], A
     assert not {p.code: (p.state, p.broken) for p in result.promises if p.state not in fine}
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("make", COORDINATORS, ids=lambda make: make.__name__)
 def test_an_unusual_coordinator_passes(lab: Lab, make: Callable[[Any], Any]) -> None:
     passes(lab, lab.part("F2"), "txn_coordinator", "Coordinator", make)
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("make", PROCESSORS, ids=lambda make: make.__name__)
 def test_an_unusual_processor_passes(lab: Lab, make: Callable[[Any], Any]) -> None:
     passes(lab, lab.part("F3"), "txn_processor", "Processor", make)

@@ -505,6 +505,7 @@ def reads_only_the_log(base: Any) -> Any:
 # -- the tests ----------------------------------------------------------------------------------------
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("name", RIGHT)
 def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
     code, replaces, variant = RIGHT[name]

@@ -47,11 +47,13 @@ def broken_unit_tests(
     return failed
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(("lab_name", "code"), PARTS)
 def test_the_reference_passes_every_unit_test_in_the_sandbox(lab_name: str, code: str) -> None:
     assert broken_unit_tests("reference", lab_name, code) == {}
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(("lab_name", "code"), PARTS)
 def test_runs_and_costs_are_the_same_in_the_sandbox(lab_name: str, code: str) -> None:
     lab = load_lab(lab_name)

@@ -1,4 +1,4 @@
-"""Three minutes of real clients, overload, pauses and power cuts for each live system. Only `make test-all` runs it."""
+"""Three minutes of real clients, overload, pauses and power cuts for each live system."""
 
 import itertools
 import os

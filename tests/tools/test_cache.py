@@ -4,7 +4,6 @@ import importlib.metadata
 import platform
 import types
 from collections.abc import Callable
-from functools import partial
 from pathlib import Path
 
 import pytest
@@ -13,7 +12,6 @@ from distlab.course import museum
 from tests.grader import test_graders
 from tools import cache, site_pages, workbench
 from tools.cache import Tree
-from tools.sample import Sample
 
 FILES = {
     "src/distlab/sim/network.py": "",
@@ -122,7 +120,7 @@ def test_only_a_successful_verification_is_cached(
         return list(found)
 
     monkeypatch.setattr(test_graders, "verify", verify)
-    ask = partial(test_graders.verified.__wrapped__, sample=Sample())
+    ask = test_graders.results.__wrapped__
     assert [ask("lab0_rpc"), ask("lab0_rpc"), len(run)] == [[survivor], [survivor], 2]
     found[:] = [kill]
     assert [ask("lab0_rpc"), ask("lab0_rpc"), len(run)] == [[kill], [kill], 3]
@@ -144,7 +142,7 @@ def test_a_verification_is_not_cached_if_files_change_during_it(
 
     monkeypatch.setattr(test_graders, "verify", verify)
     for times in (1, 2, 2):
-        test_graders.verified.__wrapped__("lab0_rpc", Sample())
+        test_graders.results.__wrapped__("lab0_rpc")
         assert len(run) == times
 
 

@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tools import check
+from tools import check, steps
+from tools.pythons import VERSIONS
 
 ROOT = Path(__file__).resolve().parents[2]
 PROGRAM = """
@@ -52,7 +53,7 @@ def test_a_partial_run_is_not_a_success(capsys: pytest.CaptureFixture[str]) -> N
     def step(name: str, code: str, sums_up: bool = True) -> check.Step:
         return check.Step(name, ("python", "-c", f"import sys, time; {code}"), sums_up=sums_up)
 
-    some = step("some", f"print('1 of 2'); sys.exit({check.PARTLY})")
+    some = step("some", f"print('1 of 2'); sys.exit({steps.PARTLY})")
     endless = step("endless", "time.sleep(60)", sums_up=False)
     assert check.pass_all((some,))
     assert check.pass_all((endless,), time.monotonic() + 3)
@@ -62,21 +63,62 @@ def test_a_partial_run_is_not_a_success(capsys: pytest.CaptureFixture[str]) -> N
         ("part", "some", "2"),
         ("part", "endless", "stopped"),
         ("a", "fault", "fault"),
-        ("FAIL", "wrong", "s"),
+        ("FAIL", "wrong", "sys.exit(1)'"),
     ]
 
 
-def test_a_step_that_passes_prints_its_slowest_tests(tmp_path, capsys) -> None:
-    (tmp_path / "test_one.py").write_text("def test_one(): pass")
-    command = (*check.PYTEST, *check.DURATIONS, "--durations-min=0", str(tmp_path))
+def test_a_step_that_passes_prints_its_slowest_and_its_skipped_tests(tmp_path, capsys) -> None:
+    (tmp_path / "test_one.py").write_text("import pytest\ndef test_one(): pytest.skip('no Go')")
+    command = (*check.PYTEST, *check.DURATIONS, "--durations-min=0", "-ra", str(tmp_path))
     assert check.pass_all((check.Step("tests", command),))
-    result, *durations = capsys.readouterr().out.splitlines()
+    result, *durations, skipped = capsys.readouterr().out.splitlines()
     assert result.startswith("ok")
     assert [line.rpartition("::")[2] for line in durations] == ["test_one"] * 3
+    assert skipped.endswith("no Go")
 
 
-def test_every_test_step_of_ci_reports_durations() -> None:
-    steps = [step for row in (*check.quick_rows(), *check.ci_rows()) for step in row]
-    tests = [step for step in steps if step.command[0] == "pytest"]
-    assert tests
-    assert [step.claim for step in tests if check.DURATIONS[0] not in step.command] == []
+def test_steps_of_a_lane_run_in_order_next_to_other_lanes_and_after_a_failure(tmp_path) -> None:
+    def step(name, lane, script):
+        return check.Step(name, ("sh", "-c", f"cd {tmp_path}; {script}"), lane=lane)
+
+    first = step("first", "a", "until [ -e other ]; do sleep 0.01; done; echo 1 >> log; false")
+    second = step("second", "a", "echo 2 >> log")
+    assert not check.pass_all((first, second, step("other", "b", "sleep 0.2; touch other")))
+    assert (tmp_path / "log").read_text() == "1\n2\n"
+
+
+def test_a_step_whose_program_is_missing_fails(capsys) -> None:
+    assert not check.pass_all((check.Step("javascript", ("no-such-npm",)),))
+    assert "no-such-npm" in capsys.readouterr().out.splitlines()[0]
+
+
+def files_of(*tiers):
+    """Return the test files of each pytest step, together with the step's marker expression."""
+    found = []
+    for step in (step for tier in tiers for row in tier for step in row):
+        if step.command[0] != "pytest":
+            continue
+        words = step.command
+        ignored = tuple(word.partition("=")[2] for word in words if word.startswith("--ignore="))
+        marker = words[words.index("-m") + 1] if "-m" in words else ""
+        for file in ROOT.glob("tests/**/test_*.py"):
+            name = file.relative_to(ROOT).as_posix()
+            paths = {name, *map(str, Path(name).parents)}
+            if name in words or (paths & set(words) and not paths & set(ignored)):
+                found.append((name, marker))
+    return found
+
+
+def test_every_test_runs_exactly_once_in_ci_or_at_night_and_once_in_test_all() -> None:
+    names = sorted(file.relative_to(ROOT).as_posix() for file in ROOT.glob("tests/**/test_*.py"))
+    found = files_of(check.quick_rows(), check.ci_rows(), check.nightly_rows(1))
+    for name in names:
+        markers = [marker for file, marker in found if file == name]
+        assert markers in ([""], ["not nightly", "nightly"]), name
+    assert sorted(files_of(check.all_rows())) == [(name, "") for name in names]
+
+
+@pytest.mark.parametrize("rows", [check.all_rows(), check.nightly_rows(1)], ids=["all", "nightly"])
+def test_every_python_version_is_tested(rows) -> None:
+    tested = {step.command[-1] for row in rows for step in row if "tools.pythons" in step.command}
+    assert tested | {f"{sys.version_info.major}.{sys.version_info.minor}"} >= set(VERSIONS)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tools.check import PARTLY
+from tools.steps import PARTLY
 
 ROOT = Path(__file__).resolve().parents[2]
 TESTS = {
@@ -29,7 +29,7 @@ def passed(tmp_path: Path) -> Callable[..., tuple[int, int, int]]:
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(text)
     (tmp_path / "tools").mkdir()
-    for name in ("cache.py", "check.py", "passed.py"):
+    for name in ("cache.py", "passed.py", "steps.py"):
         shutil.copy(ROOT / "tools" / name, tmp_path / "tools")
 
     def run(*more: str) -> tuple[int, int, int]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec import Struct
 
@@ -60,16 +60,13 @@ def verify(
     isolation: str = "plain",
     most_variants: int | None = None,
     jobs: int = 0,
-    mutant_step: int = 1,
-    reference_only: Collection[str] = (),
 ) -> Iterator[SolutionResult | Kill]:
     """Grade each lab's correct programs, with ``runs`` random runs per part, and all of its mutants.
 
     ``part`` selects one part, and ``mutant`` selects one mutant. With ``quick``, a mutant's grading stops when
     the expected promise breaks, and variants get only unit tests and scripted schedules. ``most_variants``
-    selects the last variants of each part, and a ``mutant_step`` of 3 selects every third mutant. In the parts
-    whose codes are in ``reference_only``, the alternative solution and the variants are skipped. ``jobs`` child
-    processes run in parallel, and results are yielded as they are ready.
+    selects the last variants of each part. ``jobs`` child processes run in parallel, and results are yielded as
+    they are ready.
     """
     asks: list[VerifyMutants | GradePart] = []
     for lab in map(load_definition, lab_names):
@@ -79,7 +76,6 @@ def verify(
             if (name := find_mutant(lab, mutant).name) not in names:
                 raise NoSuchThing(f"mutant of part {part} called", mutant, names)
             parts, names = (), [name]
-        names = names[::mutant_step]
         asks += [
             VerifyMutants(
                 lab.name, tuple(names[first : first + TOGETHER]), seed, record, quick, isolation
@@ -92,12 +88,10 @@ def verify(
                 *(
                     GradePart(lab.name, one.code, s, seed=seed, runs=runs, isolation=isolation)
                     for s in correct_solutions(lab)
-                    if s == "reference" or one.code not in reference_only
                 ),
                 *(
                     GradePart(lab.name, one.code, variant, seed=seed, runs=few, isolation=isolation)
                     for variant in variants_of(lab, one)[::-1][:most_variants]
-                    if one.code not in reference_only
                 ),
             ]
     for ask, answer in answers(asks, jobs):

@@ -1,0 +1,73 @@
+"""CI and the nightly run divide the tests between them by fixed rules, and allow no skipped test."""
+
+import re
+
+import pytest
+
+from tests.interpreter import run_python
+from tools import skips
+
+CASES = """
+import pytest
+
+@pytest.mark.repetitive
+@pytest.mark.parametrize("n", range(9))
+def test_repetitive(n): pass
+
+@pytest.mark.parametrize("solution", ["reference", "alternative"])
+def test_both(solution): pass
+
+@pytest.mark.parametrize("solution", ["alternative"])
+def test_one(solution): pass
+
+@pytest.mark.nightly
+def test_slow(): pass
+
+def test_loop(share): print("<", *share(range(9)), ">")
+"""
+SKIPS = {
+    "in the test": "def test(): pytest.skip('no Node.js')",
+    "by a mark": "@pytest.mark.skipif(True, reason='no Node.js')\ndef test(): pass",
+    "in a fixture": "@pytest.fixture\ndef node(): pytest.skip('no Node.js')\ndef test(node): pass",
+    "at import": "pytest.importorskip('no_node_js')",
+    "expected failure": "@pytest.mark.xfail\ndef test(): assert False",
+}
+
+
+def pytest_on(project, file, source, *options, code=0, **variables):
+    (project / "pytest.ini").write_text("[pytest]\nmarkers =\n nightly\n repetitive")
+    (project / file).parent.mkdir(parents=True, exist_ok=True)
+    (project / file).write_text(source)
+    plugins = ("-p", "tools.selection", "-p", "tools.skips")
+    command = ("-m", "pytest", *plugins, *options, str(project))
+    return run_python(*command, code=code, **variables).stdout
+
+
+def test_each_case_runs_either_in_ci_or_at_night(tmp_path):
+    def run(marker):
+        output = pytest_on(tmp_path, "test_a.py", CASES, "-rA", "-m", marker)
+        return re.findall(r"^PASSED .*::test_(.*)", output, re.M), re.findall("< (.*) >", output)
+
+    assert run("not nightly") == (
+        ["repetitive[0]", "repetitive[7]", "both[reference]", "one[alternative]", "loop[sample]"],
+        ["0 7"],
+    )
+    others = [f"repetitive[{n}]" for n in (1, 2, 3, 4, 5, 6, 8)]
+    assert run("nightly") == (
+        [*others, "both[alternative]", "slow", "loop[rest]"],
+        ["1 2 3 4 5 6 8"],
+    )
+
+
+@pytest.mark.parametrize("how", SKIPS)
+def test_a_skipped_test_fails_in_ci(tmp_path, how):
+    source = f"import pytest\n{SKIPS[how]}"
+    code = 2 if how == "at import" else 1
+    output = pytest_on(tmp_path, "test_a.py", source, code=code, DISTLAB_NO_SKIPS="1")
+    assert "CI allows no skipped test" in output
+
+
+@pytest.mark.parametrize(("file", "is_ci"), [("test_a.py", ""), (next(iter(skips.ALLOWED)), "1")])
+def test_a_test_may_be_skipped_outside_ci_or_if_it_is_listed(tmp_path, file, is_ci):
+    source = f"import pytest\n{SKIPS['in the test']}"
+    assert "1 skipped" in pytest_on(tmp_path, file, source, DISTLAB_NO_SKIPS=is_ci)
