@@ -118,8 +118,9 @@ def _report(ended: _Running, cpu_seconds: float, is_late: bool) -> bool:
     cpu = "" if is_late else f"{cpu_seconds:.0f} s CPU"
     line = f"{step.name:<15}{time.monotonic() - ended.started:>6.1f} s{cpu:>12}   "
     if code and not is_part:
+        command = "" if step.sums_up else shlex.join(step.command)
         print(output, end="")
-        print(f"FAIL  {line}{shlex.join(step.command)}", flush=True)
+        print(f"FAIL  {line}{command}".rstrip(), flush=True)
         return False
     has_summary = step.sums_up and code in (0, PARTLY)
     summary = output.splitlines()[-1] if has_summary else "stopped" * is_part

@@ -246,8 +246,8 @@ def write_service_worker(site: Path) -> None:
     first = [path for path in hashes if not re.match(r"workbench/lab\d", path)]
     checked = {path: "" if path.endswith(".html") else value for path, value in hashes.items()}
     text = (HERE / "offline.js").read_text().replace("VERSION", version)
-    text = text.replace("[/* FILES */]", json.dumps([*first, "workbench/parts.json"]))
-    (site / "offline.js").write_text(text.replace("/* HASHES */ {}", json.dumps(checked)))
+    text = text.replace("RELEASE_FILES", json.dumps([*first, "workbench/parts.json"]))
+    (site / "offline.js").write_text(text.replace("RELEASE_HASHES", json.dumps(checked)))
 
 
 def _integrity(file: Path) -> str:

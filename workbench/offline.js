@@ -5,11 +5,10 @@
 const SCOPE = self.registration.scope;
 const PREFIX = `distlab ${SCOPE} `;
 const CACHE = `${PREFIX}VERSION`;
+// tools/workbench.py fills in the next two values and the version.
 // The integrity value of each path. It is empty for HTML, which some servers add scripts to.
-const HASHES = /* HASHES */ {};
-const FIRST = [
-  /* FILES */
-];
+const HASHES = RELEASE_HASHES;
+const FIRST = RELEASE_FILES;
 
 const download = (path) =>
   new Request(SCOPE + path, { cache: "reload", integrity: HASHES[path] ?? "" });

@@ -63,7 +63,7 @@ def test_a_partial_run_is_not_a_success(capsys: pytest.CaptureFixture[str]) -> N
         ("part", "some", "2"),
         ("part", "endless", "stopped"),
         ("a", "fault", "fault"),
-        ("FAIL", "wrong", "sys.exit(1)'"),
+        ("FAIL", "wrong", "CPU"),
     ]
 
 
