@@ -113,9 +113,15 @@ def carry_out(
     asked = msgspec.json.decode(work, type=Work)
     labs = () if asked.own_tests else asked.labs  # a student's tests may import other labs
     task = b'{"work":%b,"skeletons":%b}' % (work, skeletons(root(), labs))
-    command = [sys.executable, "-P", "-m", *program]
+    # A signal can reach the child while it creates or removes a temporary directory, so this thread owns them all.
+    with tempfile.TemporaryDirectory(prefix="distlab-", ignore_cleanup_errors=True) as scratch:
+        return _run_child([sys.executable, "-P", "-m", *program], task, scratch)
+
+
+def _run_child(command: list[str], task: bytes, scratch: str) -> bytes:
     environment = {
         **os.environ,
+        "TMPDIR": scratch,
         "DISTLAB_ROOT": str(root()),
         "PYTHONHASHSEED": "0",
         "PYTHONPATH": str(Path(distlab.__file__).parents[1]),
