@@ -154,7 +154,7 @@ class HeadLoop(ControlStore):
         if task is None or task.state is State.FINISHED or task.spec.actor or task.spec.options:
             return
         task.is_canceled = True
-        if task.node in self.nodes:
+        if task.node is not None and task.node in self.nodes:
             self.post(task.node, p.CancelTask(cancel.task))
         else:
             self._end_unplaced(task, Error(ErrorKind.CANCELED, cancel.task))

@@ -66,7 +66,7 @@ class ControlStore(HeadBase):
     def set_state(self, task: TaskEntry, state: State, node: Address | None = None) -> None:
         """Change the task's state. An unfinished task refers to its inputs and its results."""
         was_finished, spec = task.state is State.FINISHED, task.spec
-        if spec.options and task.node in self.nodes:
+        if spec.options and task.node is not None and task.node in self.nodes:
             self.nodes[task.node].unreserved.give(spec.resources)
         if spec.options and node:
             self.nodes[node].unreserved.take(spec.resources)
