@@ -98,8 +98,9 @@ def graders() -> Step:
 
 def pythons(*versions: str) -> Row:
     """Return a step for each of these versions of Python."""
+    command = ("python", "-m", "tools.pythons")
     return tuple(
-        Step(f"Python {each}", ("python", "-m", "tools.pythons", each), sums_up=True, lane="live")
+        Step(f"Python {each}", (*command, each), sums_up=True, lane="simulated")
         for each in versions
     )
 

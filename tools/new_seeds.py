@@ -1,7 +1,7 @@
 """Grades the correct programs with new seeds, and keeps each grading that fails as a test.
 
 A grading that does not give full points shows a bug in a judge, a generator or the program. Its options are added
-to tests/labs/false_alarms.txt, which CI grades. The programs come in a random order, until the CPU time is used up.
+to tests/labs/false_alarms.txt, which is a list of tests. The programs come in a random order, until the CPU time is used up.
 """
 
 import argparse

@@ -1,9 +1,11 @@
 """Every known bug's story puts causes first, marks a handler, shows every fault, and agrees with its diagram."""
 
+import gc
+
 import pytest
 
 from distlab.faults import Crash, Redeliver
-from distlab.grade.solution import find_mutant, lab_names, load_lab, load_solution
+from distlab.grade.solution import find_mutant, lab_names, load_lab, load_mutant, load_solution
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.story import with_story
 from distlab.grader.planted.witnesses import load_witness
@@ -49,10 +51,12 @@ def runs_code(event, events):
 
 
 def flaws_of_mutant(lab_name, name):
+    gc.freeze()  # a collection in this copy would write to every page of pytest's memory
     lab = load_lab(lab_name)
-    witness = load_witness(lab, find_mutant(lab, name))
+    mutant = find_mutant(lab, name)
+    witness = load_witness(lab, mutant)
     part = lab.part(witness.part)
-    solution = load_solution(lab, part, f"mutant:{name}")
+    solution = load_mutant(lab, mutant)
     promise = next((p for p in part.promises if p.code == witness.promise), None)
     recording = with_story(lab, part, solution, record(part, solution, witness.scenario), promise)
     if recording.story is None:

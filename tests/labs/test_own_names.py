@@ -98,6 +98,7 @@ def explained(name, code):
     return perform(part, solution, scenario).digest, shown, story
 
 
+@pytest.mark.repetitive
 @each_kind
 @pytest.mark.parametrize("name", LABS)
 def test_a_program_with_every_old_name_runs_as_before_and_has_its_story(

@@ -25,10 +25,11 @@ def test_a_grading_that_loses_points_is_kept(tmp_path):
     run_python(*command, DISTLAB_ROOT=str(tmp_path))
     assert (tmp_path / KEPT).read_text() == "earlier\n"
 
-    keeper = tmp_path / "grading/lab9_toy/reference/keeper.py"
-    keeper.write_text(keeper.read_text().replace("self.disk.sync(", "print("))
+    for solution in ("reference", "alternative"):
+        keeper = tmp_path / "grading/lab9_toy" / solution / "keeper.py"
+        keeper.write_text(toygrader.reference().replace("self.disk.sync(", "print("))
     done = run_python(*command, code=1, DISTLAB_ROOT=str(tmp_path))
     kept = (tmp_path / KEPT).read_text().splitlines()
     assert kept[0] == "earlier"
-    assert any(line.endswith("--solution reference") for line in kept)
+    assert any(line.startswith("--lab 9 --part A --seed 70 --solution ") for line in kept)
     assert all(f"distlab grade {line}" in done.stdout for line in kept[1:])
