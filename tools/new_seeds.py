@@ -1,7 +1,7 @@
 """Grades the correct programs with new seeds, and keeps each grading that fails as a test.
 
 A grading that does not give full points shows a bug in a judge, a generator or the program. Its options are added
-to tests/labs/false_alarms.txt, which is a list of tests. The programs come in a random order, until the CPU time is used up.
+to the tests in tests/labs/false_alarms.txt. The programs come in a random order, until the CPU time is used up.
 """
 
 import argparse
@@ -72,12 +72,15 @@ def grade_for(cpu_seconds: float, waiting: Iterator[str]) -> tuple[int, int]:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Return 0 if every grading gave full points, and 1 otherwise."""
+    """Return 0 if every grading gave full points, 1 if not, and 130 after Ctrl-C."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--minutes", type=float, required=True, help="CPU minutes to spend")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9), help="the first seed")
     asked = parser.parse_args(arguments)
-    count, failed = grade_for(60 * asked.minutes, gradings(asked.seed))
+    try:
+        count, failed = grade_for(60 * asked.minutes, gradings(asked.seed))
+    except KeyboardInterrupt:
+        return 130
     kept = f", and were added to {KEPT}" if failed else ""
     print(f"{count} gradings from seed {asked.seed}; {failed} failed{kept}")
     return 1 if failed else 0

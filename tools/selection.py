@@ -13,8 +13,6 @@ import pytest
 STEP = 7
 """CI runs every seventh case. A prime number does not always pick the same value of a second parameter."""
 
-Share = Callable[[Sequence[Any]], list[Any]]
-
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -33,7 +31,11 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 @pytest.fixture(params=["sample", pytest.param("rest", marks=pytest.mark.nightly)])
-def share(request: pytest.FixtureRequest) -> Share:
-    """Divide the cases of a test that loops over them. It runs twice: on every seventh case, and on the others."""
+def share(request: pytest.FixtureRequest) -> Callable[..., list[Any]]:
+    """Divide the cases of a test that loops over them. It runs twice: on every ``step``-th case, and on the others."""
     is_sample = request.param == "sample"
-    return lambda cases: [case for n, case in enumerate(cases) if (n % STEP == 0) == is_sample]
+
+    def chosen(cases: Sequence[Any], step: int = STEP) -> list[Any]:
+        return [case for number, case in enumerate(cases) if (number % step == 0) == is_sample]
+
+    return chosen

@@ -21,6 +21,8 @@ ROOT = Path(__file__).resolve().parent.parent
 BIN = ROOT / ".venv" / "bin"
 PATIENCE = 20
 """The seconds that a tool gets to clean up after Ctrl-C."""
+PROGRESS = 120
+"""The seconds between two lines that name the running steps."""
 PARTLY = 75
 """The exit code of a tool that found no failure but ran out of time."""
 _NOTABLE = re.compile(r"^(?:\d+\.\d+s (?:setup|call|teardown)|SKIPPED) .*", re.MULTILINE)
@@ -53,6 +55,7 @@ def pass_all(row: Sequence[Step], end: float = float("inf")) -> bool:
     waiting = list(row)
     running: list[_Running] = []
     passed = True
+    next_progress = time.monotonic() + PROGRESS
     with tempfile.TemporaryDirectory() as folder:
         try:
             while waiting or running:
@@ -68,6 +71,9 @@ def pass_all(row: Sequence[Step], end: float = float("inf")) -> bool:
                     if each.process.poll() is not None:
                         running.remove(each)
                         passed &= _report(each, cpu_seconds_of_children() - before, is_late)
+                if running and time.monotonic() > next_progress:
+                    print("      running:", ", ".join(r.step.name for r in running), flush=True)
+                    next_progress += PROGRESS
                 time.sleep(0.05)
         except KeyboardInterrupt:
             _end([each.process for each in running])

@@ -14,6 +14,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+CHECKED = ROOT / ".cache" / "types"
 
 REFERENCE_ONLY = r"labs/lab2_log/member_\w+\.py"
 """Modules that only the reference imports, and that use names which the alternative's modules lack."""
@@ -33,6 +34,9 @@ def link_labs(directory: Path, solutions: Sequence[str]) -> None:
 
 def run_mypy(directory: Path, targets: Sequence[str]) -> bool:
     """Run mypy in ``directory``, print its errors, and return whether there were none."""
+    first_cache = CHECKED / "reference" / ".mypy_cache"
+    if first_cache.exists() and not (directory / ".mypy_cache").exists():
+        shutil.copytree(first_cache, directory / ".mypy_cache")  # spares checking distlab again
     command = [sys.executable, "-m", "mypy", f"--config-file={ROOT / 'pyproject.toml'}", *targets]
     done = subprocess.run(command, cwd=directory, stdout=subprocess.PIPE, text=True, check=False)
 
@@ -45,7 +49,7 @@ def run_mypy(directory: Path, targets: Sequence[str]) -> bool:
 
 def check_solution(layers: Sequence[str], others: Sequence[str] = ()) -> bool:
     """Check the last solution of ``layers``, and the top-level directories ``others`` against it."""
-    directory = ROOT / ".cache" / "types" / layers[-1]
+    directory = CHECKED / layers[-1]
     link_labs(directory, layers)
     for name in {"src", *others}:
         (directory / name).unlink(missing_ok=True)

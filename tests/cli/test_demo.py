@@ -96,6 +96,7 @@ def test_ctrl_c_leaves_no_process_and_no_file(temporary: Path) -> None:
     assert not list(temporary.glob("distlab-demo-*"))
 
 
+@pytest.mark.nightly
 def test_in_a_release_the_demo_shows_no_solution_source(tmp_path: Path) -> None:
     student = Student(tmp_path / "course", release_tree(PROJECT, 2))
     output = student.types("make demo")

@@ -100,6 +100,7 @@ def test_a_broker_with_a_corrupt_segment_stops_and_restarts_without_it(
     assert read(damaged, topic) == VALUES
 
 
+@pytest.mark.nightly
 def test_corruption_on_a_leader_is_reported_and_the_next_leader_has_the_data(
     damaged: Project,
 ) -> None:

@@ -51,6 +51,7 @@ def project(tmp_path):
     return tmp_path
 
 
+@pytest.mark.nightly
 def test_pytest_and_grade_agree_on_every_promise(project):
     write(project, "framing", "echo", "client")
     write(project, "server", extra="Server.decide = lambda self, call: Answer(call.id, 0)\n")

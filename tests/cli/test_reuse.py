@@ -73,6 +73,7 @@ def test_an_edit_regrades_exactly_the_parts_that_use_the_file(tmp_path):
     assert graded(toy)[:3] == ["B", "C", "D"], "server.py no longer counts as substituted"
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("code", "file"),
     [

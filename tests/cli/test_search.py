@@ -33,6 +33,7 @@ def words(done):
     return " ".join((done.stdout + done.stderr).split())
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("bug", "expected"),
     [

@@ -97,6 +97,7 @@ def test_the_solutions_are_not_where_sandboxed_code_may_read(venv):
     assert [file.relative_to(venv).parts[0] for file in venv.rglob("prepared.zip")] == ["share"]
 
 
+@pytest.mark.nightly
 def test_the_prepared_course_equals_one_that_is_built_now(distlab, venv, tmp_path):
     distlab(tmp_path, "init prepared --bare")
     archive = venv / "share/distlab/prepared.zip"
@@ -172,6 +173,7 @@ def test_the_handouts_are_served(venv, course):
             server.terminate()
 
 
+@pytest.mark.nightly
 def test_the_demo_runs_outside_a_course(distlab, tmp_path):
     said = distlab(tmp_path, "demo")
     assert "the live cluster survived" in said

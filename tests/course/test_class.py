@@ -193,6 +193,7 @@ DATA_FILES = {
 """The place of a data file in the project, and the path by which the grader in its lab's directory opens it."""
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(("file", "path"), DATA_FILES.values(), ids=DATA_FILES)
 def test_a_corrected_data_file_of_a_grader_changes_the_grade(place, file, path) -> None:
     lab, data = place / "project/grading/lab9_toy", place / "project" / file

@@ -61,6 +61,7 @@ def test_no_placeholder_is_left_in_the_site(site: Path) -> None:
     assert [page for page in site.rglob("*.html") if placeholder.search(page.read_text())] == []
 
 
+@pytest.mark.nightly
 def test_the_pages_build_with_the_stock_theme(tmp_path: Path) -> None:
     """The Material theme is nearing its end of life, so the pages must also build with the stock theme."""
     for name in ("docs", "src", "tools"):

@@ -50,6 +50,7 @@ def assert_shows(report: str, step: Step) -> None:
     assert re.search(".*".join(pieces), " ".join(report.split())), report
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("kind", ["checkout", "release", "init"])
 def test_each_step_gives_the_report_on_the_page(kind: str, tmp_path: Path) -> None:
     project = create(kind, tmp_path)

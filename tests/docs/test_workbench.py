@@ -198,6 +198,7 @@ def test_the_playground_shows_a_write_that_a_bug_loses(page: Page) -> None:
     page.wait_for_selector(".node.down")
 
 
+@pytest.mark.nightly
 def test_a_part_of_lab_10_is_graded_next_to_its_section_of_the_handout(page: Page) -> None:
     page.goto(urljoin(page.url, "/labs/lab10.html"))
     page.click("text=Write 10B in the browser")
@@ -207,6 +208,7 @@ def test_a_part_of_lab_10_is_graded_next_to_its_section_of_the_handout(page: Pag
     assert graded(page, crdts=crdts) == "10B: 20 of 20 points"
 
 
+@pytest.mark.nightly
 def test_a_part_of_lab_9_is_graded_on_top_of_our_earlier_parts(page: Page) -> None:
     page.goto(urljoin(page.url, "/labs/lab9.html"))
     page.click("text=Write 9B in the browser")

@@ -112,6 +112,7 @@ def test_the_report_names_a_helper_that_hides_a_member_of_node(
     assert f"Server.{name}: every node has '{name}' already" in str(lab.parts[0])
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 @pytest.mark.parametrize(
     "member",

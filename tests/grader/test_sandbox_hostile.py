@@ -105,6 +105,7 @@ def test_output_per_run_is_limited(tmp_path: Path) -> None:
 # -- ways to hang -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     "line",
     [

@@ -43,6 +43,7 @@ def test_a_mistake_replaces_the_function_body() -> None:
     assert [ast.unparse(line) for line in function.body[1:]] == ["raise KeyError('slip')"]
 
 
+@pytest.mark.nightly
 def test_a_sample_of_mistakes_is_reported_correctly() -> None:
     told = list(try_slips(chosen(lab_names(), count=COUNT)))
     assert len(told) == COUNT

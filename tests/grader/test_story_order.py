@@ -69,6 +69,6 @@ def test_the_stories_of_the_known_bugs_are_in_order(name, share):
     lab = load_lab(name)
     load_solution(lab, lab.parts[0], "reference")
     witnessed = [mutant.name for mutant in lab.mutants() if load_witness(lab, mutant)]
-    found = {bug: in_copy(flaws_of_mutant, name, bug) for bug in share(witnessed)}
+    found = {bug: in_copy(flaws_of_mutant, name, bug) for bug in share(witnessed, step=23)}
     assert found
     assert not {bug: each for bug, each in found.items() if each}

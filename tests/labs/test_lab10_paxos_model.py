@@ -23,6 +23,7 @@ def test_the_reference_has_no_violation():
     assert result.is_proof, result
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("mutant", "crashes", "invariant"),
     [

@@ -37,6 +37,7 @@ def failures(name, code, prior):
     return found
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("prior", "is_updated"),
     [("reference", True), ("reference", False), ("own", False)],

@@ -37,6 +37,7 @@ def test_the_ambassador_refuses_other_machines(tmp_path):
     assert "remove HOSTS" in run_live(tmp_path, "9", "ambassador", "--hosts", hosts, code=2)
 
 
+@pytest.mark.nightly
 def test_a_faulty_release_is_rolled_back_and_affects_one_cell(tmp_path):
     shown = run_live(tmp_path, "11", "cells")
     assert re.search(
@@ -77,6 +78,7 @@ def test_payments_survive_crashes_during_a_release_only_if_the_versions_share_th
     assert "balances are wrong" in in_copy(simulated_cells, True).reason
 
 
+@pytest.mark.nightly
 @pytest.mark.skipif(not shutil.which("redis-cli"), reason="needs redis-cli")
 def test_only_the_gateway_hides_a_move(tmp_path):
     shown = run_live(tmp_path, "9", "ambassador")

@@ -59,6 +59,7 @@ def test_both_outputs_equal_the_batch_result_although_every_role_is_killed(tmp_p
     assert f"log: 4,000 orders, {len(rows):,} totals in closed windows" in summary
 
 
+@pytest.mark.nightly
 def test_plain_sinks_repeat_totals_in_both_outputs(tmp_path):
     broken, _, _ = run(tmp_path, is_plain=True)
     assert broken.keys() - {"EO-L2"} == {"EO-S3"}
@@ -83,6 +84,7 @@ class Pipeline(Project):
         subprocess.run(command, input=text, encoding="latin-1", check=True, timeout=120)
 
 
+@pytest.mark.nightly
 @pytest.mark.skipif(not shutil.which("kcat"), reason="kcat is not installed")
 def test_the_playground_turns_lines_from_kcat_into_totals(tmp_path):
     pipeline = Pipeline(tmp_path)
