@@ -38,12 +38,15 @@ def _can_create_environments(python: str) -> bool:
 
 
 def copy_project(target: Path) -> None:
-    """Copy the files that Git does not ignore, with any changes that have not been committed."""
-    listing = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    for name in subprocess.check_output(listing, cwd=ROOT, text=True).split("\0"):
-        if (ROOT / name).is_file():
-            (target / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy2(ROOT / name, target / name)
+    """Copy the project, without .git and the top-level entries that .gitignore lists."""
+    ignored = [".git", *(line.strip("/") for line in (ROOT / ".gitignore").read_text().split())]
+    for entry in ROOT.iterdir():
+        if any(entry.match(pattern) for pattern in ignored):
+            continue
+        if entry.is_dir():
+            shutil.copytree(entry, target / entry.name, ignore=shutil.ignore_patterns("*.pyc"))
+        else:
+            shutil.copy2(entry, target)
 
 
 def main() -> int:
