@@ -5,6 +5,7 @@ row that fails. The steps only run other tools, whose settings are in pyproject.
 """
 
 import argparse
+import os
 import signal
 import sys
 import time
@@ -193,6 +194,8 @@ def main(arguments: Sequence[str] = ()) -> int:
     )
     parser.add_argument("--step", action="append", help="run only the step with this name")
     asked = parser.parse_args(arguments)
+    if asked.ci or asked.nightly:
+        os.environ["DISTLAB_NO_SKIPS"] = "1"
     if asked.quick:
         rows = quick_rows()
     elif asked.ci:

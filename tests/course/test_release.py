@@ -324,3 +324,9 @@ def test_what_classroom_50_runs_writes_all_fields_and_names_an_unpacked_solution
 def test_the_packed_reference_can_be_graded_in_the_sandbox(tree, tmp_path: Path) -> None:
     options = ("--lab", "0", "--part", "a", "--solution", "reference", "--runs", "5", "--sandbox")
     assert "15/15" in run(lay_out(tree, tmp_path), "grade", *options)
+
+
+def test_a_release_does_not_mark_a_students_work_as_generated(tree) -> None:
+    patterns = [line.partition(" ")[0] for line in tree[".gitattributes"].decode().splitlines()]
+    assert "grading/*/skeleton_results.jsonl" in patterns
+    assert "labs/**" not in patterns
