@@ -494,6 +494,16 @@ def test_an_interrupted_run_leaves_no_process_or_partial_file(
     assert "empty" in agreed(place)
 
 
+def test_a_child_that_dies_leaves_no_temporary_file(tmp_path, monkeypatch) -> None:
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    asked = msgspec.json.encode(work.Work("ada", {}, 1, labs=("lab0_rpc",)))
+    dies = ("timeit", "import os, tempfile; tempfile.mkdtemp(); os._exit(9)")
+    with pytest.raises(work.GradingFailed, match="code 9"):
+        work.carry_out(asked, program=dies)
+    assert list(tmp_path.iterdir()) == []
+
+
 def _below(pid: int) -> list[int]:
     """All processes that descend from this one."""
     parents = {}
