@@ -13,6 +13,7 @@ import pytest
 
 from distlab.core.cluster import Cluster, Member
 from distlab.live import Live
+from distlab.live.system.forkserver import ForkServer
 from tests.live.helpers import COUNTER, KV, eventually, processes
 from tests.programs import wrong
 
@@ -135,6 +136,32 @@ def test_no_process_remains_after_kill_9_of_the_supervisor(run: Runs, how: str) 
     run.errors()
     assert run.process.returncode == -signal.SIGKILL
     assert run.leaves_nothing()
+
+
+SLEEPER = """
+import time
+import distlab.live.system.parent_death
+
+def prepare():
+    distlab.live.system.parent_death._libc = None
+
+def begin():
+    time.sleep(600)
+"""
+
+
+def test_a_fork_server_ends_the_children_that_cannot_notice_the_end_of_its_client(tmp_path):
+    (tmp_path / "sleeper.py").write_text(SLEEPER)
+    server = ForkServer("sleeper", environment={"PYTHONPATH": str(tmp_path)})
+    child = server.fork()
+    try:
+        assert processes(child)
+        server._socket.close()
+        assert eventually(lambda: not processes(child))
+    finally:
+        server.close()
+        if processes(child):
+            os.killpg(child, signal.SIGKILL)
 
 
 def test_no_process_remains_after_sigterm(run: Runs) -> None:

@@ -25,6 +25,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from queue import SimpleQueue
 from struct import Struct as Layout
+from types import ModuleType
 from typing import Final, NoReturn
 
 import distlab
@@ -160,14 +161,25 @@ def serve(
     module.prepare(*arguments)
     gc.freeze()  # collecting these objects in a child would trigger copy-on-write
     gc.enable()
-    asked = socket.socket(fileno=fileno)
+    children: set[int] = set()
+    with contextlib.suppress(ConnectionError):
+        _answer_requests(socket.socket(fileno=fileno), module, children)
+    for child in children:  # a stopped child cannot notice that its parent has gone
+        with contextlib.suppress(ProcessLookupError, PermissionError):  # it has ended already
+            os.killpg(child, signal.SIGKILL)
+    os._exit(0)
+
+
+def _answer_requests(asked: socket.socket, module: ModuleType, children: set[int]) -> None:
+    """Fork and reap until end of file. ``children`` holds those that have not been reaped."""
     me = os.getpid()
     while True:
         request, descriptors, _, _ = socket.recv_fds(asked, _REQUEST.size, _MOST_DESCRIPTORS)
         if not request:
-            os._exit(0)
+            return
         verb, child = _REQUEST.unpack(request)
         if verb == _REAP:
+            children.discard(child)
             asked.sendall(_ANSWER.pack(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])))
             continue
         child = os.fork()
@@ -181,6 +193,7 @@ def serve(
                 traceback.print_exc()
             finally:
                 os._exit(1)
+        children.add(child)
         with contextlib.suppress(ProcessLookupError):  # it may have ended already
             os.setpgid(child, child)  # both parent and child set the group, to avoid a race
         for descriptor in descriptors:

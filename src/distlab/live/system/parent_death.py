@@ -1,8 +1,8 @@
 """Ends a child process when its parent exits for any reason.
 
 On Linux, the kernel sends SIGKILL (``PR_SET_PDEATHSIG``), even to a stopped process. On other systems, a thread
-waits for end of file on a pipe whose other end only the parent holds. There, a stopped process exits when it is
-continued or its group is orphaned (POSIX sends SIGHUP and then SIGCONT).
+waits for end of file on a pipe whose other end only the parent holds. A stopped process cannot read that pipe, so the
+fork server kills its children before it exits.
 
 A process with threads must not fork, so it may call :func:`watch` only after its last fork. A process that never
 calls it must exit when its parent's socket closes.
