@@ -3,6 +3,7 @@
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
 from distlab.grade.unit_tests import unit_test
+from grading.lab0_rpc import failure_models
 from grading.lab0_rpc.calls import unit_tests
 from grading.lab0_rpc.calls.cluster import cluster
 from grading.lab0_rpc.calls.generate import SMALLER, generate
@@ -17,6 +18,7 @@ PARTS = (
         page="labs/lab0.md#part-0b-exactly-once-effects",
         modules=("client", "server"),
         cluster=cluster,
+        failure_model=failure_models.CALLS,
         generate=generate,
         schedules=SCHEDULES,
         faults=ALL_FAULTS,

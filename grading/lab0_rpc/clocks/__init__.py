@@ -6,6 +6,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab0_rpc import failure_models
 from grading.lab0_rpc.calls.cluster import cluster
 from grading.lab0_rpc.calls.generate import SMALLER
 from grading.lab0_rpc.calls.judges.costs import is_transparent
@@ -20,6 +21,7 @@ PARTS = (
         page="labs/lab0.md#part-0d-time-and-order",
         modules=("clocks", "clocked"),
         cluster=partial(cluster, layer="Clocked"),
+        failure_model=failure_models.CLOCKS,
         generate=generate,
         schedules=SCHEDULES,
         faults=frozenset((FaultKind.MESSAGES, FaultKind.DISK, FaultKind.PAUSE)),

@@ -3,6 +3,7 @@
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
 from distlab.grade.unit_tests import unit_test
+from grading.lab0_rpc import failure_models
 from grading.lab0_rpc.frames import generate, judges, unit_tests
 from grading.lab0_rpc.frames.cluster import cluster
 from grading.lab0_rpc.frames.schedules import SCHEDULES
@@ -14,6 +15,7 @@ PARTS = (
         page="labs/lab0.md#part-0a-frames",
         modules=("framing", "echo"),
         cluster=cluster,
+        failure_model=failure_models.FRAMES,
         generate=generate.generate,
         schedules=SCHEDULES,
         faults=frozenset((FaultKind.MESSAGES,)),

@@ -4,6 +4,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab0_rpc import failure_models
 from grading.lab0_rpc.calls.generate import SMALLER
 from grading.lab0_rpc.calls.judges.costs import is_transparent
 from grading.lab0_rpc.calls.judges.situations import HEALED_UNDER_WAY
@@ -20,6 +21,7 @@ PARTS = (
         page="labs/lab0.md#part-0c-tracing",
         modules=("tracing", "traced"),
         cluster=cluster,
+        failure_model=failure_models.CALLS,
         generate=generate,
         schedules=SCHEDULES,
         faults=ALL_FAULTS,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_REPEATED
+from grading.lab10_leaderless import failure_models
 from grading.lab10_leaderless.crdts import judges, unit_tests
 from grading.lab10_leaderless.crdts.cluster import cluster
 from grading.lab10_leaderless.crdts.generate import generate
@@ -17,6 +18,7 @@ PART = Part(
     page="labs/lab10.md",
     modules=("crdts",),
     cluster=cluster,
+    failure_model=failure_models.CRDTS,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.REDELIVERY, FaultKind.POWER)),

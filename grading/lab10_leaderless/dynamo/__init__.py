@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
+from grading.lab10_leaderless import failure_models
 from grading.lab10_leaderless.dynamo import judges
 from grading.lab10_leaderless.dynamo.cluster import cluster
 from grading.lab10_leaderless.dynamo.generate import generate
@@ -16,6 +17,7 @@ PART = Part(
     page="labs/lab10-dynamo.md",
     modules=("versions",),
     cluster=cluster,
+    failure_model=failure_models.DYNAMO,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE, FaultKind.CLOCK)),

@@ -8,7 +8,7 @@ from itertools import combinations, pairwise
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
 from distlab.core.codec import encode
-from distlab.grade.facts import EXTRA_FAULT, for_each, ms
+from distlab.grade.facts import for_each, ms, stated
 from distlab.grade.lab import Run, Situation
 from distlab.grade.narrator import counted, listed
 from distlab.grade.runs.connectivity import is_connected
@@ -203,7 +203,7 @@ def messages_stay_small(run: Run) -> Verdict:
     """Check a long chain of writes, each of which replaces the one before, so that the data does not grow."""
     known = facts(run)
     values = list(known.writes)
-    if {"undisturbed", EXTRA_FAULT} <= run.scenario.shape.keys():
+    if "undisturbed" in run.scenario.shape and not stated(run, "undisturbed"):
         return kept()
     if len(values) < LONG_CHAIN or any(
         old not in known.replaces[new] for old, new in pairwise(values)

@@ -6,6 +6,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_REPEATED
 from distlab.grade.unit_tests import unit_test
+from grading.lab10_leaderless import failure_models
 from grading.lab10_leaderless.gossip import judges, unit_tests
 from grading.lab10_leaderless.gossip.cluster import cluster
 from grading.lab10_leaderless.gossip.generate import generate
@@ -18,6 +19,7 @@ PART = Part(
     page="labs/lab10.md",
     modules=("gossip",),
     cluster=cluster,
+    failure_model=failure_models.GOSSIP,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),

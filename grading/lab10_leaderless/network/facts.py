@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.check import Entry
 from distlab.faults import Delay, Drop
-from distlab.grade.facts import EXTRA_FAULT, once_per_run
+from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
 
@@ -29,10 +29,10 @@ def consulted(run: Run, entry: Entry) -> set[str]:
 
 
 def is_starved(run: Run, since: int) -> bool:
-    """Return whether the grader has added several losses or delays, which may continue after this time."""
+    """Return whether the plan has several losses or delays, which may continue after this time."""
     plan = run.scenario.plan
     struck = sum(isinstance(fault.do, Drop | Delay) for fault in plan.faults)
-    return EXTRA_FAULT in run.scenario.shape and struck > 2 and since < (plan.heal_at or run.time)
+    return struck > 2 and since < (plan.heal_at or run.time)
 
 
 @once_per_run

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
+from grading.lab10_leaderless import failure_models
 from grading.lab10_leaderless.paxos import judges
 from grading.lab10_leaderless.paxos.cluster import cluster
 from grading.lab10_leaderless.paxos.generate import TARGET, generate
@@ -18,6 +19,7 @@ PART = Part(
     modules=("paxos",),
     adaptable_from=("13A", "13C"),
     cluster=cluster,
+    failure_model=failure_models.PAXOS,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
+from grading.lab10_leaderless import failure_models
 from grading.lab10_leaderless.quorums import judges
 from grading.lab10_leaderless.quorums.cluster import cluster
 from grading.lab10_leaderless.quorums.generate import generate
@@ -16,6 +17,7 @@ PART = Part(
     page="labs/lab10-quorums.md",
     modules=("quorums",),
     cluster=cluster,
+    failure_model=failure_models.QUORUMS,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE, FaultKind.CLOCK)),

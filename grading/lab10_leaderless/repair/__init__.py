@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.unit_tests import unit_test
+from grading.lab10_leaderless import failure_models
 from grading.lab10_leaderless.network.judges import PARTITIONED, answers_locally
 from grading.lab10_leaderless.repair import judges, unit_tests
 from grading.lab10_leaderless.repair.cluster import cluster
@@ -17,6 +18,7 @@ PART = Part(
     page="labs/lab10-dynamo.md",
     modules=("repair",),
     cluster=cluster,
+    failure_model=failure_models.REPAIR,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE, FaultKind.CLOCK)),

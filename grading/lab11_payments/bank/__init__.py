@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
+from grading.lab11_payments import failure_models
 from grading.lab11_payments.bank import judges
 from grading.lab11_payments.bank.cluster import cluster
 from grading.lab11_payments.bank.generate import generate
@@ -17,6 +18,7 @@ PART = Part(
     page="labs/lab11.md",
     modules=("gateway",),
     cluster=cluster,
+    failure_model=failure_models.BANK,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),

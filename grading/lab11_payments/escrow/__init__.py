@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
+from grading.lab11_payments import failure_models
 from grading.lab11_payments.escrow.cluster import cluster
 from grading.lab11_payments.escrow.generate import generate
 from grading.lab11_payments.escrow.judges import money, requests
@@ -18,6 +19,7 @@ PART = Part(
     modules=("orders",),
     earlier_parts=("4C", "4E1"),
     cluster=cluster,
+    failure_model=failure_models.SHOP,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),

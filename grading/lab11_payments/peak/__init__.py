@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.unit_tests import unit_test
+from grading.lab11_payments import failure_models
 from grading.lab11_payments.escrow.judges import money, requests
 from grading.lab11_payments.ledger.judges import falls_silent
 from grading.lab11_payments.peak import judges, unit_tests
@@ -19,6 +20,7 @@ PART = Part(
     modules=("peak",),
     earlier_parts=("4C", "4E1"),
     cluster=cluster,
+    failure_model=failure_models.SHOP,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
+from grading.lab12_pipeline import failure_models
 from grading.lab12_pipeline.deployment import judges
 from grading.lab12_pipeline.deployment.generate import generate
 from grading.lab12_pipeline.deployment.schedules import SCHEDULES
@@ -18,6 +19,7 @@ PART = Part(
     modules=("master",),
     earlier_parts=JOB_PARTS + OUTPUT_PARTS + SCHEDULER_PARTS,
     cluster=with_master,
+    failure_model=failure_models.PIPELINE,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),

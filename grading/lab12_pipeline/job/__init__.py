@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
 from distlab.grade.unit_tests import unit_test
+from grading.lab12_pipeline import failure_models
 from grading.lab12_pipeline.job import judges, unit_tests
 from grading.lab12_pipeline.job.generate import generate
 from grading.lab12_pipeline.job.schedules import SCHEDULES
@@ -18,6 +19,7 @@ PART = Part(
     modules=("job",),
     earlier_parts=JOB_PARTS,
     cluster=job_only,
+    failure_model=failure_models.PIPELINE,
     generate=generate,
     schedules=SCHEDULES,
     runs=20,

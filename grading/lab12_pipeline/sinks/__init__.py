@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
 from distlab.grade.unit_tests import unit_test
+from grading.lab12_pipeline import failure_models
 from grading.lab12_pipeline.sinks.generate import generate
 from grading.lab12_pipeline.sinks.judges import waits_for_the_checkpoint
 from grading.lab12_pipeline.sinks.schedules import SCHEDULES
@@ -20,6 +21,7 @@ PART = Part(
     modules=("sinks",),
     earlier_parts=JOB_PARTS + OUTPUT_PARTS,
     cluster=with_sinks,
+    failure_model=failure_models.PIPELINE,
     generate=generate,
     schedules=SCHEDULES,
     runs=36,

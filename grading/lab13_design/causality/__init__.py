@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
 from distlab.trace import Kind
+from grading.lab13_design import failure_models
 from grading.lab13_design.causality import judges
 from grading.lab13_design.causality.cluster import cluster
 from grading.lab13_design.causality.generate import generate
@@ -17,6 +18,7 @@ PART = Part(
     page="labs/lab13-causal.md",
     modules=("causal",),
     cluster=cluster,
+    failure_model=failure_models.CAUSALITY,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.REDELIVERY,)),

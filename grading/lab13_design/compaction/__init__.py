@@ -7,6 +7,7 @@ from distlab.grade.lab import Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab13_design import failure_models
 from grading.lab13_design.compaction import judges
 from grading.lab13_design.compaction.cluster import cluster
 from grading.lab13_design.compaction.generate import SCHEDULES, TARGET, generate
@@ -19,6 +20,7 @@ PART = Part(
     modules=("bounded",),
     adaptable_from=("2D1", "2D2", "2D3", "2D4", "10F", "13A"),
     cluster=cluster,
+    failure_model=failure_models.COMPACTION,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),

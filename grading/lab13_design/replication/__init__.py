@@ -7,6 +7,7 @@ from distlab.grade.lab import Part, Promise, all_of, only_if
 from distlab.grade.situations import MESSAGE_LOST
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Kind
+from grading.lab13_design import failure_models
 from grading.lab13_design.replication import judges
 from grading.lab13_design.replication.cluster import cluster
 from grading.lab13_design.replication.generate import TARGET, generate
@@ -19,6 +20,7 @@ PART = Part(
     modules=("kv",),
     adaptable_from=("2D1", "2D2", "2D3", "2D4", "10F", "13C"),
     cluster=cluster,
+    failure_model=failure_models.REPLICATION,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.REDELIVERY,)),

@@ -7,6 +7,7 @@ from distlab.grade.lab import Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab13_design import failure_models
 from grading.lab13_design.compaction.judges import is_linearizable
 from grading.lab13_design.replication.judges import avoids_the_store, finishes_after_faults
 from grading.lab13_design.sharding import judges
@@ -20,6 +21,7 @@ PART = Part(
     modules=("shards",),
     adaptable_from=("9C",),
     cluster=cluster,
+    failure_model=failure_models.SHARDING,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),

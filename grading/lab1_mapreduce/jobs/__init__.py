@@ -8,6 +8,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
 from distlab.grade.unit_tests import unit_test
+from grading.lab1_mapreduce import failure_models
 from grading.lab1_mapreduce.jobs import generate
 from grading.lab1_mapreduce.jobs.cluster import cluster, cluster_with_baseline
 from grading.lab1_mapreduce.jobs.judges import commits, liveness, outputs, reexecution, words, work
@@ -64,6 +65,7 @@ PARTS = (
         title="Functional core",
         record=frozenset(),
         modules=("partition", "records", "runs", "map_side", "reduce_side", "my_app"),
+        failure_model=failure_models.NO_FAULTS,
         generate=generate.functional_core,
         schedules=core.SCHEDULES,
         runs=110,
@@ -159,6 +161,7 @@ PARTS = (
         code="B",
         title="Master and workers",
         modules=("scheduling", "shuffle", "master", "worker"),
+        failure_model=failure_models.NO_CRASHES,
         generate=generate.message_faults,
         schedules=network.SCHEDULES,
         faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
@@ -219,6 +222,7 @@ PARTS = (
         code="C",
         title="Failures",
         modules=("recovery", "commit", "scheduling", "shuffle", "master", "worker"),
+        failure_model=failure_models.CRASHES,
         generate=generate.worker_faults,
         schedules=deaths.SCHEDULES,
         faults=ALL_FAULTS,
@@ -302,6 +306,7 @@ PARTS = (
         title="Stragglers",
         modules=("backup",),
         cluster=cluster_with_baseline,
+        failure_model=failure_models.CRASHES,
         generate=generate.stragglers,
         schedules=stragglers.SCHEDULES,
         faults=frozenset((FaultKind.REDELIVERY,)),
@@ -330,6 +335,7 @@ PARTS = (
         code="E",
         title="Hard cases",
         modules=("skipping", "spreading", "checkpoint", "fencing"),
+        failure_model=failure_models.CRASHES,
         generate=generate.master_faults,
         schedules=hard.SCHEDULES,
         faults=frozenset((FaultKind.REDELIVERY,)),

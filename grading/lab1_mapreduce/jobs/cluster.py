@@ -21,6 +21,7 @@ from distlab.check import History
 from distlab.core import MS
 from distlab.core.cluster import Cluster, Member
 from distlab.faults import Plan
+from distlab.grade.expectations import expectation
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
@@ -152,7 +153,7 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
 def cluster_with_baseline(solution: Solution, scenario: Scenario) -> Stage:
     """Build the cluster for part 1D. Its notes hold the job's running time without faults, and without backups."""
     ready = cluster(solution, scenario)
-    if not (scenario.shape.get("straggler") or scenario.shape.get("kills")):
+    if not (expectation(scenario, "straggler") or expectation(scenario, "kills")):
         return ready
     no_faults = msgspec.structs.replace(scenario, plan=Plan())
     no_backups = msgspec.structs.replace(scenario, shape={**scenario.shape, "backups": False})
@@ -175,5 +176,5 @@ def _makespan(solution: Solution, scenario_json: bytes) -> int | None:
         spec = msgspec.convert(call.arguments["spec"], JobSpec)
         simulation.call(call.at, call.client, RunJob(spec))
     simulation.run(cluster(solution, scenario).until, settle=0)
-    first = next(iter(History.of(simulation.trace.events)))
-    return first.ended - first.began if first.ended is not None else None
+    first = next(iter(History.of(simulation.trace.events)), None)
+    return None if first is None or first.ended is None else first.ended - first.began

@@ -6,6 +6,7 @@ from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab2_log import failure_models
 from grading.lab2_log.controller import cluster, generate, model, schedules
 from grading.lab2_log.controller.judges import durability, leadership, liveness, situations
 from grading.lab2_log.controller.judges.per_partition import judged_apart, seen_somewhere
@@ -41,6 +42,7 @@ PART_E = Part(
     page="labs/lab2-controller.md",
     modules=("decisions", "controller", "insync", "membership"),
     cluster=cluster.stage,
+    failure_model=failure_models.CONTROLLER,
     generate=generate.draw,
     schedules=schedules.SCHEDULES,
     exhaustive=(model.SMALL,),

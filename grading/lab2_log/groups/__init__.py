@@ -7,6 +7,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of, only_if
 from distlab.grade.stability import is_fault_free
 from distlab.grade.unit_tests import unit_test
+from grading.lab2_log import failure_models
 from grading.lab2_log.groups import cluster, generate
 from grading.lab2_log.groups.judges import coordinators, liveness, members, situations
 from grading.lab2_log.groups.judges.per_group import each_group, in_some_group
@@ -90,6 +91,7 @@ PART_G2 = Part(
     page=PAGE,
     modules=("coordinator",),
     cluster=cluster.stage,
+    failure_model=failure_models.GROUPS,
     generate=generate.draw_coordinating,
     schedules=COORDINATING,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),
@@ -234,6 +236,7 @@ PART_G3 = Part(
         "places",
     ),
     cluster=cluster.stage,
+    failure_model=failure_models.GROUPS,
     generate=generate.draw_consuming,
     schedules=CONSUMING,
     faults=FAULT_KINDS,

@@ -9,6 +9,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import unit_test
+from grading.lab2_log import failure_models
 from grading.lab2_log.producer import cluster, generate
 from grading.lab2_log.producer.judges import cost, safety
 from grading.lab2_log.producer.schedules import SCHEDULES
@@ -51,6 +52,7 @@ PART = Part(
     page="labs/lab2-producer.md",
     modules=("producers", "partitioner", "accumulator", "producer", "broker"),
     cluster=cluster.stage,
+    failure_model=failure_models.PRODUCER,
     generate=generate.draw,
     schedules=SCHEDULES,
     faults=ALL_FAULTS

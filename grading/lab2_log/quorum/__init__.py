@@ -7,6 +7,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
 from distlab.grade.situations import UNSYNCED_LOST, struck
 from distlab.grade.unit_tests import unit_test
+from grading.lab2_log import failure_models
 from grading.lab2_log.quorum import cluster, generate, unit_tests
 from grading.lab2_log.quorum.judges import cost, liveness, safety, situations
 from grading.lab2_log.quorum.judges.safety import follows, judged
@@ -128,6 +129,7 @@ PART_D1 = Part(
     page=PAGE,
     modules=("election", "raft", "raft_state"),
     cluster=cluster.stage,
+    failure_model=failure_models.QUORUM,
     generate=generate.draw_d1,
     adversary=generate.TARGET_D1,
     schedules=clusters.PART_D1,
@@ -182,6 +184,7 @@ PART_D2 = Part(
     page=PAGE,
     modules=("replication", "machine", "raft", "raft_state"),
     cluster=cluster.stage,
+    failure_model=failure_models.QUORUM,
     generate=generate.draw_d2,
     adversary=generate.TARGET_D2,
     schedules=clusters.PART_D2,
@@ -260,6 +263,7 @@ PART_D3 = Part(
     page=PAGE,
     modules=("persistence", "raft", "raft_state"),
     cluster=cluster.stage,
+    failure_model=failure_models.QUORUM,
     generate=generate.draw_d3,
     adversary=generate.TARGET_D3,
     schedules=clusters.PART_D3,
@@ -290,6 +294,7 @@ PART_D4 = Part(
     page=PAGE,
     modules=("snapshots", "reads", "raft", "raft_state"),
     cluster=cluster.stage,
+    failure_model=failure_models.QUORUM,
     generate=generate.draw_d4,
     adversary=generate.TARGET_D4,
     schedules=clusters.PART_D4,
@@ -334,6 +339,7 @@ PART_D5 = Part(
     page=PAGE,
     modules=("members", "raft", "raft_state"),
     cluster=cluster.stage,
+    failure_model=failure_models.QUORUM,
     generate=generate.draw_d5,
     adversary=generate.TARGET_D5,
     schedules=clusters.PART_D5,

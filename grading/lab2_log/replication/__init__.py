@@ -8,6 +8,7 @@ from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest, all_of
 from distlab.grade.unit_tests import unit_test
+from grading.lab2_log import failure_models
 from grading.lab2_log.replication import cluster, generate
 from grading.lab2_log.replication.judges import commits, elections, waiting
 from grading.lab2_log.replication.schedules import electing, following
@@ -39,6 +40,7 @@ PART_B = Part(
     page=PAGE,
     modules=("leader", "follower", "broker"),
     cluster=cluster.stage,
+    failure_model=failure_models.REPLICATION,
     generate=generate.draw_b,
     schedules=following.PART_B,
     faults=ALL_FAULTS,
@@ -135,6 +137,7 @@ PART_C = Part(
     page=PAGE,
     modules=("epochs", "reconcile", "roles", "broker"),
     cluster=cluster.stage,
+    failure_model=failure_models.REPLICATION,
     generate=generate.draw_c,
     schedules=electing.PART_C,
     faults=ALL_FAULTS,

@@ -8,6 +8,7 @@ from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab2_log import failure_models
 from grading.lab2_log.storage import cluster, generate, judges, schedules
 from grading.lab2_log.storage.unit_tests import segments, storage, truncation
 
@@ -25,6 +26,7 @@ PART_A = Part(
     page=PAGE,
     modules=("checksum", "batch", "segment", "commitlog", "cleaner", "storage"),
     cluster=cluster.stage,
+    failure_model=failure_models.STORAGE,
     generate=generate.draw,
     schedules=schedules.SCHEDULES,
     faults=ALL_FAULTS

@@ -7,6 +7,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED, struck
 from distlab.grade.unit_tests import unit_test
+from grading.lab3_scheduler import failure_models
 from grading.lab3_scheduler.containers import generate
 from grading.lab3_scheduler.containers.cluster import cluster
 from grading.lab3_scheduler.containers.judges import failover, liveness, safety
@@ -47,6 +48,7 @@ PART_A = Part(
     page=PAGE,
     modules=("leases", "binding", "manager", "node_manager", "master"),
     cluster=cluster,
+    failure_model=failure_models.CONTAINERS,
     generate=generate.draw_a,
     schedules=lifecycle.SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
@@ -240,6 +242,7 @@ PART_E1 = Part(
     page=PAGE,
     modules=("leadership", "inheritance", "manager", "node_manager", "master"),
     cluster=cluster,
+    failure_model=failure_models.RM_RESTART,
     generate=generate.draw_e,
     schedules=FAILOVER,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),

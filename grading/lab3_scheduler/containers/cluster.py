@@ -43,6 +43,7 @@ GPU = "gpu"
 BOTH = (Limits(), Limits(GPU))
 QUEUES = (Queue("root", limits=BOTH), Queue("default", "root", limits=BOTH), Queue("plain", "root"))
 """The queue ``default`` may use all nodes, and the queue ``plain`` may use only nodes without a label."""
+LABELS = {"default": ("", GPU), "plain": ("",)}
 
 SMALL, LARGE = (1024, 1), (3072, 3)
 

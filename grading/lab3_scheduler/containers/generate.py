@@ -37,7 +37,7 @@ from grading.lab3_scheduler.containers.cluster import (
     task,
     tasks,
 )
-from labs.lab3_scheduler.scheduling import ANY, BAD_RESOURCES, UNKNOWN_LABEL, UNKNOWN_QUEUE
+from labs.lab3_scheduler.scheduling import ANY
 
 HORIZON = 400 * MS
 """All faults end by this time, except in scenarios with a long or permanent one."""
@@ -125,17 +125,16 @@ def draw_calls(random: Random, shape: dict[str, Any]) -> list[Call]:
     kind = random.random()
     calls = [draw_app(random, shape, names[0] if kind < 0.15 else name) for name in names]
     if kind > 0.85:
-        code, queue, wanted = random.choice(
+        queue, wanted = random.choice(
             [
-                (UNKNOWN_QUEUE, "nowhere", tasks(2)),
-                (UNKNOWN_LABEL, "plain", tasks(2, label=GPU)),
-                (BAD_RESOURCES, "default", tasks(2, size=random.choice([(0, 0), (-1, 1)]))),
+                ("nowhere", tasks(2)),
+                ("plain", tasks(2, label=GPU)),
+                ("default", tasks(2, size=random.choice([(0, 0), (-1, 1)]))),
             ]
         )
         calls.append(
             run_app(wanted, name="invalid", queue=queue, master=random.choice(masters(shape)))
         )
-        shape["refused"] = {"invalid": code}
     share = random.choice([0, 0.3, 0.6]) if kind >= 0.15 else 0
     for call in [call for call in calls if random.random() < share]:
         if random.random() < 0.6:  # its containers end only if the RM has them killed

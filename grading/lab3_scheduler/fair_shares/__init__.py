@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.costs import under_load
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab3_scheduler import failure_models
 from grading.lab3_scheduler.fair_shares import generate, unit_tests
 from grading.lab3_scheduler.fair_shares.cluster import cluster_with
 from grading.lab3_scheduler.fair_shares.judges.oracle import FairnessOracle
@@ -35,6 +36,7 @@ PART_B = Part(
     page="labs/lab3-allocation.md",
     modules=("division", "fair"),
     cluster=CLUSTER,
+    failure_model=failure_models.ALLOCATION,
     generate=generate.draw,
     schedules=SCHEDULES,
     runs=180,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.costs import under_load
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab3_scheduler import failure_models
 from grading.lab3_scheduler.fair_shares.cluster import cluster_with
 from grading.lab3_scheduler.fair_shares.generate import SMALLER
 from grading.lab3_scheduler.fair_shares.judges.replay import OracleJudges
@@ -31,6 +32,7 @@ PART_D = Part(
     page="labs/lab3-allocation.md",
     modules=("gangs", "order", "packing"),
     cluster=CLUSTER,
+    failure_model=failure_models.ALLOCATION,
     generate=draw,
     schedules=SCHEDULES,
     runs=130,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab3_scheduler import failure_models
 from grading.lab3_scheduler.master_restart import generate, unit_tests
 from grading.lab3_scheduler.master_restart.cluster import cluster
 from grading.lab3_scheduler.master_restart.judges import attempts, safety
@@ -24,6 +25,7 @@ PART_E2 = Part(
     page="labs/lab3.md",
     modules=("app_keeper", "app_attempt"),
     cluster=cluster,
+    failure_model=failure_models.AM_RESTART,
     generate=generate.draw,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab3_scheduler import failure_models
 from grading.lab3_scheduler.offers import generate, judges
 from grading.lab3_scheduler.offers.cluster import cluster
 from grading.lab3_scheduler.offers.facts.offers import judge, saw
@@ -31,6 +32,7 @@ PART_F = Part(
     page="labs/lab3-offers.md",
     modules=("job_scheduler", "framework", "agent", "allocator", "offer_master"),
     cluster=cluster,
+    failure_model=failure_models.OFFERS,
     generate=generate.draw,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),

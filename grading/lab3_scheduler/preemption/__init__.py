@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
+from grading.lab3_scheduler import failure_models
 from grading.lab3_scheduler.fair_shares.cluster import cluster_with
 from grading.lab3_scheduler.fair_shares.generate import SMALLER
 from grading.lab3_scheduler.fair_shares.judges.replay import OracleJudges
@@ -26,6 +27,7 @@ PART_C = Part(
     page="labs/lab3-allocation.md",
     modules=("reclaim",),
     cluster=cluster_with("reclaim_manager", "ReclaimManager"),
+    failure_model=failure_models.ALLOCATION,
     generate=draw,
     schedules=SCHEDULES,
     runs=100,

@@ -8,6 +8,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab4_transactions import failure_models
 from grading.lab4_transactions.gateways import judges
 from grading.lab4_transactions.gateways.cluster import cluster
 from grading.lab4_transactions.gateways.generate import generate
@@ -34,6 +35,7 @@ PART_B = Part(
     page="labs/lab4.md",
     modules=("gateway", "sqlite_store", "deadlocks"),
     cluster=cluster,
+    failure_model=failure_models.GATEWAYS,
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,

@@ -6,6 +6,7 @@ from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab4_transactions import failure_models
 from grading.lab4_transactions.logtx.cluster import cluster
 from grading.lab4_transactions.logtx.generate import (
     SMALLER,
@@ -112,6 +113,7 @@ PART_F2 = Part(
     page=PAGE,
     modules=("txn_coordinator",),
     cluster=cluster,
+    failure_model=failure_models.LOG,
     generate=generate_coordinating,
     schedules=coordinator.COORDINATING,
     faults=ALL_FAULTS,
@@ -191,6 +193,7 @@ PART_F3 = Part(
     page=PAGE,
     modules=("txn_processor",),
     cluster=cluster,
+    failure_model=failure_models.LOG,
     generate=generate_processing,
     schedules=processor.PROCESSING,
     faults=ALL_FAULTS,

@@ -6,6 +6,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.situations import died
 from distlab.grade.unit_tests import unit_test
+from grading.lab4_transactions import failure_models
 from grading.lab4_transactions.messages import judges, unit_tests
 from grading.lab4_transactions.messages.cluster import cluster
 from grading.lab4_transactions.messages.generate import generate
@@ -25,6 +26,7 @@ PART_E2 = Part(
     page="labs/lab4-patterns.md",
     modules=("txmsg_seller", "txmsg_broker"),
     cluster=cluster,
+    failure_model=failure_models.MESSAGES,
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,

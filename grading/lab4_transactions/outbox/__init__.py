@@ -7,6 +7,7 @@ from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.situations import died
 from distlab.trace import Kind
+from grading.lab4_transactions import failure_models
 from grading.lab4_transactions.outbox import judges
 from grading.lab4_transactions.outbox.cluster import cluster
 from grading.lab4_transactions.outbox.generate import generate
@@ -26,6 +27,7 @@ PART_E1 = Part(
     page="labs/lab4-patterns.md",
     modules=("outbox_relay", "outbox_consumer"),
     cluster=cluster,
+    failure_model=failure_models.OUTBOX,
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,

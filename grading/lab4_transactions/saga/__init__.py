@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
+from grading.lab4_transactions import failure_models
 from grading.lab4_transactions.saga import judges
 from grading.lab4_transactions.saga.cluster import cluster
 from grading.lab4_transactions.saga.generate import SMALLER, generate
@@ -22,6 +23,7 @@ PART_D = Part(
     page="labs/lab4-patterns.md",
     modules=("saga_orchestrator",),
     cluster=cluster,
+    failure_model=failure_models.SAGA,
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,

@@ -8,7 +8,18 @@ from typing import Any
 
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
-from distlab.faults import Crash, Drop, FillDisk, JumpClock, Pause
+from distlab.faults import (
+    Crash,
+    Drop,
+    FailSync,
+    FillDisk,
+    JumpClock,
+    Noise,
+    Partition,
+    Pause,
+    SlowDisk,
+    SlowNode,
+)
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from distlab.trace import Kind
@@ -19,10 +30,17 @@ Changes = Callable[[Any], list[tuple[Any, int]]]
 """A function that returns the accounts of an operation, each with the amount that it adds."""
 
 
+def is_timed(run: Run) -> bool:
+    """Return whether the scenario was drawn, and its faults are local: the network, nodes and disks stay fast."""
+    noise, faults = run.scenario.noise, run.scenario.plan.faults
+    is_local = not any(isinstance(f.do, Partition | SlowNode | SlowDisk | FailSync) for f in faults)
+    return bool(stated(run, TIMED)) and is_local and noise == Noise(seed=noise.seed)
+
+
 def is_calm(run: Run, *, losses: int = 0) -> bool:
     """Return whether the run has no fault, apart from this number of lost messages."""
     actions = [fault.do for fault in run.scenario.plan.faults]
-    return bool(stated(run, TIMED)) and actions in ([], [Drop()] * losses)
+    return is_timed(run) and actions in ([], [Drop()] * losses)
 
 
 def is_spared(run: Run, *nodes: str) -> bool:
@@ -32,7 +50,7 @@ def is_spared(run: Run, *nodes: str) -> bool:
         ends = {link.source, link.to} if hasattr(link, "to") else {getattr(fault.do, "node", "*")}
         if ends <= {*nodes, "*"} and not isinstance(fault.do, JumpClock):
             return False
-    return bool(stated(run, TIMED))
+    return is_timed(run)
 
 
 def stays_up(run: Run, node: str, since: int, until: int) -> bool:
@@ -40,7 +58,7 @@ def stays_up(run: Run, node: str, since: int, until: int) -> bool:
     slow = [x.do.node for x in run.scenario.plan.faults if isinstance(x.do, FillDisk | Pause)]
     turns = [e for e in run.trace.of(Kind.START, Kind.CRASH) if e.node == node and e.time <= until]
     is_up = bool(turns) and turns[-1].kind == Kind.START and turns[-1].time <= since
-    return bool(stated(run, TIMED)) and node not in slow and is_up and until <= run.time
+    return is_timed(run) and node not in slow and is_up and until <= run.time
 
 
 def crashes_only_at_rest(run: Run) -> bool:
@@ -48,7 +66,7 @@ def crashes_only_at_rest(run: Run) -> bool:
     spans = [(entry.began - 99 * MS, (entry.ended or NEVER) + 200 * MS) for entry in run.history]
     is_idle = not any(a < e.time < b for e in run.trace.of(Kind.CRASH) for a, b in spans)
     crashes = [isinstance(x.do, Crash) and x.do.restart_after for x in run.scenario.plan.faults]
-    return bool(stated(run, TIMED)) and is_idle and all(n and n < 50 * MS for n in crashes)
+    return is_timed(run) and is_idle and all(n and n < 50 * MS for n in crashes)
 
 
 def fails_for_cause(

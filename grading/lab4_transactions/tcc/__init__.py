@@ -6,6 +6,7 @@ from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.unit_tests import unit_test
+from grading.lab4_transactions import failure_models
 from grading.lab4_transactions.tcc.cluster import cluster
 from grading.lab4_transactions.tcc.generate import SMALLER, generate
 from grading.lab4_transactions.tcc.judges import liveness, safety, situations
@@ -32,6 +33,7 @@ PART_C = Part(
     page="labs/lab4-patterns.md",
     modules=("tcc_bank", "tcc_manager"),
     cluster=cluster,
+    failure_model=failure_models.TCC,
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,

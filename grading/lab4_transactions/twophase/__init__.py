@@ -8,6 +8,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED, UNSYNCED_LOST
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab4_transactions import failure_models
 from grading.lab4_transactions.twophase import unit_tests
 from grading.lab4_transactions.twophase.cluster import cluster
 from grading.lab4_transactions.twophase.generate import SMALLER, generate
@@ -47,6 +48,7 @@ PART_A = Part(
     page="labs/lab4.md",
     modules=("wal", "locks", "coordinator", "participant"),
     cluster=cluster,
+    failure_model=failure_models.TWO_PHASE,
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab4_transactions import failure_models
 from grading.lab4_transactions.xts import judges, unit_tests
 from grading.lab4_transactions.xts.cluster import cluster
 from grading.lab4_transactions.xts.generate import generate
@@ -21,6 +22,7 @@ PART_E3 = Part(
     page="labs/lab4-patterns.md",
     modules=("xts_initiator",),
     cluster=cluster,
+    failure_model=failure_models.XTS,
     generate=generate,
     schedules=SCHEDULES,
     faults=ALL_FAULTS,

@@ -11,7 +11,6 @@ from distlab.grade.lab import Run, all_of
 from distlab.grade.narrator import counted
 from distlab.trace import Event, Kind
 from grading.lab4_transactions.shared import conditions
-from grading.lab4_transactions.shared.families import TIMED
 from grading.lab4_transactions.twophase.judges.expected import late, reply_to
 from grading.lab4_transactions.xts.cluster import BANKS, BUYERS, CONFIG, IN_TIME, SELLERS
 from labs.lab4_transactions.tcc import Cancel, Confirm, Confirmed, Statement, Try
@@ -220,7 +219,7 @@ def _paced(run: Run) -> Verdict:
 
 def _fair(run: Run) -> Verdict:
     dead = stated(run, "dead")
-    if (dead is None and not stated(run, TIMED)) or _may_be_peak(run):
+    if (dead is None and not conditions.is_timed(run)) or _may_be_peak(run):
         return kept()
     free = max((e.ended or 0 for e in run.history.of_type(SetPeak)), default=0)
     acks = reversed(run.trace.delivered(Confirmed))

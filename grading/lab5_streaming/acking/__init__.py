@@ -7,6 +7,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.situations import died, struck
 from distlab.grade.unit_tests import unit_test
+from grading.lab5_streaming import failure_models
 from grading.lab5_streaming.acking import judges, unit_tests
 from grading.lab5_streaming.acking.cluster import cluster
 from grading.lab5_streaming.acking.generate import SMALLER, generate
@@ -25,6 +26,7 @@ PARTS = (
         page="labs/lab5.md",
         modules=("acker", "bolt", "spout"),
         cluster=cluster,
+        failure_model=failure_models.ACKING,
         generate=generate,
         schedules=SCHEDULES,
         faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),

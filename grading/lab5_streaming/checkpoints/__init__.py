@@ -7,6 +7,7 @@ from functools import partial
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.unit_tests import unit_test
+from grading.lab5_streaming import failure_models
 from grading.lab5_streaming.checkpoints import unit_tests
 from grading.lab5_streaming.checkpoints.cluster import cluster
 from grading.lab5_streaming.checkpoints.generate import SMALLER, generate
@@ -34,6 +35,7 @@ PART_D1 = Part(
     page=PAGE,
     modules=("barriers",),
     cluster=cluster,
+    failure_model=failure_models.CHECKPOINTS,
     generate=partial(
         generate, modes=(Mode.ALIGNED, Mode.ALIGNED, Mode.AT_LEAST_ONCE), fault_free_share=0.1
     ),
@@ -79,6 +81,7 @@ PART_D2 = Part(
     page=PAGE,
     modules=("coordinator",),
     cluster=cluster,
+    failure_model=failure_models.CHECKPOINTS,
     generate=partial(generate, modes=tuple(Mode), fault_free_share=0.1),
     schedules=COORDINATING,
     faults=ALL_FAULTS,
@@ -139,6 +142,7 @@ PART_D3 = Part(
     page=PAGE,
     modules=("unaligned",),
     cluster=cluster,
+    failure_model=failure_models.CHECKPOINTS,
     generate=partial(generate, modes=(Mode.UNALIGNED,), fault_free_share=0.25),
     schedules=UNALIGNED,
     runs=80,

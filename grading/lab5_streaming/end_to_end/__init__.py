@@ -7,6 +7,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab5_streaming import failure_models
 from grading.lab5_streaming.end_to_end import unit_tests
 from grading.lab5_streaming.end_to_end.cluster import cluster
 from grading.lab5_streaming.end_to_end.generate import generate, simpler
@@ -40,6 +41,7 @@ PART_E1 = Part(
     page=PAGE,
     modules=("sinks", "pipeline"),
     cluster=cluster,
+    failure_model=failure_models.END_TO_END,
     generate=generate,
     schedules=SINKS,
     faults=frozenset((FaultKind.POWER,)),
@@ -82,6 +84,7 @@ PART_E2 = Part(
     page=PAGE,
     modules=("sources",),
     cluster=cluster,
+    failure_model=failure_models.END_TO_END,
     generate=generate,
     schedules=SOURCES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),

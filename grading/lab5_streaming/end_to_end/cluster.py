@@ -10,7 +10,7 @@ from typing import Any
 
 from distlab.core import MS, Address
 from distlab.core.cluster import Cluster, Member
-from distlab.faults import Crash, Plan
+from distlab.faults import Clog, Crash, Nth, Plan
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
@@ -33,7 +33,15 @@ def chains_of(shape: dict[str, Any]) -> list[Address]:
 
 def downtime_of(plan: Plan) -> int:
     """Return an upper bound on a chain's downtime, even if it crashes several times in a row."""
-    return 50 * MS + sum(f.do.restart_after or 0 for f in plan.faults if isinstance(f.do, Crash))
+    crashes = (f.do.restart_after for f in plan.faults if isinstance(f.do, Crash))
+    return 50 * MS + sum((plan.heal_at or 0) if down is None else down for down in crashes)
+
+
+def interval_of(plan: Plan) -> int:
+    """Return an upper bound on the time until a checkpoint completes. Six periods cover four lost messages."""
+    lost = sum(isinstance(fault.when, Nth) for fault in plan.faults)
+    held = sum(fault.do.duration for fault in plan.faults if isinstance(fault.do, Clog))
+    return (2 + max(4, lost)) * PERIOD + held
 
 
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
@@ -48,7 +56,7 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
                 "sinks:TransactionalSink",
                 subtask,
                 len(chains),
-                interval=6 * PERIOD,
+                interval=interval_of(scenario.plan),
                 downtime=downtime,
                 bounded=shape["bounded"],
             ),

@@ -6,6 +6,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab5_streaming import failure_models
 from grading.lab5_streaming.event_time.cluster import cluster
 from grading.lab5_streaming.event_time.generate import SMALLER, generate
 from grading.lab5_streaming.event_time.judges import watermarks, windows
@@ -35,6 +36,7 @@ PART_B1 = Part(
     page=PAGE,
     modules=("watermarks", "timed"),
     cluster=cluster,
+    failure_model=failure_models.CHANNELS,
     generate=generate,
     schedules=WATERMARKS,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
@@ -101,6 +103,7 @@ PART_B2 = Part(
     page=PAGE,
     modules=("timers", "windows"),
     cluster=cluster,
+    failure_model=failure_models.CHANNELS,
     generate=generate,
     schedules=WINDOWS,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),

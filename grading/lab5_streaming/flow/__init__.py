@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
+from grading.lab5_streaming import failure_models
 from grading.lab5_streaming.flow import judges, unit_tests
 from grading.lab5_streaming.flow.cluster import cluster
 from grading.lab5_streaming.flow.generate import SMALLER, generate
@@ -24,6 +25,7 @@ PARTS = (
         page="labs/lab5.md",
         modules=("partitioners", "channels", "task"),
         cluster=cluster,
+        failure_model=failure_models.CHANNELS,
         generate=generate,
         schedules=SCHEDULES,
         faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),

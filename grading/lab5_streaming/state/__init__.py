@@ -9,6 +9,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab5_streaming import failure_models
 from grading.lab5_streaming.state import unit_tests
 from grading.lab5_streaming.state.cluster import cluster
 from grading.lab5_streaming.state.generate import generate, simpler
@@ -44,6 +45,7 @@ PART_C1 = Part(
     page=PAGE,
     modules=("state", "stateful"),
     cluster=cluster,
+    failure_model=failure_models.STATE,
     generate=partial(generate, jobs=("visits",)),
     schedules=STATE,
     runs=55,
@@ -106,6 +108,7 @@ PART_C2 = Part(
     page=PAGE,
     modules=("joins",),
     cluster=cluster,
+    failure_model=failure_models.CHANNELS,
     generate=partial(generate, jobs=("join", "serving")),
     schedules=JOINS,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),

@@ -8,6 +8,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.situations import died
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab6_coordination import failure_models
 from grading.lab6_coordination.patterns import cluster, generate, schedules, unit_tests
 from grading.lab6_coordination.patterns.judges import electing, ending, gathering, queueing
 
@@ -24,6 +25,7 @@ ELECTING = Part(
     page=PAGE,
     modules=("elector",),
     cluster=cluster.electing,
+    failure_model=failure_models.SIDECAR,
     generate=generate.electing,
     schedules=schedules.ELECTING,
     faults=FAULT_KINDS,
@@ -92,6 +94,7 @@ QUEUEING = Part(
     page=PAGE,
     modules=("work_queue",),
     cluster=cluster.queueing,
+    failure_model=failure_models.QUEUE,
     generate=generate.queueing,
     schedules=schedules.QUEUEING,
     faults=FAULT_KINDS,
@@ -160,6 +163,7 @@ GATHERING = Part(
     page=PAGE,
     modules=("gather",),
     cluster=cluster.gathering,
+    failure_model=failure_models.GATHERING,
     generate=generate.gathering,
     schedules=schedules.GATHERING,
     faults=FAULT_KINDS,
@@ -211,6 +215,7 @@ ENDING = Part(
     page=PAGE,
     modules=("shutdown",),
     cluster=cluster.ending,
+    failure_model=failure_models.ENDING,
     generate=generate.ending,
     schedules=schedules.ENDING,
     faults=frozenset({FaultKind.CLOCK}),

@@ -6,6 +6,7 @@ from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.unit_tests import unit_test
+from grading.lab6_coordination import failure_models
 from grading.lab6_coordination.recipes import cluster, generate, unit_tests
 from grading.lab6_coordination.recipes.facts import stories_of
 from grading.lab6_coordination.recipes.judges import lock, views
@@ -48,6 +49,7 @@ CHILDREN_WATCH = Part(
     page=PAGE,
     modules=("children_watch",),
     cluster=cluster.listeners,
+    failure_model=failure_models.CHILDREN,
     generate=generate.folders,
     schedules=FOLDERS,
     faults=FAULT_KINDS,
@@ -91,6 +93,7 @@ LOCK = Part(
     page=PAGE,
     modules=("lock", "fence"),
     cluster=cluster.contenders,
+    failure_model=failure_models.LOCK,
     generate=generate.works,
     schedules=LOCKS,
     faults=ALL_FAULTS,
@@ -160,6 +163,7 @@ ELECTION = Part(
     page=PAGE,
     modules=("election",),
     cluster=cluster.contenders,
+    failure_model=failure_models.ELECTION,
     generate=generate.elections,
     schedules=ELECTIONS,
     faults=FAULT_KINDS,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
+from grading.lab6_coordination import failure_models
 from grading.lab6_coordination.service import generate, schedules
 from grading.lab6_coordination.service.cluster import cluster
 from grading.lab6_coordination.service.judges import answers, sessions, situations
@@ -29,6 +30,7 @@ PART_A2 = Part(
     page=PAGE,
     modules=("requests", "server"),
     cluster=cluster,
+    failure_model=failure_models.SERVICE,
     generate=generate.generator(watch=0.3, ephemeral=0.3, rest=400),
     schedules=REQUESTS,
     faults=FAULT_KINDS,
@@ -87,6 +89,7 @@ PART_B = Part(
     page=PAGE,
     modules=("sessions", "server"),
     cluster=cluster,
+    failure_model=failure_models.SERVICE,
     generate=generate.generator(
         watch=0.2, ephemeral=0.8, short_ticks=0.06, rest=1_400, timeouts=[600, 450, 600]
     ),
@@ -157,6 +160,7 @@ PART_C1 = Part(
     page=PAGE,
     modules=("watches", "server"),
     cluster=cluster,
+    failure_model=failure_models.SERVICE,
     generate=generate.generator(watch=0.9, ephemeral=0.4, rest=400),
     schedules=WATCHES,
     faults=FAULT_KINDS,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.unit_tests import unit_test
+from grading.lab7_tasks import failure_models
 from grading.lab7_tasks.lineage import judges
 from grading.lab7_tasks.lineage import unit_tests as tests
 from grading.lab7_tasks.lineage.generate import generate
@@ -18,6 +19,7 @@ PART = Part(
     page="labs/lab7-cluster.md",
     modules=("lineage", "assembly"),
     cluster=cluster,
+    failure_model=failure_models.CRASHES,
     generate=generate,
     schedules=SCHEDULES,
     runs=115,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.runs.growth import warns_of_growth
 from distlab.grade.unit_tests import unit_test
+from grading.lab7_tasks import failure_models
 from grading.lab7_tasks.runtime import judges as shared
 from grading.lab7_tasks.runtime.cluster import cluster
 from grading.lab7_tasks.runtime.generate import SMALLER
@@ -19,6 +20,7 @@ PART = Part(
     page="labs/lab7.md",
     modules=("local", "assembly"),
     cluster=cluster,
+    failure_model=failure_models.NO_CRASHES,
     generate=generate,
     schedules=SCHEDULES,
     runs=90,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab8_tail import failure_models
 from grading.lab8_tail.caching import judges
 from grading.lab8_tail.caching import unit_tests as tests
 from grading.lab8_tail.caching.cluster import cluster
@@ -17,6 +18,7 @@ PART = Part(
     page="labs/lab8-load.md",
     modules=("robinhood",),
     cluster=cluster,
+    failure_model=failure_models.CACHING,
     generate=generate,
     schedules=SCHEDULES,
     runs=60,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
+from grading.lab8_tail import failure_models
 from grading.lab8_tail.hedging import judges
 from grading.lab8_tail.hedging.cluster import cluster
 from grading.lab8_tail.hedging.generate import SMALLER, generate
@@ -14,6 +15,7 @@ PART = Part(
     page="labs/lab8.md",
     modules=("root",),
     cluster=cluster,
+    failure_model=failure_models.HEDGING,
     generate=generate,
     schedules=SCHEDULES,
     runs=60,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
+from grading.lab8_tail import failure_models
 from grading.lab8_tail.overload import judges
 from grading.lab8_tail.overload.cluster import cluster
 from grading.lab8_tail.overload.generate import SMALLER, generate
@@ -17,6 +18,7 @@ PART = Part(
     page="labs/lab8-load.md",
     modules=("admission",),
     cluster=cluster,
+    failure_model=failure_models.OVERLOAD,
     generate=generate,
     schedules=SCHEDULES,
     runs=70,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
+from grading.lab8_tail import failure_models
 from grading.lab8_tail.partitions import judges
 from grading.lab8_tail.partitions.cluster import cluster
 from grading.lab8_tail.partitions.generate import SMALLER, generate
@@ -14,6 +15,7 @@ PART = Part(
     page="labs/lab8-load.md",
     modules=("balancer",),
     cluster=cluster,
+    failure_model=failure_models.PARTITIONS,
     generate=generate,
     schedules=SCHEDULES,
     runs=80,

@@ -20,13 +20,13 @@ MAX_ROUNDS = 200
 
 
 def last_change(scenario: Scenario) -> int:
-    """Return the time of the last operation, or of the balancer's last restart."""
+    """Return the time of the last operation, of the balancer's last restart, or of the healing."""
     restarts = (
         fault.when.time + (fault.do.restart_after or 0)
         for fault in scenario.plan.faults
         if isinstance(fault.when, At) and isinstance(fault.do, Crash)
     )
-    return max([0, *(call.at for call in scenario.calls), *restarts])
+    return max([scenario.plan.heal_at or 0, *(call.at for call in scenario.calls), *restarts])
 
 
 def cluster(solution: Solution, scenario: Scenario) -> Stage:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
 from distlab.grade.unit_tests import unit_test
+from grading.lab8_tail import failure_models
 from grading.lab8_tail.queues import judges
 from grading.lab8_tail.queues import unit_tests as tests
 from grading.lab8_tail.queues.cluster import cluster
@@ -16,6 +17,7 @@ PART = Part(
     page="labs/lab8.md",
     modules=("leaf",),
     cluster=cluster,
+    failure_model=failure_models.QUEUES,
     generate=generate,
     schedules=SCHEDULES,
     runs=60,

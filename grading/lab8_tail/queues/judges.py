@@ -70,7 +70,8 @@ def obeys_cancellations(run: Run, leaf: LeafFacts) -> Iterator[Verdict]:
         if query.arrival is None or not query.starts:
             continue
         node, stop, first = query.arrival.node, query.stop, query.starts[0]
-        if stop is not None and query.runs_after(stop):
+        since = query.arrival.time - run.cluster.members[query.arrival.node].config.max_reordering
+        if stop is not None and stop.time >= since and query.runs_after(stop):
             why = (
                 "the root had canceled it"
                 if isinstance(stop.what, Cancel)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
+from grading.lab9_store import failure_models
 from grading.lab9_store.checking import judges
 from grading.lab9_store.checking.cluster import cluster
 from grading.lab9_store.checking.generate import generate
@@ -17,6 +18,7 @@ PART = Part(
     page="labs/lab9-integrity.md",
     modules=("integrity",),
     cluster=cluster,
+    failure_model=failure_models.STORE,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.REDELIVERY,)),

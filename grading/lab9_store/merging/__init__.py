@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
+from grading.lab9_store import failure_models
 from grading.lab9_store.merging import judges
 from grading.lab9_store.merging.cluster import cluster
 from grading.lab9_store.merging.generate import generate
@@ -16,6 +17,7 @@ PART = Part(
     page="labs/lab9.md",
     modules=("merges",),
     cluster=cluster,
+    failure_model=failure_models.MERGING,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.REDELIVERY, FaultKind.POWER)),

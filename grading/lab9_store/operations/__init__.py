@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.situations import died
+from grading.lab9_store import failure_models
 from grading.lab9_store.operations import cluster, generate, unit_tests
 from grading.lab9_store.operations.judges import drain, weights
 from grading.lab9_store.operations.schedules.drain import DRAIN_SCHEDULES
@@ -19,6 +20,7 @@ DRAIN = Part(
     page=PAGE,
     modules=("drain",),
     cluster=cluster.drain,
+    failure_model=failure_models.DRAIN,
     generate=generate.drain,
     schedules=DRAIN_SCHEDULES,
     faults=FAULTS,
@@ -62,6 +64,7 @@ WEIGHTS = Part(
     page=PAGE,
     modules=("weights",),
     cluster=cluster.weights,
+    failure_model=failure_models.WEIGHTS,
     generate=generate.weights,
     schedules=WEIGHT_SCHEDULES,
     faults=FAULTS,

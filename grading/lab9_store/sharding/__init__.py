@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
 from distlab.grade.unit_tests import unit_test
+from grading.lab9_store import failure_models
 from grading.lab9_store.sharding import judges, unit_tests
 from grading.lab9_store.sharding.cluster import cluster
 from grading.lab9_store.sharding.generate import generate
@@ -18,6 +19,7 @@ PART = Part(
     page="labs/lab9-sharding.md",
     modules=("root", "moves"),
     cluster=cluster,
+    failure_model=failure_models.STORE,
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),

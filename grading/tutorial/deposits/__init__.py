@@ -1,6 +1,7 @@
 """The tutorial's only part, and its two promises."""
 
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
+from grading.tutorial import failure_models
 from grading.tutorial.deposits import judges
 from grading.tutorial.deposits.cluster import cluster
 from grading.tutorial.deposits.schedules import SCHEDULES
@@ -12,6 +13,8 @@ PARTS = (
         modules=("atm", "bank"),
         page="tutorial.md",
         cluster=cluster,
+        failure_model=failure_models.DEPOSITS,
+        faults=frozenset(),  # the tutorial's reports show only its four schedules
         schedules=SCHEDULES,
         record=RECORD_MESSAGES,
         promises=(

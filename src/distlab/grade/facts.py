@@ -21,6 +21,8 @@ from typing import Any, TypeVar
 
 from distlab.check import Verdict, kept
 from distlab.core.values import MS
+from distlab.grade.expectations import EXTRA_FAULT as EXTRA_FAULT
+from distlab.grade.expectations import expectation
 from distlab.grade.lab import Judge, Run
 from distlab.trace import Event, Kind
 
@@ -77,14 +79,9 @@ def ids(*events: Event | None) -> list[int]:
     return sorted(event.id for event in events if event is not None)
 
 
-EXTRA_FAULT = "one more fault"
-"""The key in ``Scenario.shape`` that marks a scenario with extra faults."""
-
-
 def stated(run: Run, key: str) -> Any:
-    """Return an expectation that the schedule stores in ``Scenario.shape``, such as ``fine=True``.
+    """Return an expectation of the scenario, such as ``fine=True`` (:mod:`distlab.grade.expectations`).
 
-    Return None if the grader has added a fault, because the expectation may then no longer hold.
+    Return None if the scenario has been changed, because the expectation may then no longer hold.
     """
-    shape = run.scenario.shape
-    return None if EXTRA_FAULT in shape else shape.get(key)
+    return expectation(run.scenario, key)

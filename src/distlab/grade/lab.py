@@ -23,6 +23,7 @@ from types import MappingProxyType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from msgspec import Struct
+from msgspec.structs import force_setattr, replace
 
 from distlab.check import History, Verdict, kept
 from distlab.core.cluster import Cluster
@@ -31,6 +32,7 @@ from distlab.core.node import Node
 from distlab.core.overlay import text_of
 from distlab.core.values import MS, SECOND, Address, Operation
 from distlab.explore import Scope
+from distlab.grade.failure_model import FailureModel
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.limits import meters
 from distlab.grade.limits.cpu_limit import RUN_LIMIT, processor_time
@@ -224,6 +226,10 @@ class Target(Struct, frozen=True, kw_only=True):
     """A function that makes a scenario end at the given time, so that judges can see probes before it heals."""
 
 
+_ALLOWED_FAULTS = frozenset(FaultKind)
+"""The default of :attr:`Part.faults`, which is recognized by its identity."""
+
+
 class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     """A part of a lab, such as ``1C``: about an evening's work."""
 
@@ -245,8 +251,11 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     """A function that returns a random scenario. It is usually defined in ``generate.py``."""
     schedules: Sequence[Schedule] = ()
     """The part's fixed scenarios, usually defined in ``schedules.py``."""
-    faults: frozenset[FaultKind] = frozenset()
-    """The kinds of extra faults to inject into the schedules (:mod:`distlab.grader.stages.one_more_fault`)."""
+    faults: frozenset[FaultKind] = _ALLOWED_FAULTS
+    """The kinds of extra faults on which the stages spend their budgets (:mod:`distlab.grader.stages.one_more_fault`).
+
+    By default, they are all that ``failure_model`` allows, or none if the part has no model.
+    """
     redelivers_across_restarts: bool = True
     """False if the handout lets the student's nodes reuse request IDs after a restart (:mod:`.redelivery`)."""
     exhaustive: Sequence[Exhaustive] = ()
@@ -265,6 +274,20 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     """The default number of random scenarios that run with many more faults (:mod:`distlab.grader.stages.stress`)."""
     targets: Sequence[str] = ()
     """The nodes at which ``faults`` are aimed. By default, they are those that run the part's modules."""
+    failure_model: FailureModel | None = None
+    """The faults and calls that the part allows (:mod:`distlab.grade.failure_model`)."""
+
+    def __post_init__(self) -> None:
+        model, generate = self.failure_model, self.generate
+        if self.faults is _ALLOWED_FAULTS:
+            force_setattr(self, "faults", frozenset() if model is None else model.kinds())
+        if model is not None and model.expectations:
+            schedules = [
+                replace(each, scenario=model.sign(each.scenario)) for each in self.schedules
+            ]
+            force_setattr(self, "schedules", tuple(schedules))
+            if generate is not None:
+                force_setattr(self, "generate", lambda random: model.sign(generate(random)))
 
     @property
     def points(self) -> int:

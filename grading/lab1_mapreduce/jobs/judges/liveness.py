@@ -8,6 +8,8 @@ from msgspec import structs
 
 from distlab.check import Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Failed
+from distlab.faults import SlowNode
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run, all_of
 from distlab.grade.narrator import counted
 from distlab.trace import Kind
@@ -190,9 +192,11 @@ def _takes_at_most(run: Run, factor: float, why: str, note: str = "without failu
 
 
 def _stragglers_cost_little_time(run: Run) -> Verdict:
-    if not run.scenario.shape.get("straggler"):
+    within, actions = stated(run, "within"), [fault.do for fault in run.scenario.plan.faults]
+    slow = {action.node for action in actions if isinstance(action, SlowNode)}
+    are_only_slow = all(isinstance(action, SlowNode) for action in actions)
+    if not (stated(run, "straggler") and are_only_slow and (within or len(slow) <= 1)):
         return kept()
-    within = run.scenario.shape.get("within")
     why = (
         f"The job took too long when {'a few workers were' if within else 'one worker was'} slow. The "
         "master must run backup copies of slow tasks on other workers."
@@ -202,7 +206,7 @@ def _stragglers_cost_little_time(run: Run) -> Verdict:
 
 def _backups_are_few(run: Run) -> Verdict:
     """Check that there are at most ``shape["extra"]`` extra task executions, if the scenario sets that limit."""
-    if "extra" not in run.scenario.shape:
+    if stated(run, "extra") is None:
         return kept()
     for job in jobs(run):
         tasks = job.maps + job.spec.reduces
@@ -226,7 +230,7 @@ stragglers_cost_little = all_of(_stragglers_cost_little_time, _backups_are_few)
 
 def kills_cost_little(run: Run) -> Verdict:
     """Check that a killed worker delays a job by at most 15% (MR-L4; compare Figure 3(c) of the MapReduce paper)."""
-    if not run.scenario.shape.get("kills"):
+    if not stated(run, "kills"):
         return kept()
     why = (
         "After one of nine workers was killed, the job took more than 1.15 times as long as it does without "

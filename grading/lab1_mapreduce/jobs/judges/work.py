@@ -8,7 +8,6 @@ from itertools import product
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS
 from distlab.faults import Delay, Pause
-from distlab.grade.facts import EXTRA_FAULT
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
 from grading.lab1_mapreduce.jobs.facts import (
@@ -183,7 +182,7 @@ def no_record_counts_twice(run: Run) -> Verdict:
 def once_without_deaths(run: Run) -> Verdict:
     """Check that each task is executed only once when no node fails, despite message faults (MR-C2)."""
     killed = {event.cause for event in run.trace.of(Kind.JOB_END) if was_killed(event)}
-    may_fail_over = EXTRA_FAULT in run.scenario.shape  # the client may then try a second master
+    may_fail_over = len({e.peer for e in run.trace.of(Kind.SEND) if e.node == "client"}) > 1
     for phase in ("map", "reduce"):
         first: dict[tuple[str, int, str], Event] = {}
         for event, attempt in executions(run, phase):
@@ -244,20 +243,19 @@ def fetches_few(run: Run) -> Verdict:
 def idle_workers_rest(run: Run) -> Verdict:
     """Check that workers do not ask for work too often (MR-C5).
 
-    A worker's limit is four requests, plus one per 8 ms and three per attempt that it starts. In 250 random runs,
-    our solutions reach at most 68% of the limit.
+    A worker's limit for each master is four requests, plus one per 8 ms and three per attempt that it starts.
     """
     end = max([0, *(entry.ended or run.time for entry in run.history)])
     started = Counter(event.node for event in run.trace.of(Kind.JOB))
-    asked: dict[str, list[Event]] = defaultdict(list)
+    asked: dict[tuple[str, str], list[Event]] = defaultdict(list)
     for event in run.trace.sent(Ask):
         if event.time <= end:
-            asked[event.node].append(event)
-    for worker, asks in asked.items():
+            asked[event.node, event.peer].append(event)
+    for (worker, master), asks in asked.items():
         most = end // (8 * MS) + 3 * started[worker] + 4
         if len(asks) > most:
             return broken(
-                f"Node {worker} asked the master for work {len(asks)} times in {end // MS} ms, but an "
+                f"Node {worker} asked {master} for work {len(asks)} times in {end // MS} ms, but an "
                 "idle worker must wait between requests.",
                 asks[-1].id,
                 expected=f"at most {most} requests",

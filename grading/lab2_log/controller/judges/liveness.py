@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, Address
+from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from grading.lab2_log.controller.cluster import IN_TIME, brokers, newest, recovers_from
 from grading.lab2_log.controller.facts import facts, is_model, isr_of
@@ -72,7 +73,7 @@ def _able(run: Run, state: PartitionState) -> set[str]:
     """
     if run.scenario.shape.get("unclean"):
         return set(state.replicas)
-    return {*state.isr, *state.elr, *run.scenario.shape.get("able", ())}
+    return {*state.isr, *state.elr, *(stated(run, "able") or ())}
 
 
 def in_sync_again(run: Run) -> Verdict:
@@ -124,16 +125,11 @@ def in_sync_again(run: Run) -> Verdict:
     return kept()
 
 
-def _is_fault_free_workload(run: Run) -> bool:
-    """Return whether the scenario was written to be fault-free, and the grader has added no fault to it."""
-    return "calm" in run.scenario.shape and not run.scenario.plan.faults
-
-
 def nobody_is_thrown_out(run: Run) -> Verdict:
     """Check RL-L2: if no fault affects a broker, the ISR must not shrink, despite bursts of records and controller
     failovers.
     """
-    if not (_is_fault_free_workload(run) or run.scenario.shape.get("untouched")):
+    if not (stated(run, "calm") or stated(run, "untouched")):
         return kept()
     all_brokers = set(brokers(run.scenario.shape))
     for said in facts(run).said:
@@ -173,7 +169,7 @@ def written_seldom(run: Run) -> Verdict:
             expected=f"at most {limit} log entries",
             got=f"{len(entries)} log entries",
         )
-    if _is_fault_free_workload(run):
+    if stated(run, "calm"):
         told = [s.event.id for s in found.said if isinstance(s.event.what, LeaderAndIsr)]
         limit = 4 * decided * len(brokers(run.scenario.shape)) + 12
         if len(told) > limit:

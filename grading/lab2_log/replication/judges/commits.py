@@ -285,7 +285,8 @@ def all_in_sync(run: Run) -> Verdict:
                 else f"log end offset {view.end}, high watermark {view.high_watermark}",
             )
     for entry in run.history:
-        is_last = entry.began > healed + 850 * MS
+        is_valid = getattr(entry.operation, "damage", -1) < 0
+        is_last = is_valid and entry.began > healed + 850 * MS
         if is_last and not entry.is_ok and not _is_too_slow_to_stay_in_sync(run, entry):
             return broken(
                 f"A client's {type(entry.operation).__name__} operation did not succeed, although it "

@@ -10,11 +10,18 @@ from distlab.check import Entry, Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Fail
 from distlab.grade.lab import Run
 from distlab.trace import Kind
-from grading.lab3_scheduler.containers.cluster import slack, work
+from grading.lab3_scheduler.containers.cluster import LABELS, slack, work
 from grading.lab3_scheduler.containers.facts import Facts, facts
 from grading.lab3_scheduler.containers.judges import words
 from labs.lab3_scheduler import cluster as p
-from labs.lab3_scheduler.scheduling import ANY, DUPLICATE, UNKNOWN_APP
+from labs.lab3_scheduler.scheduling import (
+    ANY,
+    BAD_RESOURCES,
+    DUPLICATE,
+    UNKNOWN_APP,
+    UNKNOWN_LABEL,
+    UNKNOWN_QUEUE,
+)
 
 
 def ends_in_time(run: Run) -> Verdict:
@@ -22,7 +29,6 @@ def ends_in_time(run: Run) -> Verdict:
     right error.
     """
     healed = run.well_from
-    expected: dict[str, str] = run.scenario.shape.get("refused", {})
     for kill in run.history.of_type(p.KillApp):
         deadline = max(healed, kill.began) + slack(run.scenario)
         verdict = bounded_liveness(
@@ -43,7 +49,7 @@ def ends_in_time(run: Run) -> Verdict:
         if verdict.is_broken:
             return verdict
         code = entry.outcome.reason if isinstance(entry.outcome, Fail) else ""
-        wanted = expected.get(spec.name, "") if entry is _owner(run, spec.name) else DUPLICATE
+        wanted = _refusal(spec) if entry is _owner(run, spec.name) else DUPLICATE
         if code == p.KILLED and _was_killed(run, spec.name):
             continue
         if code != wanted or (not code and entry.value != len(spec.tasks)):
@@ -113,6 +119,19 @@ def _kill_is_answered(run: Run, kill: Entry) -> Verdict:
     return kept()
 
 
+def _refusal(spec: p.AppSpec) -> str:
+    """Return the error code with which the RM must reject the application, or an empty string if it is valid."""
+    if spec.queue not in LABELS:
+        return UNKNOWN_QUEUE
+    for task in spec.tasks:
+        amounts = task.capability.memory, task.capability.vcores
+        if min(amounts) < 0 or not any(amounts):
+            return BAD_RESOURCES
+        if task.label not in LABELS[spec.queue]:
+            return UNKNOWN_LABEL
+    return ""
+
+
 def can_run(run: Run, spec: p.AppSpec) -> bool:
     """Return whether an RM is up at the end of the run, and each task fits on a live node that has its label."""
     down = down_in_the_end(run)
@@ -121,7 +140,7 @@ def can_run(run: Run, spec: p.AppSpec) -> bool:
     return any(isinstance(config, p.ManagerConfig) for config in configs) and all(
         any(task.label == n.label and task.capability.fits(n.capacity) for n in nodes)
         for task in spec.tasks
-        if spec.name not in run.scenario.shape.get("refused", {})
+        if not _refusal(spec)
     )
 
 

@@ -125,7 +125,6 @@ SCHEDULES = (
         run_app(tasks(1), name="app-1", queue="nowhere"),
         run_app(tasks(2), name="app-2"),
         nodes=ONE,
-        refused={"app-1": "UNKNOWN_QUEUE"},
     ),
     schedule(
         "asks have a forbidden label or a size of zero",
@@ -133,7 +132,6 @@ SCHEDULES = (
         run_app([*tasks(3, 100), task("gpu", 10, label=GPU)], name="app-1", queue="plain"),
         run_app([task("empty", 10, (0, 0))], name="app-2", at=50 * MS),
         nodes=[[4096, 4, ""], [4096, 4, GPU]],
-        refused={"app-1": "UNKNOWN_LABEL", "app-2": "BAD_RESOURCES"},
     ),
     schedule(
         "two AMs use the same application name",
@@ -427,7 +425,6 @@ SCHEDULES = (
         run_app(tasks(2), queue="nowhere"),
         kill_app("app-1", START + 1 * MS),
         nodes=ONE,
-        refused={"app-1": "UNKNOWN_QUEUE"},
     ),
     schedule(
         "applications without tasks",
@@ -435,7 +432,6 @@ SCHEDULES = (
         run_app([]),
         run_app([], name="app-2", queue="nowhere"),
         nodes=ONE,
-        refused={"app-2": "UNKNOWN_QUEUE"},
     ),
     schedule(
         "one AM gets three applications with the same name",

@@ -1,48 +1,30 @@
 """Helpers that read a schedule's expected results and describe transactions in failure messages.
 
 ``Scenario.shape`` holds the expectations, such as ``ends`` or ``cost``. Most of them hold only for the original
-schedule, not for the smaller ones that the minimizer derives from it. :func:`signed` therefore stores a checksum
-of the scenario in its shape, so that judges can detect a change.
+schedule, not for the smaller ones that the minimizer derives from it, so their signature is final.
 """
 
 from __future__ import annotations
 
-import zlib
 from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
-import msgspec
 from msgspec import structs
 
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS, Fail, Ok
-from distlab.grade.facts import stated
+from distlab.grade import expectations
 from distlab.grade.lab import Run
-from distlab.grade.scenario import Scenario
 from labs.lab4_transactions.twophase import Transact
 
-KEY = "written"
-"""The key under which a shape stores the checksum."""
-
-
-def checksum(scenario: Scenario) -> int:
-    """Return the CRC-32 of the scenario, excluding any stored checksum."""
-    shape = {key: value for key, value in scenario.shape.items() if key != KEY}
-    whole = [scenario.calls, scenario.plan, scenario.noise, shape]
-    return zlib.crc32(msgspec.json.encode(whole, order="sorted"))
-
-
-def signed(scenario: Scenario) -> Scenario:
-    """Return a copy of the scenario with its checksum stored in the shape."""
-    return structs.replace(scenario, shape={**scenario.shape, KEY: checksum(scenario)})
+signed = partial(expectations.signed, key=expectations.FINAL_SIGNATURE)
 
 
 def expected(run: Run, key: str) -> Any:
     """Return the expectation named ``key``, or None if there is none or the scenario has been modified."""
-    scenario = run.scenario
-    if scenario.shape.get(KEY) not in (None, checksum(scenario)):
-        return None
-    return stated(run, key)
+    is_valid = expectations.is_unchanged(run.scenario, expectations.FINAL_SIGNATURE)
+    return expectations.expectation(run.scenario, key) if is_valid else None
 
 
 def are_committed(run: Run, wanted: Sequence[str], why: str) -> Verdict:

@@ -10,7 +10,7 @@ import msgspec
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, Address
-from distlab.faults import Delay
+from distlab.faults import Clog, Delay
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
 from grading.lab5_streaming.end_to_end.fakes import PERIOD
@@ -203,6 +203,9 @@ def _quiet_since(run: Run) -> int:
     troubled = [event.time for event in run.trace.of(Kind.CRASH, Kind.DROP)]
     troubled += [event.time for event in run.trace.of(Kind.START) if event.time]
     troubled += [e.time + e.what.by for e in run.trace.of(Kind.FAULT) if isinstance(e.what, Delay)]
+    troubled += [
+        e.time + e.what.duration for e in run.trace.of(Kind.FAULT) if isinstance(e.what, Clog)
+    ]
     return max(troubled) + 2 * PERIOD if troubled else 0
 
 

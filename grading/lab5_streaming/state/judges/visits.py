@@ -182,11 +182,11 @@ def timers_fire_once(run: Run) -> Verdict:
     """Check that each pending timer fires exactly once, when it is due, even across restarts (ST-S6)."""
     if not is_about(run, "visits"):
         return kept()
-    timers, began = Timers(run), dict[int, int]()
+    timers, began, finished = Timers(run), dict[int, int](), 0
     waiting: dict[str, list[Output]] = defaultdict(list)
     """For each task, the event-time timers that have fired since it last forwarded a watermark."""
     for life, config, event in steps(run):
-        began.setdefault(life, event.time)
+        began.setdefault(life, finished := event.time)
         if isinstance(event.what, Watermark):
             for output in waiting.pop(event.node, []):
                 if output.time > event.what.time:
@@ -210,8 +210,14 @@ def timers_fire_once(run: Run) -> Verdict:
                     waiting[event.node].append(output)
                 elif (verdict := _rang(run, output, began[life])) is not None:
                     return verdict
-    if timers.set and unfinished(run) is None:  # ST-S7 reports an unfinished job.
-        timer, at = min(timers.set.items(), key=repr)
+    # Faults can delay a record until the job ends before its processing-time timer is due.
+    due = [
+        (timer, at)
+        for timer, at in timers.set.items()
+        if timer[0] != "remind" or max(at, run.well_from) + SOON <= finished
+    ]
+    if due and unfinished(run) is None:  # ST-S7 reports an unfinished job.
+        timer, at = min(due, key=repr)
         click = timers.origin[timer]
         return never(
             f"The timer named {timer[0]!r} for key {click.key!r} was set for time {at}, but the job "

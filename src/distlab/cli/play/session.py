@@ -6,28 +6,33 @@ import contextlib
 import pprint
 import sys
 from collections.abc import Callable
+from random import Random
 from typing import Any
 
 import msgspec
 from msgspec import Struct
 
 from distlab.check import Verdict
-from distlab.cli.play.failure_model import FailureModel
 from distlab.cli.play.moves import Edited, Moves
 from distlab.cli.play.playback import Playback
 from distlab.cli.play.scenes import opening, scenes_of
-from distlab.cli.play.view import Json, View, example_calls
+from distlab.cli.play.undeclared import observed_model
+from distlab.cli.play.view import Json, View
 from distlab.core.errors import DistlabError, ScenarioError, headline
 from distlab.grade.lab import Lab, Promise, Run
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.limits.garbage import uncollected
 from distlab.grade.problems import Problem
 from distlab.grade.project.layout import TUTORIAL, NoSuchThing
+from distlab.grade.runs.allowed import example_calls
 from distlab.grade.runs.perform import Performance, perform, problem_of
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import load_solution
 from distlab.grader.failures import counterexample
 from distlab.grader.failures.story import narrator_of
+
+SAMPLES = 40
+"""The number of random scenarios that supply examples of calls, in addition to the schedules."""
 
 TEST = '''"""A run that was steered by hand."""
 
@@ -81,7 +86,9 @@ class Session:
         known = {p.code: p for each in (*lab.parts, part) for p in each.promises if p.judge}
         promises = [known[code] for code in scene.promises] if scene else part.promises
         self._promises = [promise for promise in promises if promise.judge]
-        self._models: dict[tuple[str, ...], FailureModel] = {}
+        self._examples = [each.scenario for each in part.schedules if not each.is_exact]
+        if part.generate is not None:
+            self._examples += [part.generate(Random(seed)) for seed in range(SAMPLES)]
         self._playback: Playback | None = None
         self._problem: Problem | None = None
         self._whole: tuple[Scenario, Performance] | None = None
@@ -125,11 +132,12 @@ class Session:
                     times = (event.time for event in reversed(view.run.trace.events))
                     return scenario, next((earlier for earlier in times if earlier < time), 0)
                 case ("heal",):
-                    return moves.heal()
+                    return moves.checked(moves.heal())
                 case ("partition", one, other):
-                    return moves.partition(one, other)
+                    return moves.checked(moves.partition(one, other))
                 case ("call", client, operation, arguments):
-                    return moves.call(client, operation, msgspec.json.decode(arguments, type=Json))
+                    fields = msgspec.json.decode(arguments, type=Json)
+                    return moves.checked(moves.call(client, operation, fields))
                 case (key, label) if label in view.offers.get(key, ()):
                     return view.offers[key][label]()
         raise ScenarioError("That action is not possible at this moment.")
@@ -171,23 +179,24 @@ class Session:
         }
         if (playback := self._playback) is None:
             return shown
-        if (members := tuple(playback.cluster.members)) not in self._models:
-            self._models[members] = FailureModel(self._lab, part, playback.cluster)
-        model = self._models[members]
-        moves = Moves(playback, model)
+        model = part.failure_model or observed_model(
+            self._lab, part, playback.cluster, self._examples
+        )
+        moves = Moves(playback, part, model)
         with self._solution.limited():
             view = View(playback, self._narrator)
             shown |= view.describe(moves)
         self._shown = (scenario, playback.time), view, moves
         if playback.has_ended and not self._problem:
             shown["problem"] = self._whole_run(scenario).problem
+        examples = example_calls(model, playback.stage, scenario, self._examples)
         return shown | {
             "time": playback.time,
             "end": playback.ends_at,
             "healsAt": None if moves.has_healed else scenario.plan.heal_at,
             "digest": playback.digest,
             "before": before,
-            "examples": list(example_calls(playback, model.scenarios)),
+            "examples": [call for call in examples if moves.allows_call(call)],
             "promises": [self._status(p, view.run, playback.has_ended) for p in self._promises],
         }
 
@@ -199,7 +208,9 @@ class Session:
     def _status(self, promise: Promise, run: Run, has_ended: bool) -> Json:
         """Judge the run so far. Judges expect a complete run, so that run must confirm an early violation."""
         row = {"code": promise.code, "title": promise.title}
-        if promise.is_liveness and not (has_ended and run.well_from <= run.time):
+        # Only a declared failure model promises that the judges can read a run that ends before its faults do.
+        is_decidable = self._part.failure_model is not None or run.well_from <= run.time
+        if promise.is_liveness and not (has_ended and is_decidable):
             return row | {"status": "pending"}
         verdict = _verdict(promise, run)
         if verdict is not None and verdict.is_broken and not has_ended:

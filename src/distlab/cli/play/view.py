@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
-from collections.abc import Iterator, Sequence
 from typing import Any
 
 from distlab.check import kept
@@ -13,7 +11,7 @@ from distlab.cli.play.playback import Playback
 from distlab.faults import At, Fault, Nth
 from distlab.grade.narrator import Narrator
 from distlab.grade.runs.perform import as_run
-from distlab.grade.scenario import Call, Scenario
+from distlab.grade.scenario import Call
 from distlab.trace import Event, Kind
 from distlab.trace.labels import cut, fields_of, lasting, plain, plain_state
 from distlab.trace.phrases import fault_sentence, phrase, summarized
@@ -57,28 +55,33 @@ class View:
 
     def describe(self, moves: Moves) -> Json:
         playback, scenario = self._playback, self._playback.scenario
+
+        def row(key: str, text: str, offers: Offers, **more: object) -> Json:
+            self.offers[key] = moves.allowed(offers)
+            return {"key": key, "text": text, "moves": list(self.offers[key]), **more}
+
         timers = [(at[0], n, t) for n, p in playback.up.items() for t, at in p.timers.items()]
         timers.sort(key=lambda timer: timer[:2])
         nodes = [
-            self._row(node, node, moves.of_node(node), role=member.role)
+            row(node, node, moves.of_node(node), role=member.role)
             | {"state": self.states.get(node), "unsynced": playback.devices[node].files.unsynced()}
             for node, member in playback.cluster.members.items()
         ]
         messages = [
-            self._row(f"message {n}", self._name(m.sent.what), moves.of_message(m), due=m.due)
+            row(f"message {n}", self._name(m.sent.what), moves.of_message(m), due=m.due)
             | {"sent": self._event(m.sent), "detail": cut(repr(m.sent.what), 1000)}
             for n, m in enumerate(moves.messages[:MOST_ROWS])
         ]
         pending = [
-            self._row(f"timer {n}", f"{at}: {summarized(t)}", moves.of_timer(at, t, due), due=due)
+            row(f"timer {n}", f"{at}: {summarized(t)}", moves.of_timer(at, t, due), due=due)
             for n, (due, at, t) in enumerate(timers[:MOST_ROWS])
         ]
         faults = [
-            self._row(f"fault {n}", _fault_words(fault), moves.of_fault(fault))
+            row(f"fault {n}", _fault_words(fault), moves.of_fault(fault))
             for n, fault in enumerate(scenario.plan.faults[-MOST_ROWS:])
         ]
         calls = [
-            self._row(f"call {n}", _call_words(call), moves.of_call(call), due=call.at)
+            row(f"call {n}", _call_words(call), moves.of_call(call), due=call.at)
             for n, call in enumerate([c for c in scenario.calls if c.at > playback.time][:5])
         ]
         return {
@@ -96,10 +99,6 @@ class View:
             ],
             "events": [self._event(event) for event in playback.trace.events[-MOST_EVENTS:]],
         }
-
-    def _row(self, key: str, text: str, offers: Offers, **more: object) -> Json:
-        self.offers[key] = offers
-        return {"key": key, "text": text, "moves": list(offers), **more}
 
     def _name(self, message: object) -> str:
         with contextlib.suppress(Exception):
@@ -134,21 +133,3 @@ def _fault_words(fault: Fault) -> str:
         case At(time):
             return f"{lasting(time)}: {_action_words(fault.do)}"
     return f"{summarized(fault.when)}: {_action_words(fault.do)}"
-
-
-def example_calls(playback: Playback, examples: Sequence[Scenario]) -> Iterator[Call]:
-    """Yield a call for each client and operation. Written values are new, because judges identify writes by them."""
-    own, seen = playback.scenario, set()
-    known = {operation.__name__ for operation in playback.stage.operations}
-    used = re.findall(r"'new(\d{1,9})'", repr(own.calls))
-    fresh = f"new{max(map(int, used), default=0) + 1}"
-    for scenario in [own, *sorted(examples, key=lambda other: other.shape != own.shape)]:
-        for call in scenario.calls:
-            key = call.client, call.operation
-            if key not in seen and key[0] in playback.cluster.members and key[1] in known:
-                seen.add(key)
-                arguments = dict(call.arguments)
-                for name, value in (("value", fresh), ("values", [fresh])):
-                    if type(arguments.get(name)) is type(value):
-                        arguments[name] = value
-                yield Call(0, *key, arguments)

@@ -27,9 +27,10 @@ import msgspec
 from msgspec import Struct
 
 from distlab.core.errors import HarnessBug
-from distlab.faults import Delay, Duplicate
+from distlab.faults import Delay
 from distlab.grade.lab import Lab, Part, Promise, Run
 from distlab.grade.limits.garbage import uncollected
+from distlab.grade.runs.allowed import outlasts_healing, why_not
 from distlab.grade.runs.blame import blamed
 from distlab.grade.runs.perform import Performance, judge, perform
 from distlab.grade.scenario import Scenario
@@ -43,7 +44,7 @@ from distlab.grader.stages.adversary.recipes import recipe_of
 from distlab.grader.stages.one_more_fault import POINTS, OneMoreFault, Point, with_added_faults
 from distlab.grader.stages.redelivery import allows_redelivery, redeliveries
 from distlab.sim import Simulation, stream
-from distlab.trace import NOTICED, Kind
+from distlab.trace import NOTICED
 
 ADDED_FAULTS = (3, 5)
 """The minimum and maximum number of faults that are added to a scenario."""
@@ -141,9 +142,9 @@ class DeepSearch:
                 if self._found:
                     _, found = self._found.popitem()
                     assert found.scenario is not None
-                    # A scenario in which the reference fails too is not evidence against the student.
-                    # If the program is one of ours, that failure is what the search is meant to find.
-                    accused = found.promise if self._solution.name == "own" else None
+                    # Without a failure model, only the reference can tell whether a scenario is fair to a student.
+                    is_doubtful = part.failure_model is None and self._solution.name == "own"
+                    accused = found.promise if is_doubtful else None
                     if accused and not reference.keeps(accused, found.scenario)[0]:
                         found = None
         if found is None:
@@ -201,8 +202,10 @@ class DeepSearch:
         self._runs += 1
         self._report_progress()
         run = performance.run
-        if candidate.added and performance.problem is None and _outlasts_healing(performance):
-            return None
+        if candidate.added and run is not None:
+            is_late = performance.problem is None and outlasts_healing(run)
+            if is_late or why_not(self._part, candidate.scenario, run.cluster):
+                return None
         name = f"{candidate.origin}, and {candidate.added} more faults"
         if not self._judge(name, candidate.scenario, performance) or run is None:
             return None
@@ -223,7 +226,7 @@ class DeepSearch:
     def _points(self, performance: Performance, run: Run) -> list[Point]:
         faults = OneMoreFault.of(self._lab, self._part)
         points = list(faults.points(performance))
-        if allows_redelivery(self._part.faults):
+        if allows_redelivery(self._part.faults, self._part.failure_model):
             points += redeliveries(run, faults.targets(run))
         return points
 
@@ -288,24 +291,6 @@ def finding_as_result(
         promise.code, promise.title, promise.points, state, runs, broken, page=part.page_of(promise)
     )
     return PartResult(part.code, part.title, (), (result,), runs)
-
-
-def _outlasts_healing(performance: Performance) -> bool:
-    """Return whether a fault takes effect after the plan has healed, which makes the scenario unfair.
-
-    This happens when an added fault delays the message that triggers one of the schedule's own faults.
-    """
-    run = performance.run
-    assert run is not None
-    for event in run.trace.of(Kind.FAULT):
-        match event.what:
-            case Delay(by) | Duplicate(by):
-                lasts = by
-            case _:
-                lasts = 0
-        if event.time + lasts > run.well_from:
-            return True
-    return False
 
 
 def _without_numbers(text: str) -> str:

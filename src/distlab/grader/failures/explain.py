@@ -15,10 +15,13 @@ import msgspec
 from msgspec import Struct
 
 from distlab.check import Verdict
+from distlab.core.cluster import Cluster
 from distlab.core.errors import HarnessBug
+from distlab.grade.expectations import SIGNATURE, is_unchanged, signed
 from distlab.grade.lab import Lab, Part, Promise, UnitTest
 from distlab.grade.limits.cpu_limit import BUSY_LIMIT, RETRY_LIMIT, RUN_LIMIT, Stuck
 from distlab.grade.limits.garbage import uncollected
+from distlab.grade.runs.allowed import why_not
 from distlab.grade.runs.perform import Performance, judge, perform, with_last_answer
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
@@ -239,18 +242,30 @@ class Explainer:
         limit: float = RUN_LIMIT,
         accuses: Promise | None = None,
     ) -> Scenario:
-        """Return the smallest scenario found for which ``same`` holds and the reference satisfies ``accuses``."""
+        """Return the smallest scenario found for which ``same`` holds, and which the failure model allows.
+
+        The reference must also satisfy ``accuses``, since no model vouches for a smaller cluster or a cut workload.
+        """
         events = 0
+        has_expectations = SIGNATURE in scenario.shape and is_unchanged(scenario)
+
+        def renewed(candidate: Scenario) -> Scenario:
+            return (
+                signed(candidate)
+                if has_expectations and SIGNATURE in candidate.shape
+                else candidate
+            )
 
         @uncollected()
         def is_broken(candidate: Scenario) -> bool:
             nonlocal events
             if events > self._event_budget:
                 return False
+            candidate = renewed(candidate)
             performance = perform(self.part, self.solution, candidate, limit=limit)
             events += performance.events
             self._still_there()
-            if not same(performance):
+            if not same(performance) or (is_allowed and not allows(candidate)):
                 return False
             if accuses is None or self.solution.name == "reference":
                 return True
@@ -258,20 +273,31 @@ class Explainer:
             events += cost
             return is_kept
 
-        def nodes(candidate: Scenario) -> Collection[str]:
+        def cluster_of(candidate: Scenario) -> Cluster | None:
             assert self.part.cluster is not None
             try:
                 with self.solution.limited(limit):
-                    return self.part.cluster(self.solution, candidate).cluster.members
+                    return self.part.cluster(self.solution, candidate).cluster
             except (Exception, SystemExit, Stuck):  # the cluster cannot be built
-                return ()
+                return None
 
+        def nodes(candidate: Scenario) -> Collection[str]:
+            return cluster.members if (cluster := cluster_of(candidate)) else ()
+
+        def allows(candidate: Scenario) -> bool:
+            cluster = cluster_of(candidate)
+            return cluster is None or why_not(self.part, candidate, cluster) is None
+
+        is_allowed = allows(scenario)  # a student's own test may go beyond the model
         if accuses is not None:
             size = len(nodes(scenario))
             others = (schedule.scenario for schedule in self.part.schedules)
             fewer = (other for other in others if 0 < len(nodes(other)) < size - 1)
             scenario = next(filter(is_broken, islice(fewer, OTHER_SCHEDULES)), scenario)
-        return minimise(scenario, is_broken, budget=budget, shapes=self.part.shapes, nodes=nodes)
+        smallest = minimise(
+            scenario, is_broken, budget=budget, shapes=self.part.shapes, nodes=nodes
+        )
+        return renewed(smallest)
 
     def save(
         self, found: Found, scenario: Scenario, reason: str, digest: int = 0

@@ -1,8 +1,8 @@
 """Systematic fault injection: reruns the handwritten schedules, each time with one extra fault.
 
 The trace of a schedule shows what the student's nodes send, write, sync and store, and which timers fire. Each of
-these events is a *point* at which a fault can be injected. A part lists each :class:`FaultKind` that its programs
-must tolerate.
+these events is a *point* at which a fault can be injected. Only faults that the part's failure model allows are
+injected.
 
 Thousands of points differ only in names and numbers, so each fault is tried once per *context*. A context
 consists of the event that the node is handling, its actions since that event, and the next two events that it
@@ -44,7 +44,8 @@ from distlab.faults import (
     Survival,
     Trigger,
 )
-from distlab.grade.facts import EXTRA_FAULT
+from distlab.grade.expectations import EXTRA_FAULT
+from distlab.grade.failure_model import FailureModel
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Lab, Part, Run
 from distlab.grade.runs.perform import Performance
@@ -120,8 +121,9 @@ class OneMoreFault:
         programs: frozenset[str],
         callers: frozenset[str] = frozenset(),
         addresses: frozenset[Address] = frozenset(),
+        model: FailureModel | None = None,
     ) -> None:
-        self._faults, self._addresses = faults, addresses
+        self._faults, self._addresses, self._model = faults, addresses, model
         self._programs = programs
         """The modules that define the student's nodes. Faults target only these nodes and their messages."""
         self._callers = callers
@@ -138,7 +140,8 @@ class OneMoreFault:
             frozenset(f"{lab.package}.{module}" for each in parts for module in each.modules)
             for parts in ((part,), lab.parts)
         )
-        return OneMoreFault(part.faults, own, all_parts, frozenset(map(Address, part.targets)))
+        addresses = frozenset(map(Address, part.targets))
+        return OneMoreFault(part.faults, own, all_parts, addresses, part.failure_model)
 
     def note(self, found: str, performance: Performance) -> None:
         """Collect the injection points of a completed run, which must have recorded the :data:`POINTS` events."""
@@ -220,7 +223,9 @@ class OneMoreFault:
                     continue
                 if fault_kind is FaultKind.CLOCK and not reads_clock:
                     continue
-                yield Point((_kind(do), *context), Fault(when, do), event.time, event.time + lasts)
+                fault = Fault(when, do)
+                if self._model is None or not self._model.why_not_fault(fault, run.cluster):
+                    yield Point((_kind(do), *context), fault, event.time, event.time + lasts)
 
 
 def _points(

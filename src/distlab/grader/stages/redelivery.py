@@ -22,6 +22,7 @@ import msgspec
 
 from distlab.core.values import MS, Address, SessionMessage
 from distlab.faults import Crash, Duplicate, Fault, Nth
+from distlab.grade.failure_model import FailureModel
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Run
 from distlab.grade.runs.perform import Performance
@@ -44,8 +45,10 @@ EVENT_BUDGET = 6_000
 Context = tuple[object, ...]
 
 
-def allows_redelivery(faults: frozenset[FaultKind]) -> bool:
+def allows_redelivery(faults: frozenset[FaultKind], model: FailureModel | None = None) -> bool:
     """Return whether the links of a part with these faults can duplicate a message."""
+    if model is not None and not model.of(Duplicate):
+        return False
     return not faults.isdisjoint((FaultKind.MESSAGES, FaultKind.REDELIVERY))
 
 
@@ -53,7 +56,7 @@ class Redelivery:
     """Collects redeliveries from the runs of a part's schedules, and combines them into scenarios."""
 
     def __init__(self, part: Part) -> None:
-        self._is_enabled = allows_redelivery(part.faults)
+        self._is_enabled = allows_redelivery(part.faults, part.failure_model)
         self._across_restarts = part.redelivers_across_restarts
         self._shortest: dict[Context, tuple[int, str, Point]] = {}
         """For each context: the event count and label of the shortest run that has it, and the duplicate to inject."""

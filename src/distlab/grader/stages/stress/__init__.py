@@ -1,10 +1,10 @@
 """Stress runs: a part's random scenarios, with their own calls but with many more faults.
 
-The stage knows nothing about a lab except ``Part.faults``, so it also suits designs and bugs that no schedule foresaw.
+The stage knows only a part's failure model, so it also suits designs and bugs that no schedule foresaw.
 :mod:`.plans` adds faults before a run starts. :mod:`.messages`, :mod:`.echoes` and :mod:`.effects` choose faults during
 the run, and :mod:`.recording` turns them into an ordinary scenario. :mod:`.recipes` combines these means.
 
-Every failure counts, so the part's judges must be sound under any number of its faults.
+Every failure in a run that the model allows counts.
 """
 
 from __future__ import annotations

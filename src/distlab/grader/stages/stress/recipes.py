@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from distlab.core.cluster import Cluster
 from distlab.core.values import MS, Address
 from distlab.faults import At, Crash, Plan
-from distlab.grade.facts import EXTRA_FAULT
+from distlab.grade.expectations import EXTRA_FAULT
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part
 from distlab.grade.scenario import Scenario
@@ -35,7 +35,7 @@ def draw_stress(
     has_messages, has_power = FaultKind.MESSAGES in faults, FaultKind.POWER in faults
     has_effects = not faults.isdisjoint(NODE_FAULTS)
     weights = {"starve": 2 * has_messages, "aim": 5 * (has_messages or has_effects), "storm": 1}
-    weights["echo"] = 2 * allows_redelivery(faults)
+    weights["echo"] = 2 * allows_redelivery(faults, part.failure_model)
     (recipe,) = random.choices(list(weights), list(weights.values()))
     if recipe == "storm":
         start = with_storm(random, start)
@@ -52,12 +52,14 @@ def draw_stress(
         tactics += random.choice([aims, aims, aims[:1], aims[-1:]])
     if has_power and random.random() < 0.3:
         tactics.append(FinalPowerCut())
-    if allows_redelivery(faults) and (recipe == "echo" or random.random() < 0.4):
+    if allows_redelivery(faults, part.failure_model) and (
+        recipe == "echo" or random.random() < 0.4
+    ):
         late = Echoes if recipe == "echo" or random.random() < 0.5 else LateDuplicates
         tactics.insert(0, late(random))
     if not part.redelivers_across_restarts:
         start, tactics = _without_restarts_or_late_messages(random, start, tactics)
-    return Recording(start, tactics, random, targets)
+    return Recording(start, tactics, random, targets, part.failure_model)
 
 
 def _healing(scenario: Scenario) -> Scenario:

@@ -9,6 +9,7 @@ from random import Random
 from distlab.core.cluster import Cluster
 from distlab.core.values import Address, Message
 from distlab.faults import AnyAction, At, Delay, Doing, Duplicate, Fault, Nth
+from distlab.grade.failure_model import FailureModel
 from distlab.grade.scenario import Scenario
 from distlab.sim import Simulation
 from distlab.sim.network import Link
@@ -46,10 +47,11 @@ class Recording:
         tactics: Sequence[Tactic],
         random: Random,
         targets: Callable[[Cluster], set[Address]],
+        model: FailureModel | None = None,
     ) -> None:
         assert start.plan.heal_at is not None
         self.start, self.random, self.end = start, random, start.plan.heal_at
-        self._tactics, self._targets = tactics, targets
+        self._tactics, self._targets, self._model = tactics, targets, model
         self._faults: list[Fault] = []
         self._planned = {fault.when for fault in start.plan.faults}
         self._sent = Counter[tuple[Link, str]]()
@@ -75,7 +77,7 @@ class Recording:
         """Add a fault at this future time, or at the next microsecond that has no other fault."""
         while At(time) in self._planned:
             time += 1
-        if time < self.end:
+        if time < self.end and self._allows(Fault(At(time), action)):
             self._planned.add(At(time))
             self._faults.append(Fault(At(time), action))
             self.simulation.injector.add_first(time, action)
@@ -94,7 +96,7 @@ class Recording:
     def _strike_message(self, link: Link, name: str, fate: AnyAction) -> None:
         # The recorded trigger counts only this class, so that it survives the removal of other faults.
         trigger = Nth(link.source, link.to, self._sent[link, name], name)
-        if trigger not in self._planned:
+        if trigger not in self._planned and self._allows(Fault(trigger, fate)):
             self._faults.append(Fault(trigger, fate))
             self.simulation.network.plan(Nth(link.source, link.to, link.sent + 1), fate)
 
@@ -107,9 +109,14 @@ class Recording:
         for tactic in self._tactics if process.alive else ():
             if (action := tactic.before(self, node, verb, what)) is not None:
                 times = sum(n for other, n in done.items() if other.startswith(what))
-                self._faults.append(Fault(Doing(node, verb, what, times), action))
-                return self._faults[-1]
+                if self._allows(fault := Fault(Doing(node, verb, what, times), action)):
+                    self._faults.append(fault)
+                    return fault
         return None
+
+    def _allows(self, fault: Fault) -> bool:
+        model, cluster = self._model, self.simulation.cluster
+        return model is None or model.why_not_fault(fault, cluster, self.end) is None
 
 
 def _within(fate: AnyAction, left: int) -> AnyAction:

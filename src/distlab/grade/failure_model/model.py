@@ -1,0 +1,210 @@
+"""Decides whether a failure model allows a scenario, and says why not."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from itertools import permutations, product
+
+from msgspec import Struct
+
+from distlab import faults
+from distlab.core.cluster import Cluster
+from distlab.core.values import MS, SECOND
+from distlab.faults import STEPS, AnyAction, At, Fault, Nth, Plan
+from distlab.faults.actions import Action
+from distlab.faults.names import names_in
+from distlab.grade.expectations import signed
+from distlab.grade.failure_model.allowances import Allowance
+from distlab.grade.failure_model.calls import Calls
+from distlab.grade.fault_kinds import FaultKind
+from distlab.grade.scenario import Call, Scenario
+from distlab.trace.labels import lasting
+
+LONGEST_RUN = 45 * SECOND
+"""The default time by which all faults end and all calls begin."""
+
+NOISE = {"loss": faults.Drop, "duplicate": faults.Duplicate, "straggle": faults.Delay}
+"""The fault that each rate of :class:`~distlab.faults.noise.Noise` causes, on every link."""
+
+_KINDS: dict[FaultKind, type[Action]] = {
+    FaultKind.MESSAGES: faults.Delay,
+    FaultKind.REDELIVERY: faults.Duplicate,
+    FaultKind.POWER: faults.Crash,
+    FaultKind.DISK: faults.FillDisk,
+    FaultKind.PAUSE: faults.Pause,
+    FaultKind.CLOCK: faults.JumpClock,
+}
+
+
+class Condition(Struct, frozen=True):
+    """A limit that the other statements of a model cannot express."""
+
+    text: str
+    """The limit as a sentence, for the handout and for a refusal."""
+    holds: Callable[[Scenario], bool]
+
+
+class FailureModel:
+    """The faults and calls that a part's scenarios may contain.
+
+    Args:
+        allowances: The faults that may occur.
+        calls: The operations that may be added or removed. All others occur only as the part's workloads have them.
+        conditions: Further limits on a scenario.
+        latency: The greatest time that a message takes without a fault.
+        sync: The greatest time that a sync takes without a fault.
+        ends_by: The time by which all faults end and all calls begin, so that a run stays within its limits.
+        script: The key of a shape that names scripted peers. They accept only the faults and calls of their schedule.
+        expectations: The keys of a shape that hold only for the scenario as it was written, separated by spaces.
+    """
+
+    def __init__(
+        self,
+        *allowances: Allowance,
+        calls: Sequence[Calls] = (),
+        conditions: Sequence[Condition] = (),
+        latency: int = 30 * MS,
+        sync: int = 20 * MS,
+        ends_by: int = LONGEST_RUN,
+        script: str = "",
+        expectations: str = "",
+    ) -> None:
+        self.allowances, self.calls, self.conditions = allowances, calls, conditions
+        self.latency, self.sync, self.ends_by, self.script = latency, sync, ends_by, script
+        self.expectations = frozenset(expectations.split())
+
+    def sign(self, scenario: Scenario) -> Scenario:
+        """Tie the scenario's expectations to its calls and faults (:mod:`~distlab.grade.expectations`)."""
+        return scenario if self.expectations.isdisjoint(scenario.shape) else signed(scenario)
+
+    def kinds(self) -> frozenset[FaultKind]:
+        """Return the kinds of extra faults that are allowed somewhere."""
+        return frozenset(kind for kind, action in _KINDS.items() if self.of(action))
+
+    def of(self, action: type[Action], *place: str) -> list[Allowance]:
+        """Return the allowances for a class of fault: all of them, or those that cover a node or a link."""
+        found = (each for each in self.allowances if action in each.actions)
+        return [each for each in found if not place or each.covers(*place)]
+
+    def longest(self, action: type[Action], *place: str) -> int:
+        """Return how long a fault of this class may last at a node or a link, or -1 if it may not strike there."""
+        limits = (each.longest for each in self.of(action, *place))
+        return max((sys.maxsize if limit is None else limit for limit in limits), default=-1)
+
+    def survivals(self) -> list[faults.Survival]:
+        """Return what may become of the unsynced writes in a crash, the greatest loss first."""
+        crashes = self.of(faults.Crash)
+        return [each for each in faults.Survival if any(each in one.unsynced for one in crashes)]
+
+    def calls_of(self, call: Call) -> Calls | None:
+        """Return the statement that lets this call be added or removed, if there is one."""
+        return next((each for each in self.calls if each.includes(call)), None)
+
+    def why_not(self, scenario: Scenario, cluster: Cluster) -> str | None:
+        """Return a sentence that says why the scenario is not allowed, or None if it is allowed."""
+        return next(self._objections(scenario, cluster), None)
+
+    def why_not_fault(
+        self, fault: Fault, cluster: Cluster, heal_at: int | None = None
+    ) -> str | None:
+        """Return why a single fault is not allowed. A changing role, such as ``@leader``, may stand for any node."""
+        action, name = type(fault.do), type(fault.do).__name__
+        for node in (*names_in(fault.when), *names_in(fault.do)):
+            if node not in cluster.members and not node.startswith("@"):
+                return f"The plan names {node}, which is not a member of the cluster."
+        length = 0 if action in STEPS else length_of(fault, heal_at)
+        for choices in _places(fault, cluster):
+            longest = max((self.longest(action, *place) for place in choices), default=length)
+            if longest < length:
+                where = " to ".join(choices[0])
+                where = f"the link from {where}" if len(choices[0]) > 1 else where
+                if longest < 0:
+                    return f"The failure model allows no {name} at {where}."
+                return f"The failure model limits a {name} at {where} to {lasting(longest)}."
+        if isinstance(fault.do, faults.Crash) and fault.do.unsynced not in self.survivals():
+            return f"The failure model allows no crash that keeps {fault.do.unsynced} of the unsynced writes."
+        return None
+
+    def _objections(self, scenario: Scenario, cluster: Cluster) -> Iterator[str]:
+        plan, noise = scenario.plan, scenario.noise
+        yield from filter(None, (self.why_not_fault(f, cluster, plan.heal_at) for f in plan.faults))
+        for each in self.allowances:
+            if each.at_once is not None and _most_at_once(each, plan) > each.at_once:
+                yield f"{each.name} may affect at most {each.at_once} of {each.nodes} at a time."
+        for rate, action in NOISE.items():
+            if getattr(noise, rate) and not self.is_everywhere(action):
+                yield f"The noise has {rate}, but the failure model allows no {action.__name__} on some link."
+        if noise.delay[1] > self.latency:
+            yield f"Without a fault, a message takes at most {lasting(self.latency)}."
+        if noise.sync[1] > self.sync:
+            yield f"Without a fault, a sync takes at most {lasting(self.sync)}."
+        last = max([plan.heal_at or 0, *(call.at for call in scenario.calls)])
+        if last > self.ends_by:
+            yield f"All faults must end, and all calls must begin, within {lasting(self.ends_by)}."
+        yield from filter(None, (each.repeated(scenario.calls) for each in self.calls))
+        yield from (each.text for each in self.conditions if not each.holds(scenario))
+
+    def is_everywhere(self, action: type[Action]) -> bool:
+        return any(each.nodes == each.peers == "*" for each in self.of(action))
+
+
+def length_of(fault: Fault, heal_at: int | None) -> int:
+    """Return the greatest time for which a fault lasts, or by which it delays a message or moves a clock."""
+    match fault.do:
+        case faults.Delay(by) | faults.Duplicate(by) | faults.JumpClock(_, by):
+            return abs(by)
+        case faults.Crash(_, restart_after):
+            length = sys.maxsize if restart_after is None else restart_after
+        case action:
+            length = getattr(action, "duration", 0)
+    start = fault.when.time if isinstance(fault.when, At) else 0
+    return length if heal_at is None or start > heal_at else min(length, heal_at - start)
+
+
+def _places(fault: Fault, cluster: Cluster) -> Iterator[list[tuple[str, ...]]]:
+    """Yield each node or link that the fault strikes, as the list of those that its roles may turn out to be."""
+    for names in _named_places(fault):
+        sides = [cluster.members if name == "*" else [name] for name in names]
+        for place in product(*sides):
+            holders = product(*(_holders(name, cluster) for name in place))
+            yield [each for each in holders if len(set(each)) == len(each)]
+
+
+def _named_places(fault: Fault) -> list[tuple[str, ...]]:
+    action: AnyAction = fault.do
+    if isinstance(action, STEPS):
+        return []
+    if isinstance(action, faults.Partition):
+        listed = dict.fromkeys(name for group in action.groups for name in group)
+        return [
+            (one, other)
+            for one, other in permutations(listed, 2)
+            if not any(one in group and other in group for group in action.groups)
+        ]
+    if isinstance(action, (faults.Cut, faults.Clog, faults.Redeliver)):
+        return [(action.source, action.to)]
+    if isinstance(fault.when, Nth):
+        return [(fault.when.source, fault.when.to)]
+    return [(getattr(action, "node", "*"),)]
+
+
+def _holders(name: str, cluster: Cluster) -> Sequence[str]:
+    if not name.startswith("@"):
+        return [name]
+    return cluster.with_role(name[1:].partition(":")[0]) or [*cluster.members]
+
+
+def _most_at_once(allowance: Allowance, plan: Plan) -> int:
+    """Count the nodes that may have the fault together. One that waits for an effect may strike at any time."""
+    spans = []
+    for fault in plan.faults:
+        node = getattr(fault.do, "node", "")
+        if type(fault.do) in allowance.actions and (node[0] == "@" or allowance.covers(node)):
+            if isinstance(fault.when, At):
+                start = fault.when.time
+                spans.append((node, start, start + length_of(fault, plan.heal_at)))
+            else:
+                spans.append((node, 0, sys.maxsize))
+    counts = (len({node for node, a, b in spans if a <= start < b}) for _, start, _ in spans)
+    return max(counts, default=0)
