@@ -3,6 +3,7 @@
 from distlab.core import MS, SECOND
 from distlab.grade.failure_model import (
     UNRELIABLE_NETWORK,
+    WHILE_SESSIONS_LAST,
     Calls,
     Condition,
     FailureModel,
@@ -24,8 +25,8 @@ _CHECKPOINTS_CAN_COMPLETE = Condition(
     lambda scenario: scenario.shape["timeout"] * MS > 6 * scenario.noise.delay[1],
 )
 
-CHANNELS = FailureModel(*_SLOWNESS, clock_jumps(TASKS))
-STATE = FailureModel(*_SLOWNESS)
+CHANNELS = FailureModel(*_SLOWNESS, clock_jumps(TASKS), ends_by=WHILE_SESSIONS_LAST)
+STATE = FailureModel(*_SLOWNESS, ends_by=WHILE_SESSIONS_LAST)
 ACKING = FailureModel(
     *UNRELIABLE_NETWORK,
     crashes("bolt-* acker-*"),

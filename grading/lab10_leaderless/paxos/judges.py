@@ -85,6 +85,8 @@ def lone_proposer_succeeds(run: Run, entry: Entry) -> Iterator[Verdict]:
     deadline = entry.began + config.timeout
     if run.scenario.noise.loss > MOST_LOSS or _crash_during(run, entry, deadline + SLACK):
         return
+    if entry.ended is None and run.time < deadline:  # a pause has postponed the call
+        return
     others = [
         other
         for other in _on_same_key(run, entry)

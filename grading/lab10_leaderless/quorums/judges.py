@@ -148,7 +148,8 @@ def is_available(run: Run, entry: Entry) -> Iterator[Verdict]:
     )
     reached = _reachable(run, entry, entry.began + timeout // 2, deadline)
     is_lossy = noise.loss > MOST_LOSS or is_starved(run, entry.began + timeout // 2)
-    if not entry.is_ok and not is_lossy and len(reached) >= quorum_of(entry):
+    has_failed = not entry.is_ok and (ended is not None or deadline <= run.time)
+    if has_failed and not is_lossy and len(reached) >= quorum_of(entry):
         reason = (
             f"Although it needs only {needed}, {described(entry)} did not succeed. Its coordinator could reach "
             f"{listed(reached)} throughout the second half of the timeout."

@@ -116,12 +116,13 @@ def _end_of_probation(
     one: Round, name: str, measured: list[tuple[Round, float]]
 ) -> Iterator[Verdict]:
     recent = measured[-PATIENCE:]
+    was_lost = any(EndProbation(name) in earlier.commands for earlier, _ in recent)
     if EndProbation(name) in one.commands:
         if not measured or measured[-1][1] >= SLOW:
             events, got = _evidence(one, measured[-1:])
             reason = f"The balancer ended the probation of {name} without a measurement that shows its recovery."
             yield broken(reason, *events, expected=f"less than {SLOW} times the median", got=got)
-    elif sum(slowdown <= HEALTHY for _, slowdown in recent) == PATIENCE:
+    elif not was_lost and sum(slowdown <= HEALTHY for _, slowdown in recent) == PATIENCE:
         events, got = _evidence(one, recent)
         reason = f"{name} was healthy in {PATIENCE} consecutive measurements, but its probation did not end."
         yield never(reason, *events, got=got)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.check import Verdict, broken, kept, never
 from distlab.core import MS
-from distlab.faults import KillJob, SlowNode
+from distlab.faults import KillJob, Pause, SlowNode
 from distlab.grade.lab import Run, Situation
 from distlab.trace import Kind
 from grading.lab9_store.checking.cluster import REPAIR_TIME
@@ -77,11 +77,11 @@ def damage_does_not_spread(run: Run) -> Verdict:
 
 
 def _is_hindered(run: Run, flip: Observation, audit: Observation) -> bool:
-    """Return whether a job of the replica was killed or slow between the flip and the audit."""
+    """Return whether a job of the replica was killed, paused or slow between the flip and the audit."""
     for event in run.trace.of(Kind.FAULT):
         fault = event.what
-        if event.node == flip.node and isinstance(fault, KillJob | SlowNode):
-            lasts = fault.duration + 2 * fault.factor * MS if isinstance(fault, SlowNode) else 0
+        if event.node == flip.node and isinstance(fault, KillJob | Pause | SlowNode):
+            lasts = getattr(fault, "duration", 0) + 2 * getattr(fault, "factor", 0) * MS
             if event.time <= audit.time and flip.time <= event.time + lasts:
                 return True
     return False

@@ -147,7 +147,7 @@ def _few_deaths(run: Run) -> Verdict:
             attempt_job, outcome = event.what
             if isinstance(outcome, Failed) and "ZeroDivisionError" in outcome.error:
                 attempt = attempt_job.order.attempt
-                deaths[attempt.master, attempt.task] += 1
+                deaths[attempt.master, attempt.task] += attempt.job == job.spec.name
         poison = len(run.scenario.shape.get("poison", ()))
         forgotten = 4 * len(run.scenario.plan.faults) + (20 if run.scenario.noise.loss else 0)
         for (_, task), count in deaths.items():

@@ -13,6 +13,7 @@ from grading.lab2_log.replication.facts import views
 from grading.lab2_log.shared.healing import faults_end
 from grading.lab2_log.storage.judges import outcome_text
 from labs.lab2_log.brokers import LeaderAndIsr, PartitionState
+from labs.lab2_log.metadata import ElectPreferred
 from labs.lab2_log.quorum import AppendEntries
 
 
@@ -114,7 +115,8 @@ def in_sync_again(run: Run) -> Verdict:
         return kept()
     for entry in run.history:
         is_last = entry.began >= recovers_from(run.scenario) + IN_TIME
-        if is_last and not entry.is_ok:
+        may_fail = isinstance(entry.operation, ElectPreferred)  # at an inactive controller
+        if is_last and not entry.is_ok and not (may_fail and entry.is_failed):
             return broken(
                 f"A client's {type(entry.operation).__name__} operation did not succeed, although it "
                 f"started at least {when}.",

@@ -10,6 +10,7 @@ from labs.lab2_log.brokers import Alive, AlterPartition, Heard, PartitionAltered
 from labs.lab2_log.controller import CLUSTER_KEY, Controller, Tend
 from labs.lab2_log.metadata import Command, ElectPreferred, Fence, Prefer, decoded, encoded
 from labs.lab2_log.quorum import Cas, Put
+from labs.lab2_log.raft import Raft
 
 mutant = Mutants("E")
 
@@ -36,6 +37,16 @@ class SaysFirst(Controller):
         super().observe_quorum()
         if self.is_active and text is not None:
             self.committed_metadata, self.cluster = text, cluster
+
+
+@mutant("RL-S7")
+class ResignsOnlyInNewTerm(Controller):
+    """The controller resigns only when the Raft term changes, so it stays active after it has lost its quorum."""
+
+    def observe_quorum(self) -> None:
+        status = Raft.probe(self)
+        if status.role == "leader" or status.term != self.controller_epoch:
+            super().observe_quorum()
 
 
 @mutant("RL-S7")

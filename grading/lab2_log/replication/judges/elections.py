@@ -12,8 +12,9 @@ import msgspec
 from distlab.check import Entry, History, Verdict, broken, kept
 from distlab.check import logs as logged
 from distlab.core import Fail, Ok
+from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
-from distlab.trace import Kind
+from distlab.trace import Event, Kind
 from grading.lab2_log.replication.cluster import PARTITION
 from grading.lab2_log.replication.facts import facts, views
 from grading.lab2_log.storage.fakes.clients import values_of
@@ -195,6 +196,18 @@ def _as_poll(entry: Entry) -> Entry:
     return msgspec.structs.replace(entry, operation=logged.Poll(), outcome=outcome)
 
 
+def _asked_at(run: Run, answer: Event) -> int:
+    """Return the ID of the event that sent the request for this delivered answer, or the answer's own if unknown."""
+    events, cause = _by_id(run), answer
+    for kind in (Kind.SEND, Kind.DELIVER, Kind.SEND):
+        if cause.cause not in events or (cause := events[cause.cause]).kind != kind:
+            return answer.id
+    return cause.id
+
+
+_by_id = once_per_run(lambda run: run.trace.by_id())
+
+
 def reconciles_in_time(run: Run) -> Verdict:
     """Check RL-L3: in each epoch, a follower may need at most one round trip per earlier epoch, plus four, to
     reconcile its log.
@@ -212,8 +225,10 @@ def reconciles_in_time(run: Run) -> Verdict:
         if is_cut:
             told = facts(run).known((event.node, event.incarnation), event.id)
             key = event.node, event.incarnation, told.leader_epoch if told else NO_EPOCH
-            rounds[key] += 1
-            last[key] = event.id
+            # The answers to several copies of one request, which a fault has held back, are one round trip.
+            if key not in last or _asked_at(run, event) > last[key]:
+                rounds[key] += 1
+                last[key] = event.id
     faults = run.tally.get("duplicate", 0)
     for key, times in rounds.items():
         if times > epochs + 4 + faults:

@@ -37,7 +37,7 @@ def ends_in_time(run: Run) -> Verdict:
         if not isinstance(entry.operation, Transact):
             continue
         deadline = max(entry.began, well) + ANSWERED_IN
-        if run.time < deadline and entry.ended is None:
+        if (entry.ended or run.time) < deadline:  # a client may give up during a long fault
             continue
         if entry.ended is None or entry.ended > deadline or _gave_up(entry):
             verdict = bounded_liveness(

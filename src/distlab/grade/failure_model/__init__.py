@@ -35,10 +35,11 @@ from distlab.grade.failure_model.allowances import (
     twins,
 )
 from distlab.grade.failure_model.calls import Calls
-from distlab.grade.failure_model.model import Condition, FailureModel
+from distlab.grade.failure_model.model import WHILE_SESSIONS_LAST, Condition, FailureModel
 
 __all__ = [
     "UNRELIABLE_NETWORK",
+    "WHILE_SESSIONS_LAST",
     "Allowance",
     "Calls",
     "Condition",

@@ -14,6 +14,7 @@ from distlab.core.values import MS, SECOND
 from distlab.faults import STEPS, AnyAction, At, Fault, Nth, Plan
 from distlab.faults.actions import Action
 from distlab.faults.names import names_in
+from distlab.faults.timeouts import SILENCE
 from distlab.grade.expectations import signed
 from distlab.grade.failure_model.allowances import Allowance
 from distlab.grade.failure_model.calls import Calls
@@ -23,6 +24,9 @@ from distlab.trace.labels import lasting
 
 LONGEST_RUN = 45 * SECOND
 """The default time by which all faults end and all calls begin."""
+
+WHILE_SESSIONS_LAST = SILENCE - SECOND
+"""The value of ``ends_by`` for a part whose sessions must not time out."""
 
 NOISE = {"loss": faults.Drop, "duplicate": faults.Duplicate, "straggle": faults.Delay}
 """The fault that each rate of :class:`~distlab.faults.noise.Noise` causes, on every link."""

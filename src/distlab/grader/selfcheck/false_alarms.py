@@ -6,12 +6,14 @@ from collections.abc import Iterable, Iterator
 
 from msgspec import Struct
 
+from distlab.faults import Delay
 from distlab.grade.lab import Lab, Part
 from distlab.grade.runs.perform import judge, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.selfcheck.model_scenarios import ModelScenarios
 from distlab.sim import stream
+from distlab.trace import Kind
 
 
 class FalseAlarm(Struct, frozen=True):
@@ -35,8 +37,15 @@ def false_alarms(
 
 
 def blames(part: Part, solution: Solution, scenario: Scenario) -> Iterator[tuple[str, str]]:
-    """Yield the code of each promise that the run breaks, with the reason."""
+    """Yield the code of each promise that the run breaks, with the reason.
+
+    No model allows a run in which other faults postpone a delayed message until after the healing.
+    """
     performance = perform(part, solution, scenario)
+    if (run := performance.run) is not None and run.well_from:
+        delays = (e for e in run.trace.of(Kind.FAULT) if isinstance(e.what, Delay))
+        if any(event.time + event.what.by > run.well_from for event in delays):
+            return
     if performance.problem is not None:
         yield "", performance.problem.text
         return

@@ -18,16 +18,16 @@ from distlab.faults.actions import MESSAGE_ACTIONS, Action
 from distlab.grade.draw import logarithmic
 from distlab.grade.failure_model import Allowance
 from distlab.grade.failure_model.model import NOISE, length_of
-from distlab.grade.lab import Part, Stage
+from distlab.grade.lab import Part, Run, Stage
 from distlab.grade.runs.allowed import example_calls, why_not, with_call
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.stages.one_more_fault import end_of_faults
-from distlab.trace import NOTICED, Event, Kind
+from distlab.trace import NOTICED, Kind
 
-LONGEST = 6 * SECOND
-"""The greatest duration of a drawn fault. It exceeds the timeouts of the labs."""
+LONG = 6 * SECOND
+"""The greatest duration of an ordinary drawn fault."""
 
 
 class ModelScenarios:
@@ -47,15 +47,22 @@ class ModelScenarios:
         run = perform(self._part, self._solution, scenario, record=NOTICED | {Kind.SEND}).run
         if run is None or not self._model.allowances:
             return scenario
-        sends = list(run.trace.of(Kind.SEND))
         for _ in range(random.choice([1, 1, 2, 4, 8])):
             allowance = random.choice(self._model.allowances)
-            if drawn := _draw_fault(random, allowance, [*run.cluster.members], sends, run.time):
-                fault, end = drawn
-                heal_at = max(scenario.plan.heal_at or min(end_of_faults(run), run.time), end)
-                plan = Plan((*scenario.plan.faults, fault), heal_at)
+            drawn = _draw_fault(random, allowance, run, self._length(random, allowance))
+            # Two delays of one message would add up, and outlast the healing.
+            if drawn and all(other.when != drawn[0].when for other in scenario.plan.faults):
+                heal_at = max(scenario.plan.heal_at or min(end_of_faults(run), run.time), drawn[1])
+                plan = Plan((*scenario.plan.faults, drawn[0]), heal_at)
                 scenario = self._if_allowed(replace(scenario, plan=plan), scenario)
         return scenario
+
+    def _length(self, random: Random, allowance: Allowance) -> int:
+        """Most faults are brief, and a few last about as long as the model allows."""
+        longest = allowance.longest or self._model.ends_by
+        if random.random() < 0.03:
+            return random.randint(longest // 4, longest)
+        return logarithmic(random, MS, min(longest, LONG))
 
     def _stage(self, scenario: Scenario) -> Stage:
         assert self._part.cluster is not None
@@ -117,25 +124,25 @@ class ModelScenarios:
 
 
 def _draw_fault(
-    random: Random, allowance: Allowance, nodes: list[str], sends: list[Event], end: int
+    random: Random, allowance: Allowance, run: Run, length: int
 ) -> tuple[Fault, int] | None:
     """Return a fault that the allowance covers, and the time by which it has ended."""
     action = random.choice([each for each in allowance.actions if each is not faults.Redeliver])
-    length = logarithmic(random, MS, min(allowance.longest or LONGEST, LONGEST) + 1)
+    sends = list(run.trace.of(Kind.SEND))
     if action in MESSAGE_ACTIONS:
         sends = [event for event in sends if allowance.covers(event.node, event.peer)]
     # Early messages are preferred, because many runs end with a long series of heartbeats.
     sent = sends[logarithmic(random, 1, len(sends) + 1) - 1] if sends else None
     if sent is not None and random.random() < 0.5:
         sent = random.choice(sends)
-    time = (sent.time if sent else random.randrange(end + 1)) + random.randrange(3 * MS)
+    time = (sent.time if sent else random.randrange(run.time + 1)) + random.randrange(3 * MS)
     earlier = [e for e in sends if sent and e.node == sent.node and e.id <= sent.id]
     if action in MESSAGE_ACTIONS:
         if sent is None:
             return None
         number = sum(event.peer == sent.peer for event in earlier)
         fault = Fault(Nth(sent.node, sent.peer, number), _on_message(random, action, length))
-    elif (do := _on_place(random, allowance, action, nodes, length)) is None:
+    elif (do := _on_place(random, allowance, action, [*run.cluster.members], length)) is None:
         return None
     elif sent is not None and getattr(do, "node", "") == sent.node:
         fault = Fault(Doing(sent.node, "send", "", len(earlier)), do)
