@@ -1,6 +1,7 @@
 """Rewrites the lists of labs in the README, the navigation and the indexes, from each lab's ``listing.toml``.
 
-It also writes the hours and the tracks (:mod:`tools.route_pages`).
+It also writes the hours and the tracks (:mod:`tools.route_pages`), and the failure models
+(:mod:`tools.failure_tables`).
 """
 
 import re
@@ -12,6 +13,7 @@ import msgspec
 from distlab.course.teaching.route import Effort
 from distlab.grade.lab import Lab
 from distlab.grade.solution import lab_names, load_definition, root
+from tools import failure_tables
 from tools.route_pages import RoutePages
 
 _SIDEBAR = r'(?: {6}- "\d| {10}- labs/lab)'
@@ -74,6 +76,7 @@ def updated() -> dict[str, str]:
         before, after = re.split(f"(?m)(?:^{start}.*\n)+", texts[file])
         texts[file] = before + lines + after
     route.update(texts)
+    failure_tables.update(texts)
     return texts
 
 

@@ -1,7 +1,7 @@
 """The failure model of each part of lab 2."""
 
 from distlab.core import MS, SECOND
-from distlab.faults import At, Rot
+from distlab.faults import At, Crash, FailSync, FillDisk, JumpClock, Rot
 from distlab.grade.failure_model import (
     UNRELIABLE_NETWORK,
     Allowance,
@@ -30,6 +30,15 @@ def _flips_are_in_old_records(scenario: Scenario) -> bool:
 def _values_differ_in_each_partition(scenario: Scenario) -> bool:
     values = [(c.client, value) for c in scenario.calls for value in c.arguments.get("values", ())]
     return len({*values}) == len(values)
+
+
+def _clocks_order_incarnations(scenario: Scenario) -> bool:
+    actions = [fault.do for fault in scenario.plan.faults]
+    jumped = {a.node for a in actions if isinstance(a, JumpClock) and not 0 <= a.by <= 5 * SECOND}
+    restarted = {a.node for a in actions if isinstance(a, Crash | FailSync | FillDisk)}
+    restarted |= {call.client for call in scenario.calls if call.operation == "ShutDown"}
+    brokers = {node for node in jumped if node.startswith("b")}
+    return not brokers or restarted.isdisjoint({*brokers, "@leader", "@follower"})
 
 
 _RECORDS = Calls("Append", fresh="values", may_repeat=True)
@@ -85,8 +94,12 @@ CONTROLLER = FailureModel(
     calls=[_RECORDS, Calls("Poll ShutDown ElectPreferred")],
     conditions=[
         Condition(
+            "The clock of a broker that restarts jumps only forward, and by at most 5 s.",
+            _clocks_order_incarnations,
+        ),
+        Condition(
             "The records of a partition have different values.", _values_differ_in_each_partition
-        )
+        ),
     ],
     expectations="able calm untouched",
     latency=20 * MS,

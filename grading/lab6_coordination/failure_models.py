@@ -14,11 +14,12 @@ from distlab.grade.failure_model import (
 )
 
 
-def _model(
-    nodes: str, *calls: Calls, more: tuple[Allowance, ...] = (), latency: int = 10 * MS
-) -> FailureModel:
-    faults = (*UNRELIABLE_NETWORK, crashes(nodes), pauses(nodes), clock_jumps(nodes), *more)
-    return FailureModel(*faults, calls=calls, latency=latency)
+def _faults(nodes: str) -> tuple[Allowance, ...]:
+    return (*UNRELIABLE_NETWORK, crashes(nodes), pauses(nodes), clock_jumps(nodes))
+
+
+def _model(nodes: str, *calls: Calls, more: tuple[Allowance, ...] = ()) -> FailureModel:
+    return FailureModel(*_faults(nodes), *more, calls=calls, latency=10 * MS)
 
 
 _REQUESTS = "Create Delete Exists GetChildren GetData SetData Sync Move Leave Appoint"
@@ -31,5 +32,5 @@ LOCK = _model(
 ELECTION = _model("c* o* s* w*", Calls("Work"))
 SIDECAR = _model("p* s*", Calls("Resign"))
 QUEUE = _model("queue w*", Calls("Submit", fresh="item"))
-GATHERING = _model("root", Calls("Search", fresh="term"), latency=30 * MS)
+GATHERING = FailureModel(*_faults("root"), calls=[Calls("Search", fresh="term")], sync=2 * MS)
 ENDING = FailureModel(*UNRELIABLE_NETWORK, clock_jumps(), calls=[Calls("IsReady Serve")])

@@ -199,16 +199,14 @@ SCHEDULES = (
         workers=1,
         max_failures=3,
     ),
-    exact(
-        schedule(
-            "a long job runs with two masters available",
-            "If the first master stops replying, the client switches to the second, and both run the job.",
-            census(masters=2),
-            noise=Noise(job_step=(40 * MS, 40 * MS)),
-            app="Census",
-            reduces=2,
-            split_size=100_000,
-        )
+    schedule(
+        "a long job runs with two masters available",
+        "If the first master stops replying, the client switches to the second, and both run the job.",
+        census(masters=2),
+        noise=Noise(job_step=(40 * MS, 40 * MS)),
+        app="Census",
+        reduces=2,
+        split_size=100_000,
     ),
     net(
         "a reducer fetches many map outputs",

@@ -9,8 +9,8 @@ The grader's stages, the minimizer, ``make play`` and the table in the handout a
         calls=[Calls("Put", fresh="value"), Calls("Get")],
     )
 
-The part's judges must accept a correct program in every run that the model allows. ``distlab verify-graders`` tests
-this with scenarios that it draws from the model.
+The part's judges must accept a correct program in every run that the model allows.
+:mod:`distlab.grader.selfcheck.false_alarms` tests this with scenarios that it draws from the model.
 """
 
 from distlab.grade.failure_model.allowances import (

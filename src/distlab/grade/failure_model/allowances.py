@@ -25,7 +25,7 @@ class Allowance(Struct, frozen=True):
     """One kind of fault, with the places that it may strike and its limits."""
 
     name: str
-    """The fault as it appears in the handout, such as "Crash and restart"."""
+    """The fault as it appears in the handout, such as "full disk"."""
     actions: tuple[type[Action], ...]
     nodes: str = "*"
     peers: str = "*"
@@ -61,7 +61,7 @@ def _of_links(name: str, *actions: type[Action]) -> Callable[..., Allowance]:
     def allow(nodes: str = "*", peers: str = "*", *, longest: int | None = None) -> Allowance:
         return Allowance(name, actions, nodes, peers, longest)
 
-    allow.__doc__ = f"Allow this fault between ``nodes`` and ``peers``: {name.lower()}."
+    allow.__doc__ = f"Allow this fault between ``nodes`` and ``peers``: {name}."
     return allow
 
 
@@ -71,32 +71,32 @@ def _of_nodes(name: str, action: type[Action]) -> Callable[..., Allowance]:
     ) -> Allowance:
         return Allowance(name, (action,), nodes, "*", longest, at_once)
 
-    allow.__doc__ = f"Allow this fault at ``nodes``: {name.lower()}."
+    allow.__doc__ = f"Allow this fault at ``nodes``: {name}."
     return allow
 
 
-losses = _of_links("Lost messages", faults.Drop)
-duplicates = _of_links("Duplicated messages", faults.Duplicate, faults.Redeliver)
-delays = _of_links("Delayed and reordered messages", faults.Delay, faults.Clog)
+losses = _of_links("loss", faults.Drop)
+duplicates = _of_links("duplication", faults.Duplicate, faults.Redeliver)
+delays = _of_links("delay and reordering", faults.Delay, faults.Clog)
 session_delays = _of_links(
-    "Delayed messages, in order within a session",
+    "delay",
     *(faults.Delay, faults.Clog, faults.Drop, faults.Duplicate),  # a session hides the last two
 )
-cuts = _of_links("Partitions and one-way cuts", faults.Cut, faults.Partition)
-bit_flips = _of_links("Flipped bits in messages", faults.Flip)
+cuts = _of_links("partition or one-way cut", faults.Cut, faults.Partition)
+bit_flips = _of_links("flipped bit", faults.Flip)
 
-crashes = _of_nodes("Crashes and restarts", faults.Crash)
-pauses = _of_nodes("Pauses", faults.Pause)
-slow_nodes = _of_nodes("Slow processors", faults.SlowNode)
-twins = _of_nodes("Two incarnations at once", faults.Twin)
-killed_jobs = _of_nodes("Killed jobs", faults.KillJob)
-clock_jumps = _of_nodes("Jumps of the wall clock", faults.JumpClock)
+crashes = _of_nodes("crash", faults.Crash)
+pauses = _of_nodes("pause", faults.Pause)
+slow_nodes = _of_nodes("slow processor", faults.SlowNode)
+twins = _of_nodes("two incarnations at once", faults.Twin)
+killed_jobs = _of_nodes("killed job", faults.KillJob)
+clock_jumps = _of_nodes("jump of the wall clock", faults.JumpClock)
 
-slow_disks = _of_nodes("Slow disks", faults.SlowDisk)
-full_disks = _of_nodes("Full disks", faults.FillDisk)
-failed_syncs = _of_nodes("Failed syncs", faults.FailSync)
-failed_reads = _of_nodes("Failed reads", faults.FailRead)
-rot = _of_nodes("Flipped bits in files", faults.Rot)
+slow_disks = _of_nodes("slow disk", faults.SlowDisk)
+full_disks = _of_nodes("full disk", faults.FillDisk)
+failed_syncs = _of_nodes("failed sync", faults.FailSync)
+failed_reads = _of_nodes("failed read", faults.FailRead)
+rot = _of_nodes("flipped bit in a file", faults.Rot)
 
 UNRELIABLE_NETWORK = (losses(), duplicates(), delays(), cuts())
 """Any message may be lost, duplicated or delayed, and any link may be cut."""

@@ -135,7 +135,7 @@ class FailureModel:
         yield from filter(None, (self.why_not_fault(f, cluster, plan.heal_at) for f in plan.faults))
         for each in self.allowances:
             if each.at_once is not None and _most_at_once(each, plan) > each.at_once:
-                yield f"{each.name} may affect at most {each.at_once} of {each.nodes} at a time."
+                yield f"The fault {each.name!r} may strike at most {each.at_once} of {each.nodes} at a time."
         for rate, action in NOISE.items():
             if getattr(noise, rate) and not self.is_everywhere(action):
                 yield f"The noise has {rate}, but the failure model allows no {action.__name__} on some link."
