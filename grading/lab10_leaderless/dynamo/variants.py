@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.core import MS, Address
 from distlab.grade.mutants import Variants
 from labs.lab10_leaderless.versions import (
+    DeadlineTimer,
     DynamoNode,
     HandoffTimer,
     Record,
@@ -62,3 +63,15 @@ class GossipsWithoutHints(DynamoNode):
         extra = self.attempts[timer.ticket] = self.attempts.get(timer.ticket, 0) + 1
         nodes = self.config.preference_list(self.pending[timer.ticket].operation.key)
         self._ask(timer.ticket, nodes[: self.config.n + extra])
+
+
+@variant()
+class FallsBackEarlyAndGivesUpLate(DynamoNode):
+    """Asks the fallback nodes after 30 ms, retries a handoff every 200 ms, and gives up 90 ms after the timeout.
+
+    Syncs may take the rest of the allowed 100 ms.
+    """
+
+    def set_timer(self, timer, after):
+        delays = {ResendTimer: 30 * MS, HandoffTimer: 200 * MS, DeadlineTimer: after + 90 * MS}
+        super().set_timer(timer, delays[type(timer)])

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from distlab.core import MS, Address, Message, Timer
+from distlab.core import MS, Address, Message, Ok, Ticket, Timer
 from distlab.grade.mutants import Variants
 from labs.lab10_leaderless.gossip import Gossiper
+from labs.lab10_leaderless.gossip_base import Broadcast
 
 variant = Variants("A")
 
@@ -46,3 +47,19 @@ class UsesADeeperTree(Gossiper):
 
     def _neighbors(self):
         return self.config.tree_neighbors(self.address, fanout=4)
+
+
+class FinishTimer(Timer, frozen=True):
+    ticket: Ticket
+
+
+@variant()
+class AcknowledgesLate(Gossiper):
+    """Finishes a broadcast after 100 ms, which is the limit."""
+
+    def on_broadcast(self, broadcast: Broadcast, ticket: Ticket) -> None:
+        self._learn([broadcast.value], self.address)
+        self.set_timer(FinishTimer(ticket), 100 * MS)
+
+    def on_finish_timer(self, timer: FinishTimer) -> None:
+        self.finish(timer.ticket, Ok())

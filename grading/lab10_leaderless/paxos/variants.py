@@ -5,7 +5,14 @@ from __future__ import annotations
 from distlab.core import MS, Fail, Info
 from distlab.grade.mutants import Variants
 from labs.lab10_leaderless.acceptor_storage import Ballot
-from labs.lab10_leaderless.paxos import Accept, BackoffTimer, Rejected, Replica, ResendTimer
+from labs.lab10_leaderless.paxos import (
+    Accept,
+    BackoffTimer,
+    DeadlineTimer,
+    Rejected,
+    Replica,
+    ResendTimer,
+)
 
 variant = Variants("F")
 
@@ -37,3 +44,11 @@ class OutlastsRejections(Replica):
             return
         if not isinstance(proposal.request, Accept) or proposal.request.value == proposal.found:
             super().on_rejected(rejected)
+
+
+@variant()
+class ProposerGivesUpLate(Replica):
+    """Gives up 40 ms after the timeout. The syncs of competing proposals may take the rest of the allowed 100 ms."""
+
+    def set_timer(self, timer, after):
+        super().set_timer(timer, after + 40 * MS if isinstance(timer, DeadlineTimer) else after)

@@ -5,7 +5,14 @@ from __future__ import annotations
 from distlab.core import MS, Address, Fail, Info, Timer
 from distlab.grade.mutants import Variants
 from labs.lab10_leaderless.quorum_protocol import Put
-from labs.lab10_leaderless.quorums import Query, QueryReply, Replica, ResendTimer, Store
+from labs.lab10_leaderless.quorums import (
+    DeadlineTimer,
+    Query,
+    QueryReply,
+    Replica,
+    ResendTimer,
+    Store,
+)
 
 variant = Variants("C")
 
@@ -59,3 +66,11 @@ class AlwaysWritesBack(Replica):
         if not isinstance(pending.operation, Put) and pending.replies:
             pending.replies, pending.stored_on = {}, set()
         return super()._finish_if_stored(request)
+
+
+@variant()
+class GivesUpLate(Replica):
+    """Gives up 90 ms after the timeout. Syncs may take the rest of the allowed 100 ms."""
+
+    def set_timer(self, timer, after):
+        super().set_timer(timer, after + 90 * MS if isinstance(timer, DeadlineTimer) else after)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import MS, Address, Message, Ticket
+from distlab.core import MS, Address, Message, Ok, Ticket, Timer
 from distlab.grade.mutants import Variants
 from labs.lab10_leaderless.repair import Compare, Deletions, Missing, RepairNode, RepairTimer
 from labs.lab10_leaderless.repair_protocol import Dot, Insert, Tombstone
@@ -61,3 +61,19 @@ class KeepsNoTombstones(RepairNode):
 
     def set_timer(self, timer, after):
         super().set_timer(timer, 100 * MS)
+
+
+class FinishTimer(Timer, frozen=True):
+    ticket: Ticket
+    value: str | None
+
+
+@variant()
+class FinishesLate(RepairNode):
+    """Delays each result by 80 ms. Syncs may take the rest of the allowed 100 ms."""
+
+    def finish(self, ticket, outcome):
+        self.set_timer(FinishTimer(ticket, outcome.value), 80 * MS)
+
+    def on_finish_timer(self, timer: FinishTimer) -> None:
+        super().finish(timer.ticket, Ok(timer.value))

@@ -35,3 +35,11 @@ class FinishesOutOfOrder(Replica):
 
     def on_finish_timer(self, timer: FinishTimer) -> None:
         super().finish(timer.ticket, Ok(timer.value))
+
+
+@variant(replaces="causal:Replica")
+class FinishesAsLateAsAllowed(FinishesOutOfOrder):
+    """Delays each result by 460 ms. Its own sync and an earlier one may take the rest of the allowed 500 ms."""
+
+    def finish(self, ticket, outcome):
+        self.set_timer(FinishTimer(ticket, outcome.value), 460 * MS)

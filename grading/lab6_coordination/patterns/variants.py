@@ -15,7 +15,7 @@ from labs.lab6_coordination.pod import OFF, Serve
 from labs.lab6_coordination.protocol import GetData, Result, Stat
 from labs.lab6_coordination.shards import Query, Scores, Search
 from labs.lab6_coordination.shutdown import Supervisor
-from labs.lab6_coordination.work_queue import Queue, RunOut, Worker
+from labs.lab6_coordination.work_queue import Again, Queue, RunOut, Worker
 
 electing, queueing, gathering, ending = (Variants(f"E{n}") for n in (1, 2, 3, 4))
 
@@ -73,10 +73,10 @@ class RenewsWhileItWindsDown(Elector):
 
 @electing()
 class StepsDownAMomentLater(Elector):
-    """Stops the app 19 ms after it resigns."""
+    """Stops the app 20 ms after it resigns."""
 
     def resign(self) -> None:
-        self.set_timer(Moment(), 19 * MS)
+        self.set_timer(Moment(), 20 * MS)
 
     def on_moment(self, moment: Moment) -> None:
         self.stop_app()
@@ -214,22 +214,22 @@ class BeginsAtTheLastLeaf(Root):
 
 @gathering()
 class AnswersBeforeTheDeadline(Root):
-    """Finishes a search 19 ms before its deadline, to leave time for delivering the result."""
+    """Finishes a search 20 ms before its deadline, to leave time for delivering the result."""
 
     def on_search(self, search: Search, ticket: Ticket) -> None:
-        super().on_search(Search(search.term, search.within - 19 * MS, search.limit), ticket)
+        super().on_search(Search(search.term, search.within - 20 * MS, search.limit), ticket)
 
 
 @gathering()
 class AnswersAMomentLater(Root):
-    """Merges the scores immediately, but returns the result 19 ms later."""
+    """Merges the scores immediately, but returns the result 20 ms later."""
 
     merged: dict[int, Ok]
 
     def _finish_search(self, number: int) -> None:
         known = self.searches.pop(number)
         self.merged = {**getattr(self, "merged", {}), known.ticket: Ok(self._merged(known))}
-        self.set_timer(Moment(known.ticket), 19 * MS)
+        self.set_timer(Moment(known.ticket), 20 * MS)
 
     def on_moment(self, moment: Moment) -> None:
         self.finish(Ticket(moment.number), self.merged.pop(moment.number))
@@ -237,12 +237,12 @@ class AnswersAMomentLater(Root):
 
 @gathering()
 class HedgesAMomentLater(Root):
-    """Sends each round of hedged queries 19 ms later than ``config.hedge`` requires."""
+    """Sends each round of hedged queries 20 ms later than ``config.hedge`` requires."""
 
     def on_hedge(self, hedge: Hedge) -> None:
         super().on_hedge(hedge)
         if hedge.id in self.searches:
-            self.set_timer(Hedge(hedge.id, hedge.round + 1), self.config.hedge + 19 * MS)
+            self.set_timer(Hedge(hedge.id, hedge.round + 1), self.config.hedge + 20 * MS)
 
 
 @gathering()
@@ -266,12 +266,12 @@ class CancelsItsDeadlines(Root):
 
 @gathering()
 class HedgesAheadOfTime(Root):
-    """Sends each hedged query 19 ms before the corresponding multiple of ``config.hedge``."""
+    """Sends each hedged query 20 ms before the corresponding multiple of ``config.hedge``."""
 
     def on_hedge(self, hedge: Hedge) -> None:
         super().on_hedge(hedge)
         if hedge.round == 0:
-            self.set_timer(Hedge(hedge.id, 1), max(0, self.config.hedge - 19 * MS))
+            self.set_timer(Hedge(hedge.id, 1), max(0, self.config.hedge - 20 * MS))
 
 
 @gathering()
@@ -305,10 +305,10 @@ class HandsBackWhatIsHopeless(Supervisor):
 
 @ending()
 class KeepsAWideMargin(Supervisor):
-    """Plans to exit 79 ms before SIGKILL."""
+    """Plans to exit 80 ms before SIGKILL."""
 
     def _drain_timeout(self) -> int:
-        return super()._drain_timeout() - 59 * MS
+        return super()._drain_timeout() - 60 * MS
 
 
 @ending()
@@ -321,14 +321,14 @@ class KeepsNoMargin(Supervisor):
 
 @ending(replaces="shutdown:Supervisor")
 class TakesEachStepLater(KeepsAWideMargin):
-    """Delays each step of its startup and shutdown by 19 ms."""
+    """Delays each step of its startup and shutdown by 20 ms."""
 
     is_due: bool
 
     def _advance(self) -> None:
         if not getattr(self, "is_due", False):
             self.is_due = True
-            self.set_timer(Moment(), 19 * MS)
+            self.set_timer(Moment(), 20 * MS)
 
     def on_moment(self, moment: Moment) -> None:
         self.is_due = False
@@ -356,31 +356,31 @@ class ExitsAtOnceWithoutAnApp(Supervisor):
 
 @ending()
 class ServesAMomentLonger(Supervisor):
-    """Stays ready and starts new requests for 19 ms after the first signal."""
+    """Stays ready and starts new requests for 20 ms after the first signal."""
 
     is_signalled: bool
 
     def terminate(self) -> None:
         if not getattr(self, "is_signalled", False):
             self.is_signalled = True
-            self.set_timer(Moment(), 19 * MS)
+            self.set_timer(Moment(), 20 * MS)
 
     def on_moment(self, moment: Moment) -> None:
         super().terminate()
 
     def _drain_timeout(self) -> int:
-        return max(0, super()._drain_timeout() - 19 * MS)
+        return max(0, super()._drain_timeout() - 20 * MS)
 
 
 @ending()
 class AnswersWhileTheAppStops(Supervisor):
-    """Replies Ok 19 ms after a request completes, while it stops the app. It exits only after its last reply."""
+    """Replies Ok 20 ms after a request completes, while it stops the app. It exits only after its last reply."""
 
     done: list[Ticket]
 
     def task_finished(self, ticket: Ticket) -> None:
         self.done = [*getattr(self, "done", ()), ticket]
-        self.set_timer(Moment(ticket), 19 * MS)
+        self.set_timer(Moment(ticket), 20 * MS)
         self._advance()
 
     def on_moment(self, moment: Moment) -> None:
@@ -391,3 +391,48 @@ class AnswersWhileTheAppStops(Supervisor):
     def stop_sidecar(self) -> None:
         if not getattr(self, "done", ()):
             super().stop_sidecar()
+
+
+@electing()
+class SendsSixtyRequestsPerSecond(Elector):
+    """Polls at the limit of 60 requests per second. The holder sends two requests in each poll."""
+
+    def on_look(self) -> None:
+        super().on_look()
+        self.set_timer(Look(), 16_667)
+
+    def _write(self, lease: Lease, stat: Stat | None) -> None:
+        super()._write(lease, stat)
+        self.set_timer(Look(), 2 * 16_667)
+
+
+@electing()
+class ReleasesLate(Elector):
+    """Waits 190 ms after its app has stopped. A read and a write then take the rest of the 250 ms for a release."""
+
+    def resign(self) -> None:
+        super().resign()
+        if self.app == STOPPED:
+            self.app_stopped()
+
+    def app_stopped(self) -> None:
+        if self.has_resigned:
+            self.set_timer(Look(), 190 * MS)
+
+
+@queueing()
+class LeasesAsBrieflyAsAllowed(Queue):
+    """Hands an item out again after ``config.lease`` minus 20 ms."""
+
+    def set_timer(self, timer, after):
+        super().set_timer(timer, after - 20 * MS if after == self.config.lease else after)
+
+
+@queueing()
+class PollsRarely(Worker):
+    """Sends ``Take`` every 145 ms. With two messages and a sync, it is idle for up to 149 of the allowed 150 ms."""
+
+    def on_again(self) -> None:
+        super().on_again()
+        if self.item is None:
+            self.set_timer(Again(), 145 * MS)

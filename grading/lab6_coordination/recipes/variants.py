@@ -349,3 +349,67 @@ class LooksTwiceBeforeItSaysNone(Observer):
             self.announce(None)
         else:
             super().answered(operation, result)
+
+
+@variant(part="C2")
+class ReportsAsLateAsAllowed(ChildrenWatch):
+    """Reads 220 ms after an event. The change, the event and the read may take the rest of the allowed 300 ms."""
+
+    def notified(self, event: p.Event) -> None:
+        self.set_timer(Later(event.path), 220 * MS)
+
+    def on_later(self, timer: Later) -> None:
+        if timer.path in self.followed:
+            self._list(timer.path)
+
+
+@variant(part="D2")
+class AnnouncesAsLateAsAllowed(Observer):
+    """Reads 200 ms after an event. The change, the event and two reads may take the rest of the allowed 300 ms."""
+
+    is_due: bool = False
+
+    def notified(self, event: p.Event) -> None:
+        if not self.is_due:
+            self.is_due = True
+            self.set_timer(Later(self.config.path), 200 * MS)
+
+    def on_later(self, timer: Later) -> None:
+        self.is_due = False
+        self._list()
+
+
+@variant()
+class InterruptsAsLateAsAllowed(Lock):
+    """Calls ``interrupted`` 20 ms after it loses the connection, or just before it grants the lock again."""
+
+    is_due: bool = False
+
+    def interrupted(self) -> None:
+        self.is_due = True
+        self.set_timer(Later(self.config.path), 20 * MS)
+
+    def on_later(self, timer: Later) -> None:
+        self._interrupt_if_due()
+
+    def granted(self, token: int) -> None:
+        self._interrupt_if_due()
+        super().granted(token)
+
+    def release(self) -> None:
+        self.is_due = False
+        super().release()
+
+    def _interrupt_if_due(self) -> None:
+        if self.is_due:
+            self.is_due = False
+            super().interrupted()
+
+
+@variant(part="C2")
+class ReadsAsOftenAsAllowed(ChildrenWatch):
+    """Lists each directory four times after a reconnection, which is the limit for replies without news."""
+
+    def status_changed(self) -> None:
+        for _ in range(4):
+            super().status_changed()

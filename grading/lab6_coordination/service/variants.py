@@ -21,7 +21,7 @@ class Flush(Timer, frozen=True):
 
 
 class _Gathers(Server):
-    """Buffers outgoing messages and proposals of the types in ``GATHERED`` for 8 ms."""
+    """Buffers outgoing messages and proposals of the types in ``GATHERED`` for 20 ms, the limit of *immediately*."""
 
     GATHERED: tuple[type, ...] = ()
     outbox: list
@@ -40,7 +40,7 @@ class _Gathers(Server):
 
     def _gather(self, to, what):
         if not self.outbox:
-            self.set_timer(Flush(), 8 * MS)
+            self.set_timer(Flush(), 20 * MS)
         self.outbox.append((to, what))
 
     def on_disconnect(self, peer):
@@ -55,14 +55,14 @@ class _Gathers(Server):
 
 @variant(replaces="server:Server")
 class GathersMessages(_Gathers):
-    """Sends messages to its clients in ordered batches, up to 8 ms late."""
+    """Sends messages to its clients in ordered batches, up to 20 ms late."""
 
     GATHERED = (p.Welcome, p.Reply, p.Event, p.Pong, p.Ended)
 
 
 @variant(replaces="server:Server")
 class GathersProposals(_Gathers):
-    """Proposes log entries in batches, up to 8 ms late."""
+    """Proposes log entries in batches, up to 20 ms late."""
 
     GATHERED = (Attach, Write, Close, Expire)
 

@@ -86,16 +86,27 @@ class CountsAssignedTasks(Forwarding):
 
 @variant()
 class PlacesInBatches(GlobalScheduler):
-    """Collects tasks for 5 ms, and then places those with the most arguments first."""
+    """Collects tasks for the allowed 20 ms, and then places those with the most arguments first."""
 
     batch: tuple[TaskSpec, ...] = ()
 
     def place(self, task):
         if not self.batch:
-            self.set_timer(PlaceBatch(), 5 * MS)
+            self.set_timer(PlaceBatch(), 20 * MS)
         self.batch += (task,)
 
     def on_place_batch(self):
         tasks, self.batch = self.batch, ()
         for task in sorted(tasks, key=lambda task: -len(task.args)):
             super().place(task)
+
+
+@variant()
+class ChoosesWorstAllowedNode(GlobalScheduler):
+    """Chooses the node with the highest estimate that is at most twice the best one."""
+
+    def _estimate(self, task, node):
+        estimate = super()._estimate
+        able = (n for n, entry in self.nodes.items() if entry.unreserved.fits(task.resources))
+        limit = 2 * min(estimate(task, other) for other in able)
+        return -estimate(task, node) if estimate(task, node) <= limit else 1

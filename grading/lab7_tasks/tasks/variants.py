@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from distlab.core import MS, Timer
 from distlab.grade.mutants import Variants
-from labs.lab7_tasks.local import LocalScheduler
+from labs.lab7_tasks.local import LocalScheduler, WaitTimeout
 from labs.lab7_tasks.protocol import Wait, Waited
 
 variant = Variants("A")
@@ -96,15 +96,23 @@ class FailsOnFirstError(LocalScheduler):
 
 @variant()
 class StartsTasksInBatches(LocalScheduler):
-    """Starts runnable tasks from a timer, 5 ms after the event that allows it."""
+    """Starts runnable tasks from a timer, 20 ms after the event that allows it, which is the limit."""
 
     is_dispatch_due: bool = False
 
     def _dispatch(self):
         if not self.is_dispatch_due:
             self.is_dispatch_due = True
-            self.set_timer(Dispatch(), 5 * MS)
+            self.set_timer(Dispatch(), 20 * MS)
 
     def on_dispatch(self):
         self.is_dispatch_due = False
         super()._dispatch()
+
+
+@variant()
+class TimesOutLate(LocalScheduler):
+    """Replies to a wait 20 ms after its timeout, which is the limit."""
+
+    def set_timer(self, timer, after):
+        super().set_timer(timer, after + 20 * MS if isinstance(timer, WaitTimeout) else after)

@@ -105,3 +105,18 @@ class KeepsOnlyBlockers(Controller):
     def run_round(self):
         super().run_round()
         self.latest = None
+
+
+@variant(replaces=REALLOCATE)
+def rounds_as_far_as_allowed(allocations, used, counts, floor):
+    """Moves bytes from one receiver to another until one of them is within a byte of the allowed error of ``2 * n``."""
+    kept, pool, claims = _collect(allocations, used, counts, floor, lambda size: size / 100)
+    sizes = largest_remainders(allocations, used, counts, floor)
+    if len(claims) >= 2:
+        giver, taker, *_ = claims
+        error = {b: sizes[b] - kept[b] - pool * n / sum(claims.values()) for b, n in claims.items()}
+        room = 2 * len(allocations) + min(error[giver], -error[taker])
+        moved = min(int(room), sizes[giver] - floor)
+        sizes[giver] -= moved
+        sizes[taker] += moved
+    return sizes

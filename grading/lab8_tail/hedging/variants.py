@@ -119,3 +119,42 @@ class HedgeBudgetStartsEmpty(Root):
     def on_start(self):
         super().on_start()
         self.budget = 0
+
+
+class _KeepsExactSamples(Root):
+    """Computes the exact ``PERCENT``-th percentile of the whole window, and adds ``ERROR`` times the allowed error."""
+
+    PERCENT: int
+    ERROR: int
+    samples: dict[str, list[tuple[int, int]]]
+
+    def on_start(self):
+        super().on_start()
+        self.samples = {}
+
+    def _record_latency(self, pending):
+        now = self.monotonic()
+        self.samples.setdefault(pending.search.kind, []).append((now, now - pending.started))
+
+    def _hedging_delay(self, kind):
+        oldest = self.monotonic() - self.config.window
+        self.samples[kind] = [one for one in self.samples.get(kind, ()) if one[0] >= oldest]
+        recent = sorted(latency for _, latency in self.samples[kind])
+        delay = self.config.default_delay
+        if len(recent) >= self.config.min_samples:
+            delay = recent[-(-self.PERCENT * len(recent) // 100) - 1]
+        return max(0, delay + self.ERROR * (delay * 5 // 100 + 1 * MS))
+
+
+@variant(replaces="root:Root")
+class HedgesAsEarlyAsAllowed(_KeepsExactSamples):
+    """Hedges 5% plus 1 ms before the exact 90th percentile."""
+
+    PERCENT, ERROR = 90, -1
+
+
+@variant(replaces="root:Root")
+class HedgesAsLateAsAllowed(_KeepsExactSamples):
+    """Hedges 5% plus 1 ms after the exact 99th percentile."""
+
+    PERCENT, ERROR = 99, 1

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from distlab.core import MS
+from distlab.core import MS, Timer
 from distlab.grade.mutants import Variants
 from labs.lab8_tail.admission import RETRY_COST, BackoffTimer, Frontend, Server
 from labs.lab8_tail.rpc import Status
 
 variant = Variants("D")
+
+
+class ResponseTimer(Timer, frozen=True):
+    id: str
 
 
 @variant()
@@ -120,3 +124,25 @@ class RetryBudgetStartsEmpty(Frontend):
 
     def _respond(self, entry, status):
         super()._respond(entry, status if status is Status.OK else Status.FAILED)
+
+
+@variant()
+class SlowestFrontend(Frontend):
+    """Always backs off for ``max_backoff``, and reports a failure only 1 ms after the deadline."""
+
+    def _should_retry(self, entry, status, backoff):
+        return super()._should_retry(entry, status, self.config.max_backoff)
+
+    def set_timer(self, timer, after):
+        is_backoff = isinstance(timer, BackoffTimer)
+        super().set_timer(timer, self.config.max_backoff if is_backoff else after)
+
+    def _respond(self, entry, status):
+        if status is Status.OK:
+            super()._respond(entry, status)
+        else:
+            delay = entry.deadline + 1 * MS - self.monotonic()
+            self.set_timer(ResponseTimer(entry.request.id), delay)
+
+    def on_response_timer(self, timer: ResponseTimer):
+        super()._respond(self.requests[timer.id], Status.FAILED)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import Address, Timer
+from distlab.core import MS, Address, Timer
 from distlab.grade.mutants import Variants
 from labs.lab8_tail.leaf import Leaf, key_of
 from labs.lab8_tail.protocol import Reply, TwinStarted
@@ -96,14 +96,14 @@ class RepliesDespiteCancellation(Leaf):
 
 @variant()
 class DispatchesFromTimer(Leaf):
-    """Chooses the next slice in a timer handler 0.1 ms later, so it sees the messages that arrive together."""
+    """Chooses the next slice in a timer handler 1 ms later, which is the limit of *immediately*."""
 
     is_scheduled: bool = False
 
     def _run_next_slice(self):
         if not self.is_scheduled:
             self.is_scheduled = True
-            self.set_timer(Dispatch(), 100)
+            self.set_timer(Dispatch(), 1 * MS)
 
     def on_dispatch(self, timer: Dispatch):
         self.is_scheduled = False

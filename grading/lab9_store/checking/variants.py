@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import Failed, JobOutcome
+from distlab.core import MS, Failed, JobOutcome
 from distlab.grade.mutants import Variants
 from labs.lab9_store.entries import rows_in
 from labs.lab9_store.integrity import Integrity, Scrub, ScrubDue, find_damage
@@ -109,3 +109,11 @@ class VerifiesMemtablesOnEveryEntry(Integrity):
         if not all(row.is_intact() for row in self.memtable_rows()):
             raise Corruption("a memtable has a damaged row")
         super().apply(entry)
+
+
+@variant(replaces="integrity:Integrity")
+class ScrubsRarely(ScrubsWithoutAJob):
+    """Scrubs only every 600 ms, which is the limit for finding damage. It uses no job, which would add a delay."""
+
+    def set_timer(self, timer, delay):
+        super().set_timer(timer, 600 * MS if isinstance(timer, ScrubDue) else delay)

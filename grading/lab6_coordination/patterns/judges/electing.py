@@ -254,8 +254,12 @@ def frugal(run: Run) -> Verdict:
     sent = [event for event in run.trace.sent(Request) if event.time >= _reachable_from(run)]
     for pod in run.cluster.with_role("pod"):
         own = [event for event in sent if event.node == pod]
+        crashes = [event.id for event in run.trace.of(Kind.CRASH) if event.node == pod]
         for first, last in zip(own, own[REQUESTS:], strict=False):
-            if last.time - first.time < SECOND:
+            if any(first.id < crash < last.id for crash in crashes):
+                continue  # A restarted pod does not know how many requests it has sent.
+            # A request that waited for the connection is sent closer to the next one than the pod intended.
+            if last.time - first.time < SECOND - MOMENT:
                 text = f"Pod {pod} sent too many requests to the coordination service."
                 return broken(
                     text,
