@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from zlib import crc32
+
 from distlab.core import MS, Address, Fail, Info, Ok, Ticket, Timer
 from distlab.grade.mutants import Variants
 from labs.lab0_rpc.client import Client, Life, PendingCall
@@ -175,3 +177,42 @@ class SyncsInGroups(Server):
         while self.owed:
             answer, to = self.owed.popitem()
             self.send(to, answer)
+
+
+@variant()
+class WaitsAsLongAsAllowed(Client):
+    """A client whose waits reach ``first_wait`` or ``longest_wait`` plus 20 ms, and that gives up 20 ms after the
+    deadline.
+    """
+
+    def wait_after(self, attempts: int) -> int:
+        limit = self.config.first_wait if attempts == 1 else self.config.longest_wait
+        return limit + 20 * MS - max(0, self.random.randint(-5 * MS, 40 * MS))
+
+    def attempt(self, asked: PendingCall) -> None:
+        if not asked.attempts:
+            self.set_timer(Deadline(asked.id.number), self.config.deadline + 20 * MS)
+        super().attempt(asked)
+
+
+@variant()
+class RetriesAsOftenAsAllowed(Client):
+    """A client that makes 24 attempts, whose third wait is 1.5 times its first, and that gives up 800 ms before the
+    deadline.
+    """
+
+    def attempt(self, asked: PendingCall) -> None:
+        config, number = self.config, asked.id.number
+        duration = config.deadline - 800 * MS if config.deadline > 1000 * MS else config.deadline
+        if not asked.attempts:
+            self.set_timer(Deadline(number), duration)
+        super().attempt(asked)
+        # The jitter depends only on the operation, so that all of its waits are in proportion.
+        jitter = 0.4 + 0.6 * crc32(repr(asked.id).encode()) / 2**32
+        first = 2 * int(jitter * min(config.first_wait, duration // 30) / 2)
+        if asked.attempts == 24:
+            self.cancel_timer(Retry(number))
+        elif asked.attempts <= 3:
+            self.set_timer(Retry(number), first if asked.attempts < 3 else first * 3 // 2)
+        else:
+            self.set_timer(Retry(number), min((duration - 4 * first) // 21, config.longest_wait))

@@ -47,14 +47,16 @@ class Later(Timer, frozen=True):
 
     query: Query
     sender: Address
+    copy: int
+    """Distinguishes duplicates, which would otherwise restart the same timer."""
 
 
 @variant()
 class ThinksFirst(Echo):
-    """An echo server that replies 2 ms after a query arrives."""
+    """An echo server that takes the allowed 20 ms to reply to a query."""
 
     def on_query(self, query: Query, sender: Address) -> None:
-        self.set_timer(Later(query, sender), 2 * MS)
+        self.set_timer(Later(query, sender, self.random.getrandbits(63)), 20 * MS)
 
     def on_later(self, later: Later) -> None:
         super().on_query(later.query, later.sender)
@@ -88,6 +90,8 @@ class Look(Timer, frozen=True):
     """Fires when the client should process a response."""
 
     response: Response
+    copy: int = 0
+    """Distinguishes duplicates, which would otherwise restart the same timer."""
 
 
 @variant()
@@ -117,3 +121,27 @@ def seals_it_again(data: bytes) -> Frame | None:
     """Validate a frame by encoding its ID and body again and comparing the result with the received bytes."""
     frame = Frame(int.from_bytes(data[8:HEADER_BYTES], "little"), data[HEADER_BYTES:])
     return frame if seal(frame) == data else None
+
+
+class Begin(Timer, frozen=True):
+    """Fires when the client should send the query of an operation."""
+
+    ask: Ask
+    ticket: Ticket
+
+
+@variant()
+class TakesTheLongestSteps(Asker):
+    """A client that takes the allowed 20 ms both to send a query and to finish an operation."""
+
+    def on_ask(self, ask: Ask, ticket: Ticket) -> None:
+        self.set_timer(Begin(ask, ticket), 20 * MS)
+
+    def on_begin(self, begin: Begin) -> None:
+        super().on_ask(begin.ask, begin.ticket)
+
+    def on_response(self, response: Response) -> None:
+        self.set_timer(Look(response, self.random.getrandbits(63)), 20 * MS)
+
+    def on_look(self, look: Look) -> None:
+        super().on_response(look.response)

@@ -4,16 +4,22 @@ from __future__ import annotations
 
 from msgspec import Struct, structs
 
-from distlab.core import MS, Address
+from distlab.core import MS, Address, Message
 from distlab.grade.mutants import Variants
-from labs.lab2_log.brokers import AlterPartition, PartitionAltered, PartitionState
+from labs.lab2_log.brokers import (
+    AlterPartition,
+    Heard,
+    LeaderAndIsr,
+    PartitionAltered,
+    PartitionState,
+)
 from labs.lab2_log.controller import Controller, Tend
 from labs.lab2_log.membership import InSync
 from labs.lab2_log.metadata import Command
 
 variant = Variants("E")
 
-SPARED = 40 * MS
+SPARED = 150 * MS
 
 
 @variant()
@@ -46,7 +52,7 @@ class TellsTwice(Controller):
 
 @variant()
 class Lenient(Controller):
-    """Waits 40 ms longer than the session timeout before it fences a broker."""
+    """Fences a broker 150 ms after the session timeout, which leaves 50 ms of the handout's 400 for the election."""
 
     def on_tend(self, timer: Tend) -> None:
         self.last_broker_heartbeat = {
@@ -120,3 +126,31 @@ class CountsItsLives(InSync):
         self.disk.append("births", Birth(self.life))
         self.disk.sync("births", "/")
         return super().consume_shutdown_marker()
+
+
+@variant()
+class AnnouncesAsOftenAsAllowed(Controller):
+    """Sends each decision to each broker four times, which is the limit of RL-C2."""
+
+    announced: dict[tuple[Address, str], tuple[LeaderAndIsr, int]]
+    """The latest announcement of each partition to each broker, and how often it was sent."""
+
+    def on_start(self) -> None:
+        self.announced = {}
+        super().on_start()
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, LeaderAndIsr):
+            last, count = self.announced.get((to, message.state.partition), (None, 0))
+            self.announced[to, message.state.partition] = (
+                message,
+                count + 1 if last == message else 1,
+            )
+        super().send(to, message)
+
+    def on_heard(self, word: Heard, sender: Address) -> None:
+        super().on_heard(word, sender)
+        last, count = self.announced.get((sender, word.partition), (None, 0))
+        if self.is_active and last is not None and last.state.version == word.version:
+            for _ in range(count, 4):
+                self.send(sender, last)

@@ -177,13 +177,13 @@ class AnswersJoinsTwice(Coordinator):
 
 @coordinator()
 class GrantsALittle(Coordinator):
-    """Adds 40 ms to every member's session timeout."""
+    """Adds the allowed error of 100 ms to every member's session timeout."""
 
     def on_join_group(self, ask: JoinGroup, sender: Address) -> None:
         super().on_join_group(ask, sender)
         group = self.groups.get(ask.group)
         if group is not None and ask.member in group.members:
-            group.members[ask.member].session_timeout = ask.session_timeout + 40 * MS
+            group.members[ask.member].session_timeout = ask.session_timeout + 100 * MS
 
 
 class Late(Timer, frozen=True):

@@ -85,3 +85,14 @@ class HearsOnlyTheLastAttempt(Producer):
     def handle_reply(self, queue: Queue, draft: Draft, answer: Produced) -> None:
         if answer.id == draft.request:
             super().handle_reply(queue, draft, answer)
+
+
+@variant()
+class RetriesAsOftenAsAllowed(Producer):
+    """Halves each backoff, which is the limit of PR-C1. Its jitter adds up to 5%."""
+
+    def schedule_retry(self, draft: Draft) -> None:
+        super().schedule_retry(draft)
+        wait = self.config.retry_backoff << min(draft.attempts - 1, 20)
+        half = min(wait, self.config.retry_backoff_max) // 2
+        draft.due = self.monotonic() + half + self.random.randint(0, half // 20)

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from msgspec import Struct, structs
 
-from distlab.core import MS, Address, Timer
+from distlab.core import MS, Address, Message, Timer
 from distlab.grade.mutants import Variants
 from labs.lab2_log import follower, reconcile, roles
 from labs.lab2_log.broker import Broker, Tend
@@ -19,11 +21,12 @@ from labs.lab2_log.brokers import (
     LeaderAndIsr,
     PartitionAltered,
     PartitionState,
+    Produce,
     Produced,
 )
 from labs.lab2_log.epochs import record_epoch_start
 from labs.lab2_log.producing import origin_of
-from labs.lab2_log.replicas import Partition, WaitingProduce
+from labs.lab2_log.replicas import Partition, WaitingFetch, WaitingProduce
 
 variant = Variants("B")
 variant_c = Variants("C")
@@ -236,3 +239,87 @@ class RemembersItsWatermark(Broker):
                 partition.log.start, min(noted[-1].offset, partition.log.end)
             )
         return partition
+
+
+class Release(Timer, frozen=True):
+    """A timer for sending a delayed reply to a client."""
+
+    to: Address
+    answer: Produced | Fetched
+
+
+@variant()
+class AnswersAsLateAsAllowed(Broker):
+    """Replies to a waiting producer or consumer 150 ms after the wait ends, which is the limit of LOG-L1."""
+
+    is_late: bool
+
+    def on_start(self) -> None:
+        self.is_late = False
+        super().on_start()
+
+    def complete_produce(self, partition: Partition, waiting: WaitingProduce, error: str) -> None:
+        answer = Produced(waiting.id, partition.name, error, waiting.base_offset)
+        self.set_timer(Release(Address(waiting.sender), answer), 150 * MS)
+
+    def try_complete_fetch(self, partition: Partition, waiting: WaitingFetch) -> bool:
+        self.is_late = not waiting.request.replica and waiting in partition.fetches
+        is_done = super().try_complete_fetch(partition, waiting)
+        self.is_late = False
+        return is_done
+
+    def send(self, to: Address, message: Message) -> None:
+        if self.is_late and isinstance(message, Fetched):
+            self.set_timer(Release(to, message), 150 * MS)
+        else:
+            super().send(to, message)
+
+    def on_release(self, timer: Release) -> None:
+        answer = timer.answer
+        if isinstance(answer, Fetched):  # The reported high watermark must not decrease.
+            current = self.partitions[answer.partition].high_watermark
+            answer = structs.replace(answer, high_watermark=current)
+        self.send(timer.to, answer)
+
+
+@variant(replaces="follower:next_fetch")
+def fetches_as_often_as_allowed(partition: Partition, number: int, config: BrokerConfig) -> Fetch:
+    """Return a fetch request with a third of the usual ``max_wait``. RL-C1 allows three times as many fetches."""
+    return structs.replace(_next_fetch(partition, number, config), max_wait=config.fetch_wait // 3)
+
+
+@variant_c()
+class ChangesEpochsAsSlowlyAsAllowed(Broker):
+    """Reconciles in one round trip per earlier epoch plus four, the limit of RL-L3. When it is deposed, it replies to
+    each waiting producer only at the request's timeout.
+    """
+
+    round_trips: Counter[tuple[str, int]]
+    deadlines: dict[tuple[str, int], int]
+
+    def on_start(self) -> None:
+        self.round_trips, self.deadlines = Counter(), {}
+        super().on_start()
+
+    def truncate_to_leader(self, partition: Partition, leaders: EpochEnd) -> None:
+        super().truncate_to_leader(partition, leaders)
+        key = (partition.name, partition.leader_epoch)
+        self.round_trips[key] += 1
+        partition.is_reconciled &= self.round_trips[key] >= partition.leader_epoch + 4
+
+    def await_commit(
+        self, partition: Partition, request: Produce, sender: Address, base: int
+    ) -> None:
+        self.deadlines[partition.name, base] = self.monotonic() + request.timeout
+        super().await_commit(partition, request, sender, base)
+
+    def fail_waiting_requests(self, partition: Partition) -> None:
+        for waiting in partition.produces:
+            answer = Produced(waiting.id, partition.name, REQUEST_TIMED_OUT, waiting.base_offset)
+            left = self.deadlines[partition.name, waiting.base_offset] - self.monotonic()
+            self.set_timer(Say(waiting.sender, answer), max(0, left))
+        partition.produces = []
+        super().fail_waiting_requests(partition)
+
+    def on_say(self, timer: Say) -> None:
+        self.send(Address(timer.to), timer.answer)

@@ -12,7 +12,7 @@ from labs.lab2_log.batches import Corrupt, Record, head_at
 from labs.lab2_log.brokers import ALL, NONE, Fetch, LogConfig, Produce, Produced
 from labs.lab2_log.commitlog import CommitLog
 from labs.lab2_log.segment import Segment
-from labs.lab2_log.storage import Storage
+from labs.lab2_log.storage import Storage, Tend
 
 variant = Variants("A")
 
@@ -144,3 +144,11 @@ def cleans_one_segment_a_round(
                 return
     except Corrupt:
         return
+
+
+@variant()
+class TendsAsRarelyAsAllowed(Storage):
+    """Applies retention only every 200 ms, which is the limit of LOG-S5."""
+
+    def set_timer(self, timer: Timer, after: int) -> None:
+        super().set_timer(timer, 200 * MS if isinstance(timer, Tend) else after)

@@ -19,7 +19,7 @@ from labs.lab3_scheduler.cluster import (
 )
 from labs.lab3_scheduler.failover import AppRecord
 from labs.lab3_scheduler.inheritance import applications
-from labs.lab3_scheduler.manager import Application, Recovered, ResourceManager
+from labs.lab3_scheduler.manager import Application, Election, Recovered, ResourceManager
 from labs.lab3_scheduler.master import ApplicationMaster
 from labs.lab3_scheduler.node_manager import Beat, NodeManager
 from labs.lab3_scheduler.scheduling import Ask
@@ -138,11 +138,11 @@ class WritesEverythingDown(NodeManager):
 @variant()
 @failover()
 class BeatsMoreOften(NodeManager):
-    """A NodeManager that sends heartbeats at 1.5 times the configured rate."""
+    """A NodeManager that sends heartbeats at twice the configured rate, which is the limit of SC-C3."""
 
     def send_heartbeat(self) -> None:
         super().send_heartbeat()
-        self.set_timer(Beat(), self.config.heartbeat * 2 // 3)
+        self.set_timer(Beat(), self.config.heartbeat // 2)
 
 
 class Burst(Timer, frozen=True):
@@ -238,3 +238,32 @@ class NotesAfterItsRecovery(ResourceManager):
 def the_newest_first(store: object) -> list[AppRecord]:
     """Return the previous RM's applications in reverse order."""
     return applications(store)[::-1]  # type: ignore[arg-type]
+
+
+@variant()
+class BeatsAsRarelyAsAllowed(NodeManager):
+    """A NodeManager that takes the allowed 25 ms for each heartbeat."""
+
+    def send_heartbeat(self) -> None:
+        super().send_heartbeat()
+        self.set_timer(Beat(), self.config.heartbeat * 5 // 4)
+
+
+@variant()
+class GrantsAsLateAsAllowed(ResourceManager):
+    """An RM that first allocates a node's resources on the node's tenth heartbeat, which is the handout's limit."""
+
+    def on_node_heartbeat(self, beat: NodeHeartbeat, sender: Address) -> None:
+        if beat.number < 10:
+            self.scheduler.allocate = lambda *_: []  # type: ignore[method-assign]
+        super().on_node_heartbeat(beat, sender)
+        vars(self.scheduler).pop("allocate", None)
+
+
+@failover()
+class TakesOverAsLateAsAllowed(ResourceManager):
+    """A standby RM that claims the next epoch after four election periods, which is the handout's limit."""
+
+    def become_standby(self) -> None:
+        super().become_standby()
+        self.set_timer(Election(), 4 * self.config.election)

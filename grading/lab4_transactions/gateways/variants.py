@@ -161,3 +161,13 @@ def waits_for_itself(waits: Iterable[Wait]) -> tuple[Txn, ...]:
         return txn in reached
 
     return tuple(sorted(filter(is_victim, {a for a, _ in edges}), key=age, reverse=True))
+
+
+@variant()
+class KeepsReportsAsLongAsAllowed(Detector):
+    """Uses a gateway's last report for 2 s, which is the limit of TX2-L4."""
+
+    def on_waits(self, waits: Waits, gateway: Address) -> None:
+        super().on_waits(waits, gateway)
+        # The base class discards a report once its recorded time is ``STALE`` in the past.
+        self.latest_reports[gateway] = (self.monotonic() + 2000 * MS - STALE, waits.waits)

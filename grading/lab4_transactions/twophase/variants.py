@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import structs
 
-from distlab.core import Address, Message
+from distlab.core import MS, Address, Message
 from distlab.grade.mutants import Variants
 from labs.lab4_transactions import twophase as m
 from labs.lab4_transactions.coordinator import Coordinator
@@ -127,3 +127,14 @@ class WorksInOrder(Coordinator):
             super().on_worked(worked, participant)
             if not active.is_voting:
                 self.send_requests(worked.txn)
+
+
+@variant()
+class HoldsLocksAsLongAsAllowed(Participant):
+    """Waits 950 ms before it aborts idle work or sends an Inquiry, which leaves 50 ms of the handout's 1 s for the
+    network.
+    """
+
+    def on_start(self) -> None:
+        self.config = structs.replace(self.config, idle=950 * MS, ask=950 * MS)
+        super().on_start()

@@ -394,3 +394,72 @@ class SourceStoresFirst(UnalignedTask):
         )
         for channel in reversed(self.outputs):
             self.transmit(channel, Barrier(trigger.checkpoint))
+
+
+class React(Timer, frozen=True):
+    """The timer that handles a deferred Abort or Decline."""
+
+    checkpoint: int
+
+
+@aligned(replaces="barriers:BarrierTask")
+class ReactsAsLateAsAllowed(StoresInTheBackground):
+    """A task that takes the allowed 20 ms to acknowledge a checkpoint, and to resume reading after an Abort."""
+
+    def snapshot_and_forward_barrier(self, checkpoint: int) -> None:
+        super().snapshot_and_forward_barrier(checkpoint)
+        self.set_timer(Later(checkpoint), 20 * MS)
+
+    def on_abort(self, abort: Abort) -> None:
+        self.set_timer(React(abort.checkpoint), 20 * MS)
+
+    def on_react(self, timer: React) -> None:
+        super().on_abort(Abort(timer.checkpoint))
+
+
+@coordinating()
+class ActsAsLateAsAllowed(Coordinator):
+    """A coordinator that adds the allowed 20 ms to the interval, to the timeout and to its reaction to a Decline."""
+
+    declined: int
+
+    def on_start(self) -> None:
+        self.declined = 0
+        super().on_start()
+
+    def set_timer(self, timer: Timer, after: int) -> None:
+        super().set_timer(
+            timer, after + 20 * MS if isinstance(timer, Interval | Overdue) else after
+        )
+
+    def on_decline(self, said: Decline, sender: Address) -> None:
+        if said.checkpoint > self.declined:
+            self.declined = said.checkpoint
+            self.set_timer(React(said.checkpoint), 20 * MS)
+
+    def on_react(self, timer: React) -> None:
+        self.abort_checkpoint(timer.checkpoint)
+
+
+@coordinating()
+class StartsAsOftenAsAllowed(Coordinator):
+    """A coordinator that measures the interval from the start of the previous checkpoint, the limit of CP-C1."""
+
+    started_at: int | None
+
+    def on_start(self) -> None:
+        self.started_at = None
+        super().on_start()
+
+    def job_runs(self) -> None:
+        self.started_at = None
+        super().job_runs()
+
+    def on_interval(self, timer: Interval) -> None:
+        self.started_at = self.monotonic()
+        super().on_interval(timer)
+
+    def set_timer(self, timer: Timer, after: int) -> None:
+        if isinstance(timer, Interval) and self.started_at is not None:
+            after = max(0, self.started_at + after - self.monotonic())
+        super().set_timer(timer, after)

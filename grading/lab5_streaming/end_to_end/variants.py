@@ -217,13 +217,13 @@ class AllHistoriesFirst(HybridSource):
 
 @sources()
 class SaysItLateAndOften(HybridSource):
-    """A source that reports itself idle 20 ms after the timeout (50 ms are allowed), and repeats that at every
-    check.
+    """A source that reports itself idle 40 ms after the timeout, and repeats that at every check. With 10 ms
+    between checks, it uses all of the allowed 50 ms.
     """
 
     def check_idleness(self, context: Any) -> None:
         is_live = all(place[0] for place in self.positions.values())
-        if is_live and context.monotonic() - self.last_record_at >= self.idle_after + 20 * MS:
+        if is_live and context.monotonic() - self.last_record_at >= self.idle_after + 40 * MS:
             self.is_idle = True
             self.report_idle(context, True)
 

@@ -41,7 +41,7 @@ class Flush(Timer, frozen=True):
 
 @watermarks()
 class CollectsItsOutput(TimedTask):
-    """A task that buffers its output for 5 ms and then sends it in order."""
+    """A task that buffers its output for as long as ST-L2 allows: 50 ms, or at a source 10 ms after the 10 ms tick."""
 
     collected: list[tuple[Channel, Any]]
 
@@ -54,7 +54,7 @@ class CollectsItsOutput(TimedTask):
             super().transmit(channel, element)
             return
         if not self.collected:
-            self.set_timer(Flush(), 5 * MS)
+            self.set_timer(Flush(), (50 if self.inputs else 10) * MS)
         self.collected.append((channel, element))
 
     def on_flush(self, timer: Flush) -> None:

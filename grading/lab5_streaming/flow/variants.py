@@ -92,7 +92,7 @@ class InOrderOfArrival(Task):
 
 @variant()
 class AQueueAtATime(Task):
-    """A task that reads a full queue's worth of elements from one input before it moves on, half of what CH-L2
+    """A task that reads 2 * ``buffers`` elements from one input before it moves on, which is the rate that CH-L2
     allows.
     """
 
@@ -106,7 +106,7 @@ class AQueueAtATime(Task):
         if (
             self.last_read_channel
             and self.inputs[self.last_read_channel].queue
-            and self.streak < self.config.buffers
+            and self.streak < 2 * self.config.buffers
         ):
             self.streak += 1
             return self.last_read_channel

@@ -328,8 +328,11 @@ class _Worker(Bench):
         self.advance(TICK)
 
     def comes_to(self, holds: Callable[[], object]) -> bool:
-        """Advance time until ``holds()`` is true, for at most ``TICKS`` ticks. Return whether it became true."""
-        for _ in range(TICKS):
+        """Advance time until ``holds()`` is true, for at most ``TICKS`` ticks. Return whether it became true.
+
+        One more tick replies to a request that the worker sends at the last moment.
+        """
+        for _ in range(TICKS + 1):
             if holds():
                 return True
             self.tick()

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from distlab.core import MS, Address, Store, Timer
+from collections import Counter
+
+from distlab.core import MS, SECOND, Address, Message, Store, Timer
 from distlab.grade.mutants import Variants
 from labs.lab1_mapreduce import (
     commit,
     protocol,
+    recovery,
 )
 from labs.lab1_mapreduce.master import AttemptSilent, Master, WorkerSilent
-from labs.lab1_mapreduce.worker import Beat, Worker
+from labs.lab1_mapreduce.worker import Beat, Poll, Worker
 
 variant = Variants("C")
 
@@ -133,3 +136,62 @@ class TakesNoAttemptBack(Master):
         else:
             self.renew_worker_lease(worker)
             self.send(worker, protocol.Abandon(attempt))
+
+
+@variant(replaces="worker:Worker")
+class StopsAsLateAsAllowed(StopsInGoodTime):
+    """Stops an attempt a full lease (200 ms) after it receives ``Abandon``, and asks for work 1 s after that."""
+
+    rests_until: int
+
+    def on_start(self) -> None:
+        self.rests_until = 0
+        super().on_start()
+
+    def on_abandon(self, abandon: protocol.Abandon, master: Address) -> None:
+        if abandon.attempt not in self.told:
+            self.told.add(abandon.attempt)
+            self.set_timer(Stop(abandon.attempt), 200 * MS)
+
+    def on_stop(self, stop: Stop) -> None:
+        if self.order is not None and self.order.attempt == stop.attempt:
+            self.rests_until = self.monotonic() + SECOND
+        super().on_stop(stop)
+
+    def ask(self) -> None:
+        if self.monotonic() < self.rests_until:
+            self.set_timer(Poll(), self.rests_until - self.monotonic())
+        else:
+            super().ask()
+
+
+@variant()
+class ReactsAsLateAsAllowed(Master):
+    """Uses the limits of MR-S5: it sends ``Abandon`` only after the fourth heartbeat that names an obsolete attempt,
+    and believes that an output is lost only after 950 ms of reports, which leaves 50 ms to reassign the task.
+    """
+
+    obsolete_beats: Counter[protocol.Attempt]
+    first_reported: dict[protocol.Attempt, int]
+
+    def on_start(self) -> None:
+        self.obsolete_beats = Counter()
+        self.first_reported = {}
+        super().on_start()
+
+    def on_output_lost(self, lost: protocol.OutputLost, worker: Address) -> None:
+        now = self.monotonic()
+        if now - self.first_reported.setdefault(lost.output, now) >= 950 * MS:
+            super().on_output_lost(lost, worker)
+            return
+        self.renew_worker_lease(worker)
+        if (table := self.table_of(lost.attempt)) is not None:
+            recovery.attempt_died(table, lost.attempt)
+        self.send(worker, protocol.Noted(lost.attempt, accepted=False))
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, protocol.Abandon):
+            self.obsolete_beats[message.attempt] += 1
+            if self.obsolete_beats[message.attempt] < 4:
+                return
+        super().send(to, message)

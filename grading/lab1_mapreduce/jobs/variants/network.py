@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from distlab.core import Address, Disk
+from msgspec import structs
+
+from distlab.core import MS, SECOND, Address, Disk, Message, Timer
 from distlab.grade.mutants import Variants
 from labs.lab1_mapreduce import (
     protocol,
@@ -108,3 +110,62 @@ class RestsLongerEachTime(Worker):
     def accept_assignment(self, order: protocol.RunMap | protocol.RunReduce) -> None:
         self.rests = 0
         super().accept_assignment(order)
+
+
+@variant()
+class AsksAsOftenAsAllowed(Worker):
+    """Sends an ``Ask`` every 8 ms while it is idle, and fetches each piece with three requests."""
+
+    def on_start(self) -> None:
+        self.config = structs.replace(self.config, poll=8 * MS, piece=-(-self.config.piece // 3))
+        super().on_start()
+
+
+class Delete(Timer, frozen=True):
+    """A timer that fires when the worker should delete a file of a finished job."""
+
+    path: str
+
+
+@variant()
+class DeletesAsLateAsAllowed(Worker):
+    """Deletes a job's files 1 s after the first ``Idle`` that does not list the job."""
+
+    obsolete: set[str]
+
+    def on_start(self) -> None:
+        self.obsolete = set()
+        super().on_start()
+
+    def on_idle(self, idle: protocol.Idle, master: Address) -> None:
+        jobs = {path: path.partition("/")[0] for path in self.disk.files() if f"/{master}." in path}
+        for path, job in jobs.items():
+            is_new = job not in idle.jobs and path not in self.obsolete
+            if is_new and idle.request == self.pending_request:
+                self.obsolete.add(path)
+                self.set_timer(Delete(path), SECOND)
+        super().on_idle(protocol.Idle(idle.request, tuple(jobs.values())), master)
+
+    def on_delete(self, delete: Delete) -> None:
+        self.disk.delete(delete.path)
+
+
+@variant()
+class ListsJobsAsLongAsAllowed(Master):
+    """Keeps listing a job in ``Idle`` for 1 s after the job has finished."""
+
+    finished_at: dict[str, int]
+
+    def on_start(self) -> None:
+        self.finished_at = {}
+        super().on_start()
+
+    def close_job(self, table: JobTable, record: protocol.JobRecord) -> None:
+        self.finished_at[table.spec.name] = self.monotonic()
+        super().close_job(table, record)
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, protocol.Idle):
+            recent = [job for job, at in self.finished_at.items() if self.monotonic() - at < SECOND]
+            message = protocol.Idle(message.request, (*message.jobs, *recent))
+        super().send(to, message)

@@ -130,3 +130,11 @@ class ConcedesAtOnce(Raft):
             }
             if election.is_majority(self, {peer for _, peer in self.refused}):
                 election.become_follower(self, None)
+
+
+@variant(replaces="election:reset_election_timer")
+def often_at_either_end(server: Server) -> None:
+    """Draws the shortest and the longest timeout of ``config.election`` a quarter of the time each."""
+    least, most = server.config.election
+    drawn = server.random.randint(least, most)
+    server.set_timer(Election(), server.random.choice((least, drawn, drawn, most)))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import Address
+from distlab.core import SECOND, Address
 from distlab.grade.mutants import Variants
 from labs.lab2_log import replication
 from labs.lab2_log.quorum import (
@@ -93,3 +93,10 @@ def beats_unevenly(server: Server) -> None:
     _on_heartbeat(server)
     longest = server.config.heartbeat
     server.set_timer(Heartbeat(), server.random.randint(longest // 2, longest))
+
+
+@variant(replaces="replication:on_heartbeat")
+def beats_as_often_as_allowed(server: Server) -> None:
+    """Sends 45 heartbeats per second, which is the limit of RF-C3."""
+    _on_heartbeat(server)
+    server.set_timer(Heartbeat(), min(server.config.heartbeat, SECOND // 45 + 1))

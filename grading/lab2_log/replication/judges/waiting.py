@@ -17,6 +17,8 @@ from labs.lab2_log.brokers import ALL, NONE, Fetch, Produce
 
 PROMPT = 150 * MS
 """The time within which a broker must reply to a waiting request once the request can be completed."""
+HELD = 20 * MS
+"""The time for which two slow syncs, such as those of log maintenance, may hold a reply that was sent in time."""
 
 
 def _asked(
@@ -72,7 +74,7 @@ def long_poll(run: Run) -> Verdict:
                 )
         if _was_disturbed(found, event.node, event.time, ended):
             continue
-        if ended > due + PROMPT:
+        if ended > due + PROMPT + HELD:
             return broken(
                 f"Broker {event.node} left a consumer's fetch without a reply for "
                 f"{(ended - event.time) // MS} ms. The consumer had asked it to wait at most "
@@ -85,7 +87,7 @@ def long_poll(run: Run) -> Verdict:
         for done, end in acks:
             since = max(done.event.time, event.time)
             is_for_it = done.life == life and end > request.offset and request.min_bytes <= 1
-            if is_for_it and since + PROMPT < ended and done.event.time < due:
+            if is_for_it and since + PROMPT + HELD < ended and done.event.time < due:
                 return broken(
                     f"Broker {event.node} kept a consumer's fetch at offset {request.offset} waiting for "
                     f"{(ended - since) // MS} ms, although the record at that offset was already "
@@ -110,7 +112,7 @@ def producers_wait(run: Run) -> Verdict:
         ended = reply.event.time if reply else run.time
         if _was_disturbed(found, event.node, event.time, ended):
             continue
-        if ended > last + request.timeout + PROMPT:
+        if ended > last + request.timeout + PROMPT + HELD:
             return broken(
                 f"Broker {event.node} left a producer's request without a reply for "
                 f"{(ended - event.time) // MS} ms. It must reply, with an error if necessary, when the "
@@ -124,7 +126,7 @@ def producers_wait(run: Run) -> Verdict:
             continue
         end = reply.answer.base_offset + codec.opened(request.records).last_delta + 1
         since = _could_be_committed(run, found, life, event.id, end)
-        if since is not None and ended > since + PROMPT:
+        if since is not None and ended > since + PROMPT + HELD:
             return broken(
                 f"Leader {event.node} replied to a producer {(ended - since) // MS} ms after all in-sync "
                 f"replicas had the producer's batch (offset {reply.answer.base_offset}). It must reply as "

@@ -27,7 +27,8 @@ BEATS = 15
 
 def claims(rm: Bench, epoch: int) -> None:
     """Advance time until the RM has claimed ``epoch``, and fail if that takes more than four election timeouts."""
-    until = rm.time + 4 * CONFIG.election
+    # A replaced RM becomes a standby only at its next check of the store.
+    until = rm.time + CONFIG.watch + 4 * CONFIG.election
     while not rm.objects.exists(epoch_key(epoch)):
         require(
             rm.time < until,
