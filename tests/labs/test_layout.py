@@ -14,7 +14,7 @@ OF_A_LAB = {
 }  # fmt: skip
 OF_A_SUBJECT = {
     "__init__", "cluster", "fakes", "generate", "schedules", "facts", "judges", "unit_tests", "model", "mutants",
-    "variants",
+    "variants", "rules", "one_node",
     "live",
 }  # fmt: skip
 LONGEST = 400

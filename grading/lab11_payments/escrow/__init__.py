@@ -5,14 +5,17 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
+from distlab.grade.with_rules import with_rules
 from grading.lab11_payments import failure_models
+from grading.lab11_payments.escrow import one_node
 from grading.lab11_payments.escrow.cluster import cluster
 from grading.lab11_payments.escrow.generate import generate
 from grading.lab11_payments.escrow.judges import money, requests
+from grading.lab11_payments.escrow.rules import OrderRules
 from grading.lab11_payments.escrow.schedules import SCHEDULES
 from grading.lab11_payments.ledger.judges import falls_silent
 
-PART = Part(
+_PART = Part(
     code="A",
     title="Escrow",
     page="labs/lab11.md",
@@ -23,8 +26,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),
-    runs=110,
-    stress_runs=60,
+    runs=60,
+    stress_runs=10,
     smaller={"abandoned": 0, "Pay.card": ("", "plain"), "Pay.discount": 0},
     record=RECORD_MESSAGES,
     promises=(
@@ -34,7 +37,6 @@ PART = Part(
             6,
             "true-responses",
             judge=all_of(
-                money.follows_the_protocol,
                 money.responses_are_true,
                 money.moves_the_right_money,
                 money.cards_match_the_journal,
@@ -93,3 +95,4 @@ PART = Part(
         ),
     ),
 )
+PART = with_rules(_PART, OrderRules, one_node=one_node.ORDERS)

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from distlab.check import Verdict, broken, never
+from distlab.core import Address
 from distlab.grade.facts import for_each, ids, ms
 from distlab.grade.lab import Run, Situation
 from grading.lab8_tail.queues.facts import LeafFacts, QueryFacts, Start, leaves
 from grading.lab8_tail.workload.fakes import result_of
 from grading.lab8_tail.workload.judges import IMMEDIATELY, is_overdue
-from labs.lab8_tail.protocol import Cancel
+from labs.lab8_tail.protocol import Cancel, LeafConfig
 
 _MUST_FINISH = " A query that has started must finish even if its twin has started too."
 
@@ -70,7 +71,9 @@ def obeys_cancellations(run: Run, leaf: LeafFacts) -> Iterator[Verdict]:
         if query.arrival is None or not query.starts:
             continue
         node, stop, first = query.arrival.node, query.stop, query.starts[0]
-        since = query.arrival.time - run.cluster.members[query.arrival.node].config.max_reordering
+        config = run.cluster.members[Address(node)].config
+        assert isinstance(config, LeafConfig)
+        since = query.arrival.time - config.max_reordering
         if stop is not None and stop.time >= since and query.runs_after(stop):
             why = (
                 "the root had canceled it"

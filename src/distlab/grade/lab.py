@@ -226,6 +226,26 @@ class Target(Struct, frozen=True, kw_only=True):
     """A function that makes a scenario end at the given time, so that judges can see probes before it heals."""
 
 
+class OneNode(Struct, frozen=True, kw_only=True):
+    """Runs of one node among models of correct peers (:mod:`distlab.grader.stages.one_node`).
+
+    Pass it to :func:`distlab.grade.with_rules.with_rules`.
+    """
+
+    node: str
+    """The address of the student's node. All other members are models, which suffer no faults."""
+    cluster: Callable[[Solution, Scenario], Stage]
+    generate: Callable[[Random], Scenario]
+    """A function that returns the calls and the shape of a run. The stage adds the faults."""
+    runs: int
+    late: int = 300 * MS
+    """A typical delay of a late message. It should span a few of the node's retries."""
+    judges: Mapping[str, Judge] = {}
+    """The judges that check these runs in addition to the rules, by the code of their promise."""
+    has_real_records: bool = False
+    """Whether the models send and probe like the real peers, so that the part's own judges and narrator apply."""
+
+
 _ALLOWED_FAULTS = frozenset(FaultKind)
 """The default of :attr:`Part.faults`, which is recognized by its identity."""
 
@@ -276,6 +296,9 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     """The nodes at which ``faults`` are aimed. By default, they are those that run the part's modules."""
     failure_model: FailureModel | None = None
     """The faults and calls that the part allows (:mod:`distlab.grade.failure_model`)."""
+    rules: Sequence[type] = ()
+    """The classes of the part's rules. :func:`distlab.grade.with_rules.with_rules` sets this field and the next."""
+    one_node: OneNode | None = None
 
     def __post_init__(self) -> None:
         model, generate = self.failure_model, self.generate

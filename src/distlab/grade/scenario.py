@@ -10,6 +10,9 @@ from msgspec import Struct
 from distlab.core.errors import ScenarioError
 from distlab.faults import QUIET, STEPS, Fault, Noise, Plan
 
+ONE_NODE = "one node"
+"""The key in ``Scenario.shape`` that marks a run of one node among model peers. Its value seeds their choices."""
+
 
 class Call(Struct, frozen=True):
     """An operation started at a client."""

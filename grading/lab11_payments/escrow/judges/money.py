@@ -8,13 +8,12 @@ from collections.abc import Iterator
 from distlab.check import Verdict, broken
 from distlab.grade.facts import for_each, ids
 from distlab.grade.lab import Run, Situation
-from distlab.trace import Event
 from grading.lab11_payments.escrow.facts import Case, facts, payer
 from grading.lab11_payments.ledger.facts import Fund, changes, described, fund_name, journal
-from grading.lab11_payments.ledger.model import Step, is_balanced
+from grading.lab11_payments.ledger.model import Step
 from labs.lab11_payments.cards import Charge
 from labs.lab11_payments.protocol import Pay, PayOut, Refund
-from labs.lab11_payments.transfers import BANK, ESCROW, Cancel, Confirm, Reserve, Transfer
+from labs.lab11_payments.transfers import BANK, ESCROW, Transfer
 
 
 def each_case(run: Run) -> list[Case]:
@@ -24,38 +23,6 @@ def each_case(run: Run) -> list[Case]:
 def confirmed_cases(run: Run) -> list[tuple[Case, Transfer]]:
     known = facts(run)
     return [(case, t) for case in known.cases if (t := known.transfer_of(case)) is not None]
-
-
-def _commands(run: Run) -> list[list[Event]]:
-    """Return the messages of the order service about each key."""
-    found: dict[str, list[Event]] = {}
-    for event in run.trace.sent(Reserve, Confirm, Cancel, Charge):
-        if event.node == "orders":
-            subject = event.what if isinstance(event.what, Charge) else event.what.transfer
-            found.setdefault(subject.key, []).append(event)
-    return list(found.values())
-
-
-@for_each(_commands)
-def follows_the_protocol(run: Run, events: list[Event]) -> Iterator[Verdict]:
-    first: dict[type, Event] = {}
-    for event in events:
-        subject = event.what if isinstance(event.what, Charge) else event.what.transfer
-        earlier = first.setdefault(type(subject), event)
-        original = getattr(earlier.what, "transfer", earlier.what)
-        first.setdefault(type(event.what), event)
-        if subject.key not in facts(run).by_key:
-            reason = f"The order service used the key {subject.key!r}, which no request has."
-            yield broken(reason, event.id, expected="the request's key", got=subject.key)
-        elif isinstance(subject, Transfer) and not is_balanced(subject):
-            reason = f"The legs of {subject.key} must add up to zero, and none of them may be zero."
-            yield broken(reason, event.id, got=described(subject))
-        elif subject != original:
-            reason = f"Two messages with the key {subject.key} have different contents."
-            yield broken(reason, earlier.id, event.id, expected=original, got=subject)
-        elif Confirm in first and Cancel in first:
-            reason = f"The order service sent both Confirm and Cancel for {subject.key}."
-            yield broken(reason, *ids(first[Confirm], first[Cancel]), expected="one decision")
 
 
 def _allowed(run: Run, case: Case) -> tuple[list[Fund], list[Fund], int | None] | None:

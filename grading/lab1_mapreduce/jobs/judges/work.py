@@ -9,6 +9,7 @@ from distlab.check import Verdict, broken, kept
 from distlab.core import MS
 from distlab.faults import Delay, Pause
 from distlab.grade.lab import Run
+from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab1_mapreduce.jobs.facts import (
     SubmittedJob,
@@ -182,7 +183,8 @@ def no_record_counts_twice(run: Run) -> Verdict:
 def once_without_deaths(run: Run) -> Verdict:
     """Check that each task is executed only once when no node fails, despite message faults (MR-C2)."""
     killed = {event.cause for event in run.trace.of(Kind.JOB_END) if was_killed(event)}
-    may_fail_over = len({e.peer for e in run.trace.of(Kind.SEND) if e.node == "client"}) > 1
+    asked = {event.peer for event in run.trace.of(Kind.SEND) if event.node == "client"}
+    may_fail_over = len(asked) > 1 and not is_fault_free(run, allow_duplicates=True)
     for phase in ("map", "reduce"):
         first: dict[tuple[str, int, str], Event] = {}
         for event, attempt in executions(run, phase):

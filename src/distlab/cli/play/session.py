@@ -82,7 +82,6 @@ class Session:
         self._part = part = lab.part(code)
         name = subject.solution or next(iter(scene.programs if scene else ["reference"]))
         self._solution = load_solution(lab, part, name, subject.prior)
-        self._narrator = narrator_of(lab, part)
         known = {p.code: p for each in (*lab.parts, part) for p in each.promises if p.judge}
         promises = [known[code] for code in scene.promises] if scene else part.promises
         self._promises = [promise for promise in promises if promise.judge]
@@ -154,7 +153,7 @@ class Session:
                     stage = self._part.cluster(self._solution, scenario)
                     self._playback = playback = Playback(stage, scenario)
                 playback.advance(start)
-                before = View(playback, self._narrator).states
+                before = self._view(playback).states
                 if steps:
                     playback.step()
                 else:
@@ -184,7 +183,7 @@ class Session:
         )
         moves = Moves(playback, part, model)
         with self._solution.limited():
-            view = View(playback, self._narrator)
+            view = self._view(playback)
             shown |= view.describe(moves)
         self._shown = (scenario, playback.time), view, moves
         if playback.has_ended and not self._problem:
@@ -199,6 +198,9 @@ class Session:
             "examples": [call for call in examples if moves.allows_call(call)],
             "promises": [self._status(p, view.run, playback.has_ended) for p in self._promises],
         }
+
+    def _view(self, playback: Playback) -> View:
+        return View(playback, narrator_of(self._lab, self._part, playback.scenario))
 
     def _whole_run(self, scenario: Scenario) -> Performance:
         if self._whole is None or self._whole[0] != scenario:

@@ -183,6 +183,7 @@ class FailureScreen:
                 Source.HYPOTHESIS,
                 Source.ADVERSARY,
                 Source.STRESS_RUN,
+                Source.ONE_NODE_RUN,
             ):
                 text += ", which this run was testing or could no longer keep"
             lines += [styled(x, "dim") for x in wrapped(text, width, " " * 10)[:2]]

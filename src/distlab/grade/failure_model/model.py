@@ -28,7 +28,11 @@ LONGEST_RUN = 45 * SECOND
 WHILE_SESSIONS_LAST = SILENCE - SECOND
 """The value of ``ends_by`` for a part whose sessions must not time out."""
 
-NOISE = {"loss": faults.Drop, "duplicate": faults.Duplicate, "straggle": faults.Delay}
+NOISE: dict[str, type[Action]] = {
+    "loss": faults.Drop,
+    "duplicate": faults.Duplicate,
+    "straggle": faults.Delay,
+}
 """The fault that each rate of :class:`~distlab.faults.noise.Noise` causes, on every link."""
 
 _KINDS: dict[FaultKind, type[Action]] = {

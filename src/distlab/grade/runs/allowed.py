@@ -11,7 +11,7 @@ from distlab.core.cluster import Cluster
 from distlab.faults import Delay, Duplicate
 from distlab.grade.failure_model import FailureModel
 from distlab.grade.lab import Part, Run, Stage
-from distlab.grade.scenario import Call, Scenario
+from distlab.grade.scenario import ONE_NODE, Call, Scenario
 from distlab.trace import Kind
 
 SCRIPTED = "This run has scripted peers, which handle only the faults and calls of their schedule."
@@ -22,6 +22,10 @@ def why_not(part: Part, scenario: Scenario, cluster: Cluster) -> str | None:
     model = part.failure_model
     if model is None:
         return None
+    if part.one_node is not None and ONE_NODE in scenario.shape:
+        struck = {getattr(fault.do, "node", None) for fault in scenario.plan.faults}
+        if not struck <= {None, part.one_node.node}:
+            return f"In this run, only {part.one_node.node} can fail. The other nodes are models."
     if model.script in scenario.shape:
         script = scenario.shape[model.script]
         written = (

@@ -18,6 +18,7 @@ from distlab.faults import Crash, Redeliver
 from distlab.grade.lab import Lab, Part, Promise, Run
 from distlab.grade.narrator import DesignNarrator, Narrator, first_of_each
 from distlab.grade.runs.perform import judge
+from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.failure_location import last_news, troubled_by
 from distlab.grader.failures.own_errors import attempting
@@ -59,7 +60,7 @@ def tell(
     run = recording.performance.run
     assert run is not None
     with attempting("describe the run in this lab's terms", solution):
-        narrator = narrator_of(lab, part)(run, promise, verdict)
+        narrator = narrator_of(lab, part, run.scenario)(run, promise, verdict)
         return _Telling(part, solution, recording, narrator, also).story()
     # A narrator may fail on the malformed messages of a student's program. The default one does not read them.
     return _Telling(part, solution, recording, Narrator(run, promise, verdict), also).story()
@@ -90,7 +91,10 @@ def with_story(
     return recording
 
 
-def narrator_of(lab: Lab, part: Part) -> type[Narrator]:
+def narrator_of(lab: Lab, part: Part, scenario: Scenario | None = None) -> type[Narrator]:
+    is_alone = scenario is not None and ONE_NODE in scenario.shape
+    if is_alone and part.one_node is not None and not part.one_node.has_real_records:
+        return Narrator
     if part.has_free_design and not part.modules:  # a protocol outside the course
         return DesignNarrator
     module = f"grading.{lab.name}.narrators"

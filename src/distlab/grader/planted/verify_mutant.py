@@ -159,5 +159,7 @@ def known_failures(lab: Lab) -> list[KnownFailure]:
 def _random_run(witness: Counterexample) -> tuple[str, int] | None:
     """Return the part and number of the random run or stress run of seed 1 that produced the witness, if any."""
     source, number = read_label(witness.found)
-    is_of_seed_1 = source in (Source.RANDOM_RUN, Source.STRESS_RUN) and witness.seed == 1
+    is_of_seed_1 = (
+        source in (Source.RANDOM_RUN, Source.STRESS_RUN, Source.ONE_NODE_RUN) and witness.seed == 1
+    )
     return (witness.part, int(number)) if is_of_seed_1 else None

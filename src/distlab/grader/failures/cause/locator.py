@@ -226,7 +226,7 @@ class Locator:
         """Return the methods that the lab's narrator suspects, in its order."""
         run = recording.performance.run
         assert run is not None
-        narrator = narrator_of(self._solution.lab, self._part)
+        narrator = narrator_of(self._solution.lab, self._part, run.scenario)
         names: dict[str, None] = {}
         with attempting("describe the run in this lab's terms", self._solution):
             names = dict.fromkeys(narrator(run, promise.code, verdict).suspected_methods())
