@@ -15,6 +15,7 @@ from msgspec import Struct
 from distlab.check import Verdict, broken, kept
 from distlab.grade.lab import Run
 from distlab.grade.unit_tests import MOMENT
+from distlab.grade.uptime import end_of
 from distlab.trace import Event, Kind
 from grading.lab1_mapreduce.jobs.facts import orders, phase_of
 from labs.lab1_mapreduce import protocol as p
@@ -268,6 +269,9 @@ def noted_is_remembered(run: Run) -> Verdict:
                 master.may_be_lost(noted, event.time, lease, starts)
                 for master in (before, seen[who])
             )
+            # An older twin hears from no worker, and may record the loss on the disk that it shares.
+            ends = (end_of(run, (event.node, n)) for n in range(event.incarnation - 1))
+            is_lost |= any(end > noted.event.time for end in ends)
             if attempt.phase == "reduce" or not is_lost:
                 return broken(
                     f"Node {event.node} restarted and assigned {phase_of(attempt)} again, although it had "
