@@ -5,14 +5,16 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
+from distlab.grade.with_rules import with_rules
 from grading.lab11_payments import failure_models
-from grading.lab11_payments.bank import judges
+from grading.lab11_payments.bank import judges, one_node
 from grading.lab11_payments.bank.cluster import cluster
 from grading.lab11_payments.bank.generate import generate
+from grading.lab11_payments.bank.rules import GatewayRules
 from grading.lab11_payments.bank.schedules import SCHEDULES
 from grading.lab11_payments.ledger.judges import falls_silent
 
-PART = Part(
+_PART = Part(
     code="B",
     title="The bank",
     page="labs/lab11.md",
@@ -22,8 +24,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE)),
-    runs=100,
-    stress_runs=80,
+    runs=40,
+    stress_runs=20,
     smaller={"ChargeCard.card": ("plain",)},
     record=RECORD_MESSAGES,
     promises=(
@@ -32,7 +34,6 @@ PART = Part(
             "The bank must execute each charge or refund at most once.",
             7,
             "at-most-once",
-            judge=judges.executes_at_most_once,
             needs=(judges.EXECUTED, judges.GATEWAY_CRASHED),
         ),
         Promise(
@@ -40,7 +41,6 @@ PART = Part(
             "The gateway must report an outcome only when the bank has made it final.",
             7,
             "final-outcomes",
-            judge=judges.reports_final_states,
             needs=(judges.EXECUTED, judges.DECLINED, judges.OUTCOME_REPORTED),
         ),
         Promise(
@@ -48,10 +48,9 @@ PART = Part(
             "Every charge must get an outcome, and must not fail because the gateway was impatient.",
             6,
             "enquiries",
-            judge=all_of(
-                judges.every_charge_ends, judges.gives_the_bank_time, falls_silent("gateway")
-            ),
+            judge=all_of(judges.every_charge_ends, falls_silent("gateway")),
             needs=(judges.EXECUTED, MESSAGE_LOST),
         ),
     ),
 )
+PART = with_rules(_PART, GatewayRules, one_node=one_node.GATEWAY)

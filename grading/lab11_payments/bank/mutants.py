@@ -91,3 +91,35 @@ class EnquiresAtTheFirstTimeout(Gateway):
             self.set_timer(timer, self.config.retry)
         else:
             super().on_retry_timer(timer)
+
+
+@mutant("PAY-S5")
+class RenumbersPendingChargesAfterARestart(Gateway):
+    """A restart forgets the key of a charge that has no outcome yet, so its repeat gets a second reference."""
+
+    def on_start(self) -> None:
+        super().on_start()
+        records = self.records.values()
+        self.references = {r.charge.key: r.reference for r in records if r.state != State.PENDING}
+
+
+@mutant("PAY-S10")
+class RetriesAClosedCharge(Gateway):
+    """A repeat of a closed charge starts it again, although the gateway has reported that it failed."""
+
+    def on_charge(self, charge: Charge, sender: Address) -> None:
+        record = self.records.get(self.references.get(charge.key, 0))
+        if record and record.state == State.CLOSED:
+            del self.references[charge.key]
+        super().on_charge(charge, sender)
+
+
+@mutant("PAY-L4")
+class EnquiresOnARepeatedCharge(Gateway):
+    """A repeat of an unfinished charge causes an enquiry, even if the instruction has only just left."""
+
+    def on_charge(self, charge: Charge, sender: Address) -> None:
+        record = self.records.get(self.references.get(charge.key, 0))
+        if record and record.state == State.PENDING:
+            self.send(self.config.bank, Enquiry(record.reference))
+        super().on_charge(charge, sender)

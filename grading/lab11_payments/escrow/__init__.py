@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
+from distlab.grade.unit_tests import unit_test
 from distlab.grade.with_rules import with_rules
 from grading.lab11_payments import failure_models
 from grading.lab11_payments.escrow import one_node
@@ -13,6 +14,7 @@ from grading.lab11_payments.escrow.generate import generate
 from grading.lab11_payments.escrow.judges import money, requests
 from grading.lab11_payments.escrow.rules import OrderRules
 from grading.lab11_payments.escrow.schedules import SCHEDULES
+from grading.lab11_payments.escrow.unit_tests import divides_the_discount
 from grading.lab11_payments.ledger.judges import falls_silent
 
 _PART = Part(
@@ -66,6 +68,7 @@ _PART = Part(
             "merged-payments",
             judge=money.shares_are_proportional,
             needs=(money.MERGED,),
+            unit_tests=(unit_test("small prices", divides_the_discount, "orders"),),
         ),
         Promise(
             "PAY-L1",

@@ -16,7 +16,7 @@ from labs.lab11_payments.orders import (
     orders_of,
 )
 from labs.lab11_payments.protocol import ALREADY_PAID, CARD_DECLINED, Pay, Refund, Response, Submit
-from labs.lab11_payments.transfers import Declined
+from labs.lab11_payments.transfers import Declined, Reserved
 
 mutant = Mutants("A")
 
@@ -191,3 +191,61 @@ class ResendsTheLastAward(Orders):
             self.send(self.config.loyalty, self.awards[-1])
             self.set_timer(AwardTimer(), self.config.retry)
         super().on_award_timer(timer)
+
+
+@mutant("PAY-S1")
+class CancelsOnALateDecline(Orders):
+    """A delayed Declined cancels a transfer that a repeated Reserve has reserved, while its card is being charged."""
+
+    def on_declined(self, reply: Declined) -> None:
+        if task := self._task_in(Step.CHARGING, reply.key):
+            self._advance(replace(task, step=Step.CANCELLING, refusal=reply.reason))
+        super().on_declined(reply)
+
+
+@mutant("PAY-S1")
+class ConfirmsOnALateReservation(Orders):
+    """A Reserved for a repeated Reserve revives a transfer whose Cancel is already on its way."""
+
+    def on_reserved(self, reply: Reserved) -> None:
+        if (task := self._task_in(Step.CANCELLING, reply.key)) and not self._charge_of(task):
+            self._advance(replace(task, step=Step.CONFIRMING, refusal=""))
+        super().on_reserved(reply)
+
+
+@mutant("PAY-S1")
+class SkipsTheChargeOnARepeatedReservation(Orders):
+    """Each Reserved advances the request by one step, so a duplicate confirms it before the bank has answered."""
+
+    def on_reserved(self, reply: Reserved) -> None:
+        if task := self._task_in(Step.CHARGING, reply.key):
+            self._advance(replace(task, step=Step.CONFIRMING))
+        super().on_reserved(reply)
+
+
+@mutant("PAY-L1")
+class RenumbersAwardsAfterARestart(Orders):
+    """Recovery rebuilds the awards buyer by buyer, so a number that was already sent gets other contents."""
+
+    def _resume(self):
+        awards = sorted(self.awards, key=lambda award: award.buyer)
+        self.awards = [replace(award, number=n + 1) for n, award in enumerate(awards)]
+        super()._resume()
+
+
+@mutant("PAY-S4", replaces="orders:shares_of")
+def rounds_up_an_exact_share(payment):
+    """The cents that rounding leaves over go to the first orders, even to one whose share is a whole number."""
+    full_price = payment.total + payment.discount
+    shares = [item.price * payment.total // full_price for item in payment.items]
+    return [share + (n < payment.total - sum(shares)) for n, share in enumerate(shares)]
+
+
+@mutant("PAY-S4", replaces="orders:shares_of")
+def corrects_the_rounding_in_one_share(payment):
+    """Each share is rounded to the nearest cent, and the one that was rounded most absorbs the whole error."""
+    exact = [x.price * payment.total / (payment.total + payment.discount) for x in payment.items]
+    shares = [round(value) for value in exact]
+    error = payment.total - sum(shares)
+    shares[max(range(len(exact)), key=lambda n: (exact[n] - shares[n]) * error)] += error
+    return shares

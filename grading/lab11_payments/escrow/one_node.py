@@ -34,13 +34,17 @@ def _with_other_customers(accounts: type[Node]) -> type[Node]:
             transfer = command.transfer
             tries = sum(entry.transfer.key == transfer.key for entry in self.journal)
             debited = {leg.account for leg in transfer.legs if leg.amount < 0} - {BANK, ESCROW}
-            is_short = luck(self.config.seed, transfer.key, tries).random() < 0.35 / (1 + tries)
-            if is_short and transfer.key not in self.latest:
-                self.record(Step.DECLINED, transfer)
-                Node.send(
-                    self, sender, Declined(transfer.key, INSUFFICIENT_FUNDS if debited else BUSY)
-                )
-            else:
+            random = luck(self.config.seed, transfer.key, tries)
+            if random.random() >= 0.35 / (1 + tries) or transfer.key in self.latest:
+                super().on_reserve(command, sender)
+                return
+            self.record(Step.DECLINED, transfer)
+            # A duplicate may follow at once, and its reply may overtake this one.
+            duplicate = random.choice(["none", "none", "follows", "overtakes"])
+            if duplicate == "overtakes":
+                super().on_reserve(command, sender)
+            Node.send(self, sender, Declined(transfer.key, INSUFFICIENT_FUNDS if debited else BUSY))
+            if duplicate == "follows":
                 super().on_reserve(command, sender)
 
     return Accounts
@@ -90,4 +94,4 @@ def generate(random: Random) -> Scenario:
     )
 
 
-ORDERS = OneNode(node="orders", cluster=cluster, generate=generate, runs=220, has_real_records=True)
+ORDERS = OneNode(node="orders", cluster=cluster, generate=generate, runs=190, has_real_records=True)

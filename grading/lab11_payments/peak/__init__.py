@@ -5,15 +5,17 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.unit_tests import unit_test
+from distlab.grade.with_rules import with_rules
 from grading.lab11_payments import failure_models
 from grading.lab11_payments.escrow.judges import money, requests
 from grading.lab11_payments.ledger.judges import falls_silent
-from grading.lab11_payments.peak import judges, unit_tests
+from grading.lab11_payments.peak import judges, one_node, unit_tests
 from grading.lab11_payments.peak.cluster import cluster
 from grading.lab11_payments.peak.generate import generate
+from grading.lab11_payments.peak.rules import DispatcherRules
 from grading.lab11_payments.peak.schedules import SCHEDULES
 
-PART = Part(
+_PART = Part(
     code="C",
     title="The peak",
     page="labs/lab11-peak.md",
@@ -24,8 +26,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),
-    runs=46,
-    stress_runs=35,
+    runs=26,
+    stress_runs=10,
     smaller={"Pay.card": ("",)},
     record=RECORD_MESSAGES,
     promises=(
@@ -34,9 +36,7 @@ PART = Part(
             "A reservation must have the same result as if all acknowledged decisions had been applied.",
             8,
             "postponed-money",
-            judge=all_of(
-                judges.uses_only_the_orders_own_escrow, judges.declines_only_real_shortages
-            ),
+            judge=judges.declines_only_real_shortages,
             needs=(judges.POSTPONED, money.REFUNDED),
         ),
         Promise(
@@ -44,7 +44,7 @@ PART = Part(
             "Every reply of the dispatcher must be true, or become true, even after a crash.",
             8,
             "durable-decisions",
-            judge=all_of(judges.replies_are_true, requests.nothing_stays_reserved),
+            judge=all_of(judges.decisions_are_applied, requests.nothing_stays_reserved),
             needs=(judges.POSTPONED, judges.DISPATCHER_CRASHED),
         ),
         Promise(
@@ -72,3 +72,4 @@ PART = Part(
         ),
     ),
 )
+PART = with_rules(_PART, DispatcherRules, one_node=one_node.DISPATCHER)

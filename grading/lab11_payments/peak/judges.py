@@ -12,16 +12,14 @@ from distlab.grade.lab import Run, Situation
 from distlab.grade.situations import died
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event
-from grading.lab11_payments.ledger.facts import Fund, changes, fund_name
+from grading.lab11_payments.ledger.facts import Fund, changes
 from grading.lab11_payments.ledger.model import Step
 from grading.lab11_payments.peak.cluster import config_of
 from grading.lab11_payments.peak.facts import facts
 from labs.lab11_payments.transfers import (
     BUSY,
-    ESCROW,
     INSUFFICIENT_FUNDS,
     Declined,
-    Reserved,
     Transfer,
 )
 
@@ -44,24 +42,6 @@ def _owed(run: Run, key: str, steps: dict[str, Step]) -> Iterator[tuple[Event, C
 
 def _debits(transfer: Transfer) -> Counter[Fund]:
     return -Counter(changes(transfer))
-
-
-def uses_only_the_orders_own_escrow(run: Run) -> Verdict:
-    known, steps = facts(run), dict[str, Step]()
-    for entry, available in known.journal.replay():
-        key = entry.transfer.key
-        for fund in _debits(entry.transfer) if entry.step == Step.RESERVED else ():
-            if fund[0] == ESCROW and available[fund] < 0 and key in known.arrivals:
-                owed = [event for event, gains in _owed(run, key, steps) if gains[fund]]
-                reason = (
-                    f"The dispatcher passed on the Reserve of {key} before the money was in "
-                    f"{fund_name(fund)}, so it froze the money of other orders."
-                )
-                events = ids(*owed, known.arrivals[key], known.journal.reply(key, Step.RESERVED))
-                return broken(reason, *events, expected="0 or more", got=available[fund])
-        if entry.step != Step.DECLINED:
-            steps[key] = entry.step
-    return kept()
 
 
 def declines_only_real_shortages(run: Run) -> Verdict:
@@ -92,16 +72,9 @@ def declines_only_real_shortages(run: Run) -> Verdict:
 
 
 @for_each(lambda run: facts(run).replies if Address("accounts") in run.probes else ())
-def replies_are_true(run: Run, reply: Event) -> Iterator[Verdict]:
+def decisions_are_applied(run: Run, reply: Event) -> Iterator[Verdict]:
     known, key = facts(run), reply.what.key
-    if isinstance(reply.what, Reserved):
-        reserved = known.journal.reply(key, Step.RESERVED)
-        # A reply to a stale Reserve is harmless, because the order service has decided.
-        is_stale = key in known.acknowledged and known.acknowledged[key].id < reply.id
-        if not is_stale and (reserved is None or reserved.id > reply.id):
-            reason = f"The dispatcher replied Reserved for {key} before the accounts service had."
-            yield broken(reason, *ids(known.arrivals.get(key), reply))
-    elif known.acknowledged.get(key) is reply and known.journal.step_of(key) != known.decision(key):
+    if known.acknowledged.get(key) is reply and known.journal.step_of(key) != known.decision(key):
         name = type(reply.what).__name__
         reason = f"The dispatcher replied {name} for {key}, but the accounts service never applied that decision."
         got = known.journal.step_of(key) or "unknown"

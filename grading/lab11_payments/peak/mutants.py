@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from distlab.grade.mutants import Mutants
-from labs.lab11_payments.peak import LOG, Dispatcher, ResendTimer, funds
-from labs.lab11_payments.transfers import Confirm
+from labs.lab11_payments.peak import LOG, Dispatcher, ResendTimer, funds, funds_gaining
+from labs.lab11_payments.transfers import Confirm, Reserve
 
 mutant = Mutants("C")
 
@@ -121,3 +121,31 @@ class DrainsOnlyWhenIdle(Dispatcher):
     def _is_peak(self):
         super()._is_peak()
         return bool(self.arrivals)
+
+
+@mutant("PAY-S6")
+class ForgetsWhatIsOwedAfterARestart(Dispatcher):
+    """A restart recovers the backlog but not its index, so no reservation waits for a recovered decision."""
+
+    def on_start(self):
+        super().on_start()
+        self.owed = {}
+
+
+@mutant("PAY-S6")
+class ClearsAFundAtTheFirstReply(Dispatcher):
+    """When one decision is applied, its accounts count as up to date, although others still owe them money."""
+
+    def _remove(self, key):
+        for fund in funds_gaining(self.backlog.pop(key)):
+            self.owed.pop(fund, None)
+
+
+@mutant("PAY-S6")
+class ReleasesAReservationWhenItIsRepeated(Dispatcher):
+    """A repeat of a waiting reservation is passed on like that of any other admitted one."""
+
+    def on_reserve(self, reserve: Reserve) -> None:
+        if self.blocked.pop(reserve.transfer.key, None):
+            self._send(reserve)
+        super().on_reserve(reserve)

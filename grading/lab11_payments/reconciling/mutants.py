@@ -34,3 +34,16 @@ def reports_a_booking_at_the_cutoff(journal, statement, cutoff):
 def reconciles_a_day_twice(books, day, window):
     """A statement that is delivered again is processed again, so its differences are reported twice."""
     return reconcile(replace(books, reconciled_until=0), day, window)
+
+
+@mutant("PAY-S9", replaces="reconcile:_may_match_later")
+def waits_for_the_last_booking(journal, statement, cutoff):
+    """A key that the bank booked twice stays open as long as its last booking could be matched, not its first."""
+    return not (journal and statement) and any(x.time >= cutoff for x in journal + statement)
+
+
+@mutant("PAY-S7", replaces="reconcile:_cause")
+def accepts_bookings_that_add_up(journal, statement):
+    """Equal totals count as a match, although the bank has booked the key several times."""
+    is_equal = sum(x.amount for x in journal) == sum(x.amount for x in statement)
+    return None if is_equal else _cause(journal, statement)

@@ -1,4 +1,4 @@
-"""The unit tests of part 11D. They plant differences, and require exactly those in the books."""
+"""The unit tests of part 11D. They compare the books with the specification after each day."""
 
 from __future__ import annotations
 
@@ -9,10 +9,16 @@ from hypothesis import strategies as st
 from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import require
-from grading.lab11_payments.reconciling.generate import DAY, Planted, day_of, plant, transactions
+from grading.lab11_payments.reconciling.model import (
+    Transaction,
+    books_after,
+    day_of,
+    transactions,
+)
 from labs.lab11_payments.books import Booking, Books, Cause, Day, Difference
 
-WINDOW = 10
+LONG_DAY, SHORT_DAY = 100, 4
+WINDOWS = (1, 0, 2, 4, 5, 9)
 
 
 def _bookings(bookings: tuple[Booking, ...]) -> str:
@@ -44,48 +50,64 @@ def _compare(books: Books, wanted: list[Difference], steps: list[str]) -> None:
         require(False, f"The books have the wrong result for {key}.", expected, got, steps=steps)
 
 
-def _check_days(solution: Solution, planted: list[Planted], window: int, repeats: int = 0) -> None:
+def _check_days(
+    solution: Solution, drawn: list[Transaction], window: int, length: int, repeats: bool = False
+) -> None:
+    """Reconcile each day until nothing can be open. With ``repeats``, all days so far follow each new one."""
     books, steps = Books(), list[str]()
-    for number in range(max((one.due for one in planted), default=0) + 1):
-        wanted = [one.difference for one in planted if one.difference and one.due <= number]
-        for again in [number, number, max(0, number - 1)][: 1 + repeats]:
-            books = _reconciled(solution, books, day_of(planted, again), window, steps)
-            _compare(books, wanted, steps)
-            reason, end = "The books do not record the end of the last day.", (number + 1) * DAY
-            require(books.reconciled_until == end, reason, end, books.reconciled_until, steps=steps)
-    left = (*books.open_journal, *books.open_statement)
-    reason = "Every transaction is matched or reported, but the books still carry bookings over."
-    require(not left, reason, "nothing", _bookings(left), steps=steps)
+    last = max((x.time for one in drawn for side in one for x in side), default=0)
+    for end in range(length, last + window + length + 1, length):
+        wanted = books_after(drawn, end, window)
+        for delivered in (end, *range(end, 0, -length)) if repeats else (end,):
+            books = _reconciled(solution, books, day_of(drawn, delivered, length), window, steps)
+            _compare_books(books, wanted, steps)
+
+
+def _compare_books(books: Books, wanted: Books, steps: list[str]) -> None:
+    _compare(books, list(wanted.differences), steps)
+    reason, end = "The books do not record the end of the last day.", wanted.reconciled_until
+    require(books.reconciled_until == end, reason, end, books.reconciled_until, steps=steps)
+    for side in ("open_journal", "open_statement"):
+        expected, got = getattr(wanted, side), getattr(books, side)
+        if Counter(got) != Counter(expected):
+            reason = f"The books carry the wrong bookings over in {side}."
+            require(False, reason, _bookings(expected), _bookings(got), steps=steps)
 
 
 def finds_the_differences_of_a_day(solution: Solution) -> None:
-    @law(transactions(st.integers(20, 60), WINDOW))
-    def check(planted: list[Planted]) -> None:
-        _check_days(solution, planted, WINDOW)
+    @law(transactions(range(20, 24), 2, LONG_DAY))
+    def check(drawn: list[Transaction]) -> None:
+        _check_days(solution, drawn, 2, LONG_DAY)
 
     check()
 
 
 def handles_a_long_day(solution: Solution) -> None:
-    causes = [Cause.WRONG_AMOUNT if n % 10_000 == 7 else None for n in range(50_000)]
-    planted = [plant(f"k{n}", cause, 100, 50, 1, WINDOW) for n, cause in enumerate(causes)]
-    _check_days(solution, planted, WINDOW)
+    amounts = {f"k{n}": 101 if n % 10_000 == 7 else 100 for n in range(50_000)}
+    journal = tuple(Booking(key, 100, 50) for key in amounts)
+    statement = tuple(Booking(key, amounts[key], 51) for key in reversed(amounts))
+    wrong = [Difference(key, Cause.WRONG_AMOUNT, 1) for key in amounts if amounts[key] != 100]
+    steps = list[str]()
+    books = _reconciled(solution, Books(), Day(LONG_DAY, journal, statement), 10, steps)
+    _compare_books(books, Books(LONG_DAY, tuple(wrong)), steps)
 
 
-def _check_ends_of_days(solution: Solution, window: int, repeats: int) -> None:
-    edges = [end + offset for end in (DAY, 2 * DAY) for offset in (-WINDOW - 1, -WINDOW, -1, 0, 5)]
+def _check_short_days(solution: Solution, examples: int, repeats: bool) -> None:
+    cases = (
+        st.tuples(st.just(window), transactions(range(2 * SHORT_DAY), window, SHORT_DAY))
+        for window in WINDOWS
+    )
 
-    @law(transactions(st.sampled_from([50, *edges]), window))
-    def check(planted: list[Planted]) -> None:
-        _check_days(solution, planted, window, repeats)
+    @law(st.one_of(*cases), examples=examples)
+    def check(case: tuple[int, list[Transaction]]) -> None:
+        _check_days(solution, case[1], case[0], SHORT_DAY, repeats)
 
     check()
 
 
 def carries_bookings_over(solution: Solution) -> None:
-    _check_ends_of_days(solution, WINDOW, repeats=0)
-    _check_ends_of_days(solution, DAY + WINDOW, repeats=0)
+    _check_short_days(solution, 200, repeats=False)
 
 
 def ignores_a_repeated_day(solution: Solution) -> None:
-    _check_ends_of_days(solution, WINDOW, repeats=2)
+    _check_short_days(solution, 50, repeats=True)
