@@ -28,7 +28,7 @@ PART = Part(
             "The audit must report every missing, repeated, wrong or unexpected total, and nothing else.",
             18,
             "findings",
-            unit_tests=(unit_test("planted errors", tests.finds_the_planted_errors, "audit"),),
+            unit_tests=(unit_test("planted errors", tests.finds_the_errors, "audit"),),
         ),
     ),
 )

@@ -37,3 +37,15 @@ def compares_sets(batch, sink, open_from):
 def takes_zero_for_absent(wanted, amounts):
     """A total of zero is taken for a total that the batch result lacks."""
     return _problem(wanted or None, amounts)
+
+
+@mutant("EO-S9", replaces="audit:reduce_prices")
+def ignores_a_price_of_zero(key, values):
+    """A rule with the price 0 is taken for no rule, so the price before it stays in force."""
+    return reduce_prices(key, [line for line in values if getattr(parse(line), "price", 1)])
+
+
+@mutant("EO-S8", replaces="audit:_problem")
+def accepts_rows_that_add_up(wanted, amounts):
+    """The sink's amounts are added up before the comparison, so several rows pass if their sum is right."""
+    return None if amounts and wanted and sum(amounts) == wanted else _problem(wanted, amounts)

@@ -1,21 +1,20 @@
-"""The unit tests of part 12D: the batch job on random logs, and the comparison on outputs with planted errors."""
+"""The unit tests of part 12D, which compare the batch job and the audit with their specifications on tiny inputs."""
 
 from __future__ import annotations
 
 from collections import Counter
+from random import Random
 
-from hypothesis import strategies as st
-from msgspec.structs import replace
-
-from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import require
-from grading.lab12_pipeline.job.unit_tests import LOGS
+from grading.lab12_pipeline.job.unit_tests import draw_log
 from grading.lab12_pipeline.system.facts import true_totals
+from grading.lab12_pipeline.system.unit_tests import check_plans
 from labs.lab12_pipeline.events import Order, Rule, Total
 from labs.lab12_pipeline.findings import Finding, Problem
 
-OPEN_FROM = 20
+Rows = tuple[list[Total], list[Total]]
+"""The totals of one user and window in the batch result and in the sink."""
 
 
 def line_of(event: Order | Rule) -> str:
@@ -29,16 +28,18 @@ def recomputes_the_totals(solution: Solution) -> None:
 
     solution.module("audit")
 
-    @law(LOGS, st.sampled_from([10, 7]), examples=100)
-    def check(log: list[Order | Rule], window: int) -> None:
-        log = [*log, *[event for event in log if isinstance(event, Order)][:1]]
-        lines = [*map(line_of, log), "tick 40"]
+    def draw(random: Random) -> tuple[int, list[Order | Rule]]:
+        log = draw_log(random)
+        return random.choice([1, 3, 5]), random.sample(log, len(log))
+
+    def check(window: int, log: list[Order | Rule]) -> None:
+        lines = [*map(line_of, log), "tick 4"]
         wanted = sorted(true_totals(log, window).items())
         found = sorted(((x.user, x.start), x.amount) for x in recomputed(lines, window))
         reason = f"With windows of {window}, the batch job's totals by user and start are wrong."
         require(found == wanted, reason, wanted, found, steps=[f"input: {line}" for line in lines])
 
-    check()
+    check_plans(draw, check, 200)
 
 
 def spreads_the_work(solution: Solution) -> None:
@@ -50,36 +51,42 @@ def spreads_the_work(solution: Solution) -> None:
     require(len(keys) >= 10, reason, "at least 10 keys", sorted(keys))
 
 
-def _planted(total: Total, change: str) -> tuple[list[Total], list[Total], Problem | None]:
-    """Return the rows of the batch result and of the sink for one user and window, and their problem."""
-    wrong = replace(total, amount=total.amount + 1)
-    batch, sink, problem = {
-        "none": ([total], [total], None),
-        "missing": ([total], [], Problem.MISSING),
-        "repeated": ([total], [total, total], Problem.REPEATED),
-        "repeated and wrong": ([total], [wrong, total], Problem.REPEATED),
-        "wrong": ([total], [wrong], Problem.WRONG),
-        "invented": ([], [total, total], Problem.UNEXPECTED),
-    }[change]
-    if total.start >= OPEN_FROM:
-        problem = Problem.UNEXPECTED if sink else None
-    return batch, sink, problem
+def _finding(batch: list[Total], sink: list[Total], open_from: int) -> list[Finding]:
+    """Apply the handout's table to one user and window."""
+    first = (batch + sink)[0]
+    is_due = bool(batch) and first.start < open_from
+    table = (
+        (bool(sink) and not is_due, Problem.UNEXPECTED),
+        (not sink and is_due, Problem.MISSING),
+        (len(sink) > 1, Problem.REPEATED),
+        (len(sink) == 1 and sink != batch, Problem.WRONG),
+    )
+    return [Finding(first.user, first.start, problem) for applies, problem in table if applies][:1]
 
 
-def finds_the_planted_errors(solution: Solution) -> None:
-    keys = st.tuples(st.sampled_from(["ann", "ben"]), st.sampled_from([0, 10, 20, 30]))
-    changes = ["none", "missing", "repeated", "repeated and wrong", "wrong", "invented"]
-    rows = st.tuples(st.sampled_from([50, 0]), st.sampled_from(changes))
+def _draw_rows(random: Random) -> tuple[int, list[Rows]]:
+    keys = [(user, start) for user in ("ann", "ben") for start in (0, 5, 10)]
+    plan = [
+        (
+            [Total(*key, random.choice([0, 2]))] * random.choice([0, 1, 1, 1]),
+            [
+                Total(*key, random.choice([0, 1, 2, 2, 3]))
+                for _ in range(random.choice([0, 1, 1, 2, 3]))
+            ],
+        )
+        for key in random.sample(keys, random.randint(1, len(keys)))
+    ]
+    return random.choice([0, 5, 10, 10, 15]), [rows for rows in plan if any(rows)]
 
-    @law(st.dictionaries(keys, rows), examples=100)
-    def check(plan: dict[tuple[str, int], tuple[int, str]]) -> None:
-        planted = {key: _planted(Total(*key, amount), how) for key, (amount, how) in plan.items()}
-        batch = [total for one in planted.values() for total in one[0]]
-        sink = [total for one in planted.values() for total in one[1]][::-1]
-        wanted = [Finding(*key, one[2]) for key, one in planted.items() if one[2]]
-        steps = [f"audit({batch}, {sink}, {OPEN_FROM})"]
-        found = solution.module("audit").audit(batch, sink, OPEN_FROM)
+
+def finds_the_errors(solution: Solution) -> None:
+    def check(open_from: int, plan: list[Rows]) -> None:
+        batch = [total for rows in plan for total in rows[0]]
+        sink = [total for n in range(3) for rows in plan[::-1] for total in rows[1][n : n + 1]]
+        wanted = [finding for rows in plan for finding in _finding(*rows, open_from)]
+        steps = [f"audit({batch}, {sink}, {open_from})"]
+        found = solution.module("audit").audit(batch, sink, open_from)
         is_right = isinstance(found, list) and Counter(found) == Counter(wanted)
         require(is_right, "The audit has the wrong findings.", wanted, found, steps=steps)
 
-    check()
+    check_plans(_draw_rows, check, 300)

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
+from distlab.grade.with_rules import with_rules
 from grading.lab12_pipeline import failure_models
-from grading.lab12_pipeline.deployment import judges
+from grading.lab12_pipeline.deployment import judges, one_node
 from grading.lab12_pipeline.deployment.generate import generate
+from grading.lab12_pipeline.deployment.rules import MasterRules
 from grading.lab12_pipeline.deployment.schedules import SCHEDULES
 from grading.lab12_pipeline.system import JOB_PARTS, OUTPUT_PARTS, SCHEDULER_PARTS
 from grading.lab12_pipeline.system import judges as outputs
 from grading.lab12_pipeline.system.cluster import with_master
 
-PART = Part(
+_PART = Part(
     code="C",
     title="Deployment",
     page="labs/lab12-deployment.md",
@@ -23,8 +25,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),
-    runs=24,
-    stress_runs=6,
+    runs=16,
+    stress_runs=2,
     record=RECORD_MESSAGES,
     promises=(
         Promise(
@@ -32,7 +34,7 @@ PART = Part(
             "A replaced job must write nothing that its successor writes again.",
             25,
             "fencing",
-            judge=all_of(outputs.writes_each_total_once, judges.fences_before_it_chooses),
+            judge=outputs.writes_each_total_once,
             needs=(outputs.BOTH_WRITTEN, judges.MOVED),
         ),
         Promise(
@@ -40,7 +42,6 @@ PART = Part(
             "The master must launch the job only with its newest lease, on that lease's site.",
             10,
             "leases",
-            judge=judges.uses_the_newest_lease,
             needs=(judges.MOVED,),
         ),
         Promise(
@@ -53,3 +54,4 @@ PART = Part(
         ),
     ),
 )
+PART = with_rules(_PART, MasterRules, one_node=one_node.MASTER)

@@ -9,6 +9,7 @@ from labs.lab12_pipeline.deployment import (
     Fenced,
     Granted,
     Launch,
+    Launched,
     complete_checkpoints,
 )
 from labs.lab12_pipeline.master import Master, RetryTimer
@@ -87,3 +88,40 @@ class StaysLaunched(Master):
     def on_granted(self, reply: Granted) -> None:
         if not self.is_launched:
             super().on_granted(reply)
+
+
+@mutant("EO-S5")
+class CountsConfirmations(Master):
+    """Any two confirmations count as both, even if they are duplicates from one service."""
+
+    def on_fenced(self, reply: Fenced, sender: Address) -> None:
+        is_repeat = self.unfenced and sender not in self.unfenced
+        super().on_fenced(reply, self.unfenced[0] if is_repeat else sender)
+
+
+@mutant("EO-S5")
+class KeepsAConfirmationForTheNextLease(Master):
+    """A lease that replaces a half-fenced one waits only for the service that had not yet confirmed."""
+
+    def on_granted(self, reply: Granted) -> None:
+        unfenced = self.unfenced
+        super().on_granted(reply)
+        self.unfenced = unfenced or self.unfenced
+
+
+@mutant("EO-S7")
+class ForgetsItsLeaseOnAnEmptyGrant(Master):
+    """A Granted without a lease erases the current one, so a delayed older lease then counts as new."""
+
+    def on_granted(self, reply: Granted) -> None:
+        if reply.lease is None:
+            self.lease = None
+        super().on_granted(reply)
+
+
+@mutant("EO-L3")
+class TakesAnOldLaunchForItsOwn(Master):
+    """A delayed Launched of an earlier attempt stops the resending, so the current lease ends unused."""
+
+    def on_launched(self, reply: Launched) -> None:
+        self.is_launched = self.is_launched or not reply.error

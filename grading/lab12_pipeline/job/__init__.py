@@ -22,7 +22,7 @@ PART = Part(
     failure_model=failure_models.PIPELINE,
     generate=generate,
     schedules=SCHEDULES,
-    runs=20,
+    runs=14,
     record=RECORD_MESSAGES,
     promises=(
         Promise(
@@ -33,8 +33,8 @@ PART = Part(
             judge=judges.totals_are_right,
             needs=(judges.EMITTED, RESTORED),
             unit_tests=(
-                unit_test("repeated events", unit_tests.skips_repeated_events, "job"),
-                unit_test("a safe watermark", unit_tests.watermark_is_safe, "job"),
+                unit_test("a source", unit_tests.reads_each_event_once, "job"),
+                unit_test("restored totals", unit_tests.continues_after_a_restore, "job"),
             ),
         ),
         Promise(
@@ -50,7 +50,10 @@ PART = Part(
             10,
             "closed-windows",
             judge=judges.emits_every_closed_window,
-            unit_tests=(unit_test("the highest watermark", unit_tests.watermark_keeps_up, "job"),),
+            unit_tests=(
+                unit_test("the highest watermark", unit_tests.watermark_keeps_up, "job"),
+                unit_test("the end of a window", unit_tests.closes_windows_at_once, "job"),
+            ),
             needs=(judges.EMITTED, RESTORED),
         ),
         Promise(

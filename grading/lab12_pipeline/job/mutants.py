@@ -82,3 +82,43 @@ class KeepsEmptyWindows(Totals):
         for start in (*starts, *(total.start for total in totals)):
             self.state.sums.setdefault(start, {})
         return totals
+
+
+@mutant("EO-S1")
+class MovesBackOnAnOldReply(Source):
+    """The position follows the end of each reply, even that of an old one, so later events are returned again."""
+
+    def receive(self, partition, offset, events):
+        new = super().receive(partition, offset, events)
+        self.positions[partition].offset = offset + len(events)
+        return new
+
+
+@mutant("EO-S1")
+class MergesEqualOrdersInASnapshot(Totals):
+    """The snapshot holds the waiting orders as a set, so two equal ones count once after a restart."""
+
+    def snapshot(self):
+        return msgpack.encode(replace(self.state, orders=list(dict.fromkeys(self.state.orders))))
+
+
+@mutant("EO-S2")
+class SkipsARuleThatChangesNothing(Totals):
+    """A rule that repeats the price before it is dropped, although another one can still arrive between the two."""
+
+    def add_rules(self, rules):
+        for rule in rules:
+            if self._price(rule) != rule.price:
+                super().add_rules([rule])
+
+
+@mutant("EO-L4")
+class OmitsZerosFromASnapshot(Totals):
+    """The snapshot leaves out the sums of zero, so a restored job never emits them."""
+
+    def snapshot(self):
+        sums = {
+            start: {user: x for user, x in one.items() if x}
+            for start, one in self.state.sums.items()
+        }
+        return msgpack.encode(replace(self.state, sums=sums))

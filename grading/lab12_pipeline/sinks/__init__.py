@@ -8,7 +8,7 @@ from grading.lab12_pipeline import failure_models
 from grading.lab12_pipeline.sinks.generate import generate
 from grading.lab12_pipeline.sinks.judges import waits_for_the_checkpoint
 from grading.lab12_pipeline.sinks.schedules import SCHEDULES
-from grading.lab12_pipeline.sinks.unit_tests import state_does_not_grow
+from grading.lab12_pipeline.sinks.unit_tests import in_the_model, state_does_not_grow
 from grading.lab12_pipeline.system import JOB_PARTS, OUTPUT_PARTS, judges
 from grading.lab12_pipeline.system.cluster import with_sinks
 
@@ -24,7 +24,7 @@ PART = Part(
     failure_model=failure_models.PIPELINE,
     generate=generate,
     schedules=SCHEDULES,
-    runs=36,
+    runs=20,
     record=RECORD_MESSAGES,
     promises=(
         Promise(
@@ -33,6 +33,7 @@ PART = Part(
             20,
             "at-most-once",
             judge=judges.writes_each_total_once,
+            unit_tests=(in_the_model("EO-S3", "topic", 300), in_the_model("EO-S3", "table", 300)),
             needs=NEEDS,
         ),
         Promise(
@@ -41,6 +42,7 @@ PART = Part(
             12,
             "after-the-checkpoint",
             judge=waits_for_the_checkpoint,
+            unit_tests=(in_the_model("EO-S4", "topic", 120), in_the_model("EO-S4", "table", 120)),
             needs=NEEDS,
         ),
         Promise(
@@ -49,6 +51,7 @@ PART = Part(
             20,
             "at-least-once",
             judge=judges.has_every_closed_window,
+            unit_tests=(in_the_model("EO-L1", "topic", 400), in_the_model("EO-L1", "table", 400)),
             needs=NEEDS,
         ),
         Promise(
@@ -57,6 +60,7 @@ PART = Part(
             8,
             "abandoned-transactions",
             judge=judges.leaves_nothing_prepared,
+            unit_tests=(in_the_model("EO-L2", "table", 200),),
             needs=NEEDS,
         ),
         Promise(

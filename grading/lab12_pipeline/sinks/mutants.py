@@ -139,3 +139,62 @@ class KeepsCommittedIds(TableSink):
     def receive(self, reply):
         if not isinstance(reply, Finished):
             super().receive(reply)
+
+
+@mutant("EO-L1")
+class OmitsTheAttemptFromItsIds(TableSink):
+    """A transaction's ID is only its checkpoint's number, so the table keeps an older attempt's totals for it."""
+
+    def open(self, state, checkpoint):
+        self.attempt = 0
+        super().open(state, checkpoint)
+
+
+@mutant("EO-L1")
+class RestoresOnlyTheLastTransaction(TableSink):
+    """A restored sink commits only its last transaction, and rolls back those of earlier checkpoints."""
+
+    def open(self, state, checkpoint):
+        pending = msgpack.decode(state) if state else {}
+        last = dict(list(pending.items())[-1:])
+        super().open(msgpack.encode(last), checkpoint)
+
+
+@mutant("EO-L1")
+class PublishesWhileItWaits(TopicSink):
+    """A complete checkpoint is published while an earlier one is undecided, and its progress hides that one's abort."""
+
+    sent: int = 0
+
+    def send(self, command):
+        self.sent = command.progress if isinstance(command, Publish) else self.sent
+        super().send(command)
+
+    def complete(self, checkpoint):
+        if self.is_waiting and self.sent and checkpoint in self.pending:
+            self.send(Publish(checkpoint, tuple(self.pending.pop(checkpoint))))
+        super().complete(checkpoint)
+
+
+@mutant("EO-S3")
+class PublishesBeforeItKnowsTheProgress(TopicSink):
+    """A checkpoint that completes before the first reply publishes the restored totals, which the topic may have."""
+
+    has_reply: bool = False
+
+    def receive(self, reply):
+        self.has_reply = True
+        super().receive(reply)
+
+    def complete(self, checkpoint):
+        self.is_waiting = self.is_waiting and self.has_reply
+        super().complete(checkpoint)
+
+
+@mutant("EO-S4")
+class CommitsAllThatIsPrepared(TableSink):
+    """A complete checkpoint commits every prepared transaction, even that of a later snapshot."""
+
+    def complete(self, checkpoint):
+        prepared = [n for xid, n in self.pending.items() if xid not in self.preparing]
+        super().complete(max([checkpoint, *prepared]))

@@ -84,7 +84,7 @@ class Facts:
             self.outputs["topic"] = committed(partition)
         if (table := run.probes.get(Address("table"))) is not None:
             self.outputs["table"] = list(table.rows)
-        self.completions = dict(_completions(run))
+        self.completions = completions(run)
         """The event that stored each complete checkpoint's marker."""
 
 
@@ -94,6 +94,11 @@ def _completions(run: Run) -> Iterator[tuple[Checkpoint, Event]]:
         if verb == "put_if_absent" and result and "/complete/" in key:
             attempt, _, number = key.removeprefix("attempt-").split("/")
             yield Checkpoint(int(attempt), int(number)), event
+
+
+@once_per_run
+def completions(run: Run) -> dict[Checkpoint, Event]:
+    return dict(_completions(run))
 
 
 facts = once_per_run(Facts)
