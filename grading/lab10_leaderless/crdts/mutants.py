@@ -77,3 +77,11 @@ class IgnoresRemoteRemovals(ObservedRemoveSet, frozen=True):
     def merged(self, other):
         merged = super().merged(other)
         return replace(merged, additions=merged.additions | self.additions)
+
+
+@mutant("LL-S3")
+class ComparesCountsAsText(ObservedRemoveSet, frozen=True):
+    """Compares the numbers of additions as strings, so a removed element returns after the tenth addition."""
+
+    def _has_removed(self, dot):
+        return dot not in self.additions and str(dot[1]) <= str(self.seen.get(dot[0], 0))

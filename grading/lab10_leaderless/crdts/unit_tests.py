@@ -18,6 +18,8 @@ COUNTER, SET = "Counter", "ObservedRemoveSet"
 REPLICAS = ("r1", "r2", "r3")
 SHORT_HISTORY = 4
 """The number of steps up to which the laws are checked on all triples of states, and not only on the latest."""
+LONG_PREFIX = 11
+"""The number of equal changes with which some histories begin, so that counts have two digits."""
 Action = tuple[str, str, Any]
 """A replica, a method and its argument. For ``merged``, the argument selects an earlier state."""
 
@@ -156,7 +158,10 @@ def _for_histories(class_name: str, check: Check, solution: Solution) -> None:
     for history in _SET_EXAMPLES if class_name == SET else ():
         check_history(history)
     histories = st.lists(actions.map(lambda pair: (pair[0], *pair[1])), max_size=14)
-    law(histories, examples=120)(check_history)()
+    law(histories, examples=110)(check_history)()
+    merges_of_all = [("r1", "merged", state) for state in range(LONG_PREFIX + 1)]
+    for first, last in permutations(_CHANGES[class_name], 2) if check is _has_meaning else ():
+        check_history([*[("r1", *first)] * LONG_PREFIX, ("r1", *last), *merges_of_all])
 
 
 MEANINGS = (

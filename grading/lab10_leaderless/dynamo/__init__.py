@@ -10,6 +10,7 @@ from grading.lab10_leaderless.dynamo import judges
 from grading.lab10_leaderless.dynamo.cluster import cluster
 from grading.lab10_leaderless.dynamo.generate import generate
 from grading.lab10_leaderless.dynamo.schedules import SCHEDULES
+from grading.lab10_leaderless.network.judges import resends
 
 PART = Part(
     code="D",
@@ -45,7 +46,7 @@ PART = Part(
             "eventually reach its home replicas.",
             9,
             "hinted-handoff",
-            judge=all_of(judges.is_available, judges.reaches_home_replicas),
+            judge=all_of(judges.is_available, judges.reaches_home_replicas, resends),
             needs=(MESSAGE_LOST,),
         ),
         Promise(

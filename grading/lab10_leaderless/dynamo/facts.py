@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Iterable
 from typing import Any
 
@@ -37,28 +36,34 @@ def described(entry: Entry) -> str:
 
 
 class Facts:
-    """The writes of a run, by value. A value that is written several times does not identify its write."""
+    """The writes of a run, each identified by its call. A value stands for any of the writes that carry it."""
 
     def __init__(self, run: Run) -> None:
-        self.writes: dict[str, Entry] = {}
-        self.read_before: dict[str, Entry] = {}
-        self.replaces: dict[str, set[str]] = {}
-        """The values that each write had seen, directly or through the values that its client had read."""
-        self._all = sorted(run.history.of_type(Write), key=lambda entry: entry.call)
+        self.writes = sorted(run.history.of_type(Write), key=lambda entry: entry.call)
+        self.read_before: dict[int, Entry] = {}
+        """The read that gave each write its context."""
+        self.has_seen: dict[int, set[int]] = {}
+        """The writes that each write had seen, whichever writes the values of its read came from."""
         self._may_have_seen: dict[int, set[int]] = {}
-        times = Counter(entry.operation.value for entry in self._all)
-        self.repeated = {value for value in times if times[value] > 1}
-        for entry in self._all:
-            write = entry.operation
-            read = latest_read((e for e in run.history if e.ret < entry.call), write)
-            self.writes[write.value] = entry
-            self.replaces[write.value] = set()
+        for entry in self.writes:
+            key, seen = entry.operation.key, set[int]()
+            read = latest_read((e for e in run.history if e.ret < entry.call), entry.operation)
             if read:
-                seen = self.accounted_for(write.key, read.value.values, read.ret)
-                self._may_have_seen[entry.call] = seen
-            if read and write.value not in self.repeated:
-                self.replaces[write.value] = self.covered(read.value.values) - self.repeated
-                self.read_before[write.value] = read
+                values = read.value.values
+                self.read_before[entry.call] = read
+                self._may_have_seen[entry.call] = self.accounted_for(key, values, read.ret)
+                for value in values:
+                    seen |= self._implied(self.sources(key, value, read.ret), values.count(value))
+            self.has_seen[entry.call] = seen
+
+    def sources(self, key: str, value: str, before: int | None = None) -> list[Entry]:
+        """Return the writes of this value that began before the event ``before``."""
+        return [
+            entry
+            for entry in self.writes
+            if (entry.operation.key, entry.operation.value) == (key, value)
+            if before is None or entry.call < before
+        ]
 
     def accounted_for(
         self, key: str, values: Collection[str], before: int | None = None
@@ -66,15 +71,21 @@ class Facts:
         """Return the calls of the writes that may be among these values, or may have been replaced by one of them."""
         return {
             call
-            for entry in self._all
-            if entry.operation.key == key and entry.operation.value in values
-            if before is None or entry.call < before
+            for value in values
+            for entry in self.sources(key, value, before)
             for call in (entry.call, *self._may_have_seen.get(entry.call, ()))
         }
 
-    def covered(self, values: Iterable[str]) -> set[str]:
-        """Return these values and all those that they replace."""
-        return {old for value in values for old in (value, *self.replaces.get(value, ()))}
+    def are_concurrent(self, one: Entry, other: Entry) -> bool:
+        """Return whether these are two writes, and it is possible that neither had seen the other."""
+        earlier, later = sorted((one.call, other.call))
+        return earlier != later and earlier not in self.has_seen[later]
+
+    def _implied(self, sources: list[Entry], copies: int) -> set[int]:
+        """Return the writes that a reader has certainly seen, if it has read ``copies`` of these writes."""
+        pasts = [{e.call, *self.has_seen[e.call]} for e in sources if not e.is_failed]
+        calls = {call for past in pasts for call in past}
+        return {call for call in calls if sum(call not in past for past in pasts) < copies}
 
 
 facts = once_per_run(Facts)

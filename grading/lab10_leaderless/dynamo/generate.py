@@ -7,7 +7,7 @@ from random import Random
 from msgspec.structs import replace
 
 from distlab.core import MS
-from distlab.faults import At, Crash, Fault, Plan, Survival
+from distlab.faults import AnyAction, At, Crash, Fault, Partition, Plan, Survival
 from distlab.grade.scenario import Scenario
 from grading.lab10_leaderless.dynamo.cluster import config_of
 from grading.lab10_leaderless.dynamo.schedules import read, write
@@ -21,6 +21,10 @@ def generate(random: Random) -> Scenario:
     names, keys = config_of(shape).nodes, random.choice(["x", "xy", "wxyz"])
     if random.random() < 0.08:
         return replace(_chain(random, names, n), shape={**shape, "undisturbed": True})
+    if n > 1 and random.random() < (0.35 if nodes > n else 0.1):
+        return replace(_handoffs(random, names, n), shape=shape)
+    if random.random() < 0.12:
+        return replace(_equal_values(random, names, n), shape=shape)
     sizes, values = random.choice([[n // 2 + 1], [*range(1, n + 1)]]), draw_values(random)
     coordinators = random.sample(names, random.choice([1, 2, nodes, nodes]))
     calls, readers = [], {key: ["ann"] for key in keys}
@@ -39,6 +43,31 @@ def generate(random: Random) -> Scenario:
     audited = keys if random.random() < 0.5 else ""
     final = [read(healed(scenario), random.choice(names), "ann", n, key) for key in audited]
     return replace(scenario, calls=(*scenario.calls, *final), shape=shape)
+
+
+def _handoffs(random: Random, names: tuple[str, ...], n: int) -> Scenario:
+    """Return writes that reach exactly W nodes. Some of those restart, and all but one may then be lost for good."""
+    w = random.randint(2, max(2, n - 1))
+    order = tuple(random.sample(names, len(names)))
+    calls = [write(5, order[0], "ann", key, w, key) for key in "wxyz"]
+    steps: list[tuple[int, AnyAction]] = [(0, Partition((order[:w], order[w:]), 300 * MS))]
+    lost = order[: random.choice([0, w - 1, w - 1])]
+    steps += [(250, Crash(node)) for node in lost]
+    restarted = (node for node in order[len(lost) : w] if random.random() < 0.8)
+    steps += [(260, Crash(node, MS, Survival.NOTHING)) for node in restarted]
+    faults = tuple(Fault(At(at * MS), action) for at, action in steps)
+    return Scenario(tuple(calls), Plan(faults))
+
+
+def _equal_values(random: Random, names: tuple[str, ...], n: int) -> Scenario:
+    """Return three writes of each key, two of which have equal values. The last has seen a read among the others."""
+    calls = []
+    for key in "uvwxyz":
+        times, values = [5, 35, 65], random.choice(["aab", "aab", "aba", "abb", "aaa"])
+        calls.append(read(random.choice([20, 20, 50]), random.choice(names), "ann", n, key))
+        for at, client, value in zip(times, ["bob", "eve", "ann"], values, strict=True):
+            calls.append(write(at, random.choice(names), client, value, n, key))
+    return Scenario(tuple(sorted(calls, key=lambda call: call.at)))
 
 
 def _chain(random: Random, names: tuple[str, ...], n: int) -> Scenario:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import combinations, pairwise
+from itertools import combinations, pairwise, product
 
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS
@@ -25,7 +25,7 @@ MOST_LOSS = 0.1
 SLACK = 100 * MS
 """The time after the timeout within which an operation must finish."""
 PATIENCE = 30 * MS
-"""The time for which a coordinator must rely on the home replicas alone, if there are no faults."""
+"""The time for which a coordinator must rely on the home replicas alone."""
 CONTEXT_PER_NODE = 40
 """The number of characters of a context that each node of the cluster allows."""
 LONG_CHAIN = 40
@@ -55,22 +55,31 @@ def quorum_of(entry: Entry) -> int:
 def _wrong_values(
     run: Run, key: str, values: list[str], holder: str, *events: int
 ) -> Iterator[Verdict]:
-    known = facts(run)
+    """Check that the values can come from different writes, of which none failed and none had seen another."""
+    known, sources = facts(run), dict[str, list[Entry]]()
     for value in values:
-        write = known.writes.get(value)
-        if value in known.repeated and known.accounted_for(key, [value]):
-            continue
-        if write is None or write.operation.key != key:
+        writes = known.sources(key, value, max(events, default=None))
+        sources[value] = [write for write in writes if not write.is_failed]
+        if not writes:
             yield broken(f"No client wrote {value!r} to {key!r}, but {holder} it.", *events)
-        elif write.is_failed:
+        elif not sources[value]:
+            write = writes[0]
             reason = f"Although {described(write)} finished with Fail, {holder} its value."
             yield broken(reason, write.call, write.ret, *events, expected="Info", got="Fail")
-        elif values.count(value) > 1:
-            yield broken(f"The value {value!r} was written once, but {holder} it twice.", *events)
-        elif old := sorted(known.replaces[value] & {*values}):
-            reason = f"Although {described(write)} had seen {old[0]!r}, {holder} both values."
-            current = [one for one in values if one not in old]
-            cited = known.read_before[value].ret, write.call, *events
+        elif values.count(value) > len(sources[value]):
+            written, held = counted(len(sources[value]), "time"), values.count(value)
+            reason = f"The value {value!r} was written {written}, but {holder} it {held} times."
+            yield broken(reason, *events)
+    for one, other in combinations(values, 2):
+        pairs = [(a, b) for a, b in product(sources[one], sources[other]) if a is not b]
+        if pairs and not any(known.are_concurrent(*pair) for pair in pairs):
+            old, new = sorted(pairs[-1], key=lambda write: write.call)
+            current = values.copy()
+            current.remove(old.operation.value)
+            reason = (
+                f"Although {described(new)} had seen {old.operation.value!r}, {holder} both values."
+            )
+            cited = known.read_before[new.call].ret, new.call, *events
             yield broken(reason, *cited, expected=current, got=values)
 
 
@@ -120,11 +129,19 @@ def waits_for_quorum(run: Run, entry: Entry) -> Iterator[Verdict]:
         wanted = counted(quorum_of(entry), "node")
         yield broken(reason, entry.call, entry.ret, expected=wanted, got=f"only {listed(reached)}")
     homes = config_of(run.scenario.shape).home_replicas(entry.operation.key)
-    is_early = (entry.ended or 0) - entry.began < PATIENCE and is_fault_free(run)
-    if is_early and len({*reached} & {*homes}) < quorum_of(entry):
-        reason = f"Without any fault, {described(entry)} counted a fallback node in its first {ms(PATIENCE)}."
+    is_early = (entry.ended or 0) - entry.began < PATIENCE
+    if is_early and len({*reached} & {*homes}) < quorum_of(entry) and _must_wait(run, entry):
+        reason = f"No request was overdue, but {described(entry)} counted a fallback node within {ms(PATIENCE)}."
         wanted = f"{quorum_of(entry)} of {listed(sorted(homes))}"
         yield broken(reason, entry.call, entry.ret, expected=wanted, got=listed(reached))
+
+
+def _must_wait(run: Run, entry: Entry) -> bool:
+    """Return whether no home replica can have left a request of the coordinator unanswered for long."""
+    sends = (event.time for event in run.trace.of(Kind.SEND) if event.node == entry.client)
+    calls = (other.began for other in run.history if other.client == entry.client)
+    first = min(next(sends, entry.began), *calls)
+    return is_fault_free(run) or (entry.ended or 0) - first < PATIENCE
 
 
 @for_each(surviving)
@@ -202,14 +219,14 @@ def contexts_stay_small(run: Run, read: Entry) -> Iterator[Verdict]:
 def messages_stay_small(run: Run) -> Verdict:
     """Check a long chain of writes, each of which replaces the one before, so that the data does not grow."""
     known = facts(run)
-    values = list(known.writes)
+    calls = [write.call for write in known.writes]
     if "undisturbed" in run.scenario.shape and not stated(run, "undisturbed"):
         return kept()
-    if len(values) < LONG_CHAIN or any(
-        old not in known.replaces[new] for old, new in pairwise(values)
+    if len(calls) < LONG_CHAIN or any(
+        old not in known.has_seen[new] for old, new in pairwise(calls)
     ):
         return kept()
-    start = known.writes[values[len(values) // 4]].call
+    start = calls[len(calls) // 4]
     sizes = {event.id: len(encode(event.what)) for event in run.trace.of(Kind.SEND)}
     early = max((size for event, size in sizes.items() if event < start), default=0)
     for event, size in sizes.items():
@@ -222,8 +239,7 @@ def messages_stay_small(run: Run) -> Verdict:
 CONCURRENT_WRITES = Situation(
     "two writes of a key were acknowledged, and neither had seen the other",
     lambda run: any(
-        one.operation.key == other.operation.key
-        and one.operation.value not in facts(run).replaces[other.operation.value]
+        one.operation.key == other.operation.key and facts(run).are_concurrent(one, other)
         for one, other in combinations(acknowledged(run), 2)
     ),
 )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from distlab.core import SECOND, Address, Message
+from distlab.core import MS, SECOND, Address, Message
 from distlab.grade.mutants import Mutants
 from labs.lab10_leaderless.versions import (
     DynamoNode,
@@ -117,3 +117,63 @@ class ListsEveryDot(DynamoNode):
 
     def on_update_with_history(self, message: UpdateWithHistory, sender: Address) -> None:
         self.on_update(message.update, sender)
+
+
+@mutant("LL-S6")
+class SkipsWritingAnEqualValue(DynamoNode):
+    """A write of a stored value gets no new dot, so a write that has seen only the earlier one replaces both."""
+
+    def _with_write(self, stored, write):
+        kept = stored.merge(Versions(json.loads(write.context or "{}")))
+        is_stored = any(sibling.value == write.value for sibling in kept.siblings)
+        return kept if is_stored else super()._with_write(stored, write)
+
+
+@mutant("LL-S6")
+class KeepsReplacedEqualValue(DynamoNode):
+    """A write does not replace a sibling with its own value, so reads return both."""
+
+    def _with_write(self, stored, write):
+        new = super()._with_write(stored, write)
+        equal = (sibling for sibling in stored.siblings if sibling.value == write.value)
+        return Versions(new.vector, tuple(sorted({*new.siblings, *equal})))
+
+
+@mutant("LL-S6")
+class MergesEqualSiblings(DynamoNode):
+    """Keeps one of two siblings with equal values, so a write that has seen only that one replaces both."""
+
+    def _store(self, key, versions):
+        one = {s.value: s for s in versions.siblings}
+        super()._store(key, Versions(versions.vector, tuple(sorted(one.values()))))
+
+
+@mutant("LL-L4")
+class HomesKeepNoHints(DynamoNode):
+    """A home replica keeps no hint for a write that it receives, so the delivery ends with the coordinator."""
+
+    def on_update(self, update: Update, sender: Address) -> None:
+        had = self._record(update.key).hints
+        super().on_update(update, sender)
+        if not had and self.address in self.config.home_replicas(update.key):
+            self._append(Record(update.key, self._record(update.key).versions))
+
+
+@mutant("LL-S6")
+class FallbackDoesNotSync(DynamoNode):
+    """A fallback node acknowledges a write without syncing it, so fewer than W copies are durable."""
+
+    def _store(self, key, versions):
+        homes = self.config.home_replicas(key)
+        if self.address in homes or self.address in versions.vector:
+            super()._store(key, versions)
+        elif versions != self._record(key).versions:
+            self._append(Record(key, versions, tuple(homes)))
+
+
+@mutant("LL-S6")
+class FallsBackTooEarly(DynamoNode):
+    """Counts fallback nodes after 15 ms, so a slow home replica is left out of the quorum."""
+
+    def set_timer(self, timer, after):
+        super().set_timer(timer, 15 * MS if isinstance(timer, ResendTimer) else after)

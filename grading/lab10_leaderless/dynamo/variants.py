@@ -73,5 +73,9 @@ class FallsBackEarlyAndGivesUpLate(DynamoNode):
     """
 
     def set_timer(self, timer, after):
-        delays = {ResendTimer: 30 * MS, HandoffTimer: 200 * MS, DeadlineTimer: after + 90 * MS}
+        delays: dict[type, int] = {
+            ResendTimer: 30 * MS,
+            HandoffTimer: 200 * MS,
+            DeadlineTimer: after + 90 * MS,
+        }
         super().set_timer(timer, delays[type(timer)])

@@ -1,4 +1,4 @@
-"""The operations and the configuration of part F. You define the messages between the replicas yourself.
+"""The operations and the configuration of part F. The replicas may use the messages in ``paxos_messages.py``.
 
 Each key is a separate register, whose value is None until it is written. An operation that does not succeed finishes
 with ``Fail`` if it can never change the register, and otherwise with ``Info``.

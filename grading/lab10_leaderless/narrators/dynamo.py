@@ -18,7 +18,9 @@ class Dynamo(LeaderlessNarrator):
     def operation(self, operation: Any) -> str:
         if not isinstance(operation, Write):
             return f"begins {operation.client}'s read of {operation.key!r} (R={operation.r})"
-        read = facts(self.run).read_before.get(operation.value)
+        known = facts(self.run)
+        calls = (write.call for write in known.writes if write.operation == operation)
+        read = known.read_before.get(next(calls, 0))
         seen = listed([repr(value) for value in read.value.values]) if read else ""
         return (
             f"begins {operation.client}'s write of {operation.value!r} to {operation.key!r} "
@@ -37,7 +39,7 @@ class Dynamo(LeaderlessNarrator):
     def proof(self) -> Iterable[Event]:
         """Return the cited operations, and the last writes of their keys, which may have displaced a value."""
         keys = {entry.operation.key for entry in self._entries()}
-        writes = [e for e in facts(self.run).writes.values() if e.operation.key in keys]
+        writes = [e for e in facts(self.run).writes if e.operation.key in keys]
         entries = [*self._entries(), *writes[-3:]]
         return [self.events[n] for e in entries for n in (e.call, e.ret) if n in self.events]
 

@@ -27,9 +27,9 @@ from distlab.grade.scenario import Call, Scenario
 QUICK = ((1 * MS, 1 * MS), (1 * MS, 3 * MS), (1 * MS, 5 * MS))
 
 
-def draw_values(random: Random) -> Iterator[str]:
+def draw_values(random: Random, repeats: float = 0.3) -> Iterator[str]:
     """Return endless values: a few tiny ones that repeat, or different ones of which one may be empty."""
-    if random.random() < 0.3:
+    if random.random() < repeats:
         tiny = ["", "a", "b"][: random.randint(2, 3)]
         return (random.choice(tiny) for _ in count())
     empty = random.randrange(8)
@@ -128,20 +128,30 @@ def _aimed(
 def draw_duels(
     random: Random, nodes: Sequence[str], operation: Callable[[int, str, str, bool], Call]
 ) -> Scenario:
-    """Return rounds in which two nodes write a key, and bare majorities then read it.
+    """Return rounds in which a key is written twice, and bare majorities then read it.
 
     Either the writes are concurrent and one is interrupted, or the first reaches a minority late and the second changes
-    its quorum halfway. ``operation`` takes the time, the node, the key, and whether to write.
+    its quorum halfway, or one node makes both, with different majorities and a restart at any step of the first.
+    ``operation`` takes the time, the node, the key, and whether to write.
     """
     calls, steps, at = [], list[tuple[int, AnyAction]](), 10
     size, keys = (len(nodes) - 1) // 2, random.choice(["x", "xy", "uvwxyz"])
-    for _ in range(random.randint(5, 10)):
+    rounds = random.randint(5, 10)
+    for is_restart in [False] * rounds + [True] * (rounds // 2):
         key, (one, two, *rest) = random.choice(keys), random.sample(nodes, len(nodes))
-        is_race, gap = random.random() < 0.4, random.choice([0, 0, 1])
+        is_race, gap = random.random() < 0.4 and not is_restart, random.choice([0, 0, 1])
         second = at + (gap if is_race else 20)
-        calls += [operation(at, one, key, True), operation(second, two, key, True)]
+        writer = one if is_restart else two
+        calls += [operation(at, one, key, True), operation(second, writer, key, True)]
         if is_race:
             steps += _interruption(random, random.choice(calls[-2:]), nodes, 2 * MS)
+        elif is_restart:
+            others = [two, *rest]
+            steps += [(at * MS - 1, Cut(one, far, 15 * MS)) for far in others[-size:]]
+            steps.append(
+                (at * MS + random.randint(2 * MS, 10 * MS), Crash(one, MS, Survival.NOTHING))
+            )
+            steps += [(second * MS - 1, Cut(one, far, 24 * MS)) for far in others[:size]]
         else:
             half = second + random.randint(1, 5)
             for far, near in zip(rest[-size:], [one, *rest], strict=False):
@@ -149,12 +159,27 @@ def draw_duels(
                 steps.append((second * MS, Cut(two, far, (half - second) * MS)))
                 steps.append((half * MS, Cut(two, near, 12 * MS)))
         at = second + 25
-        for _ in range(4 if is_race else 1):
+        for _ in range(4 if is_race or is_restart else 1):
             order = tuple(random.sample(nodes, len(nodes)))
             calls.append(operation(at, order[-1], key, False))
             steps.append((at * MS - 1, Partition((order[:size], order[size:]), 14 * MS)))
             at += 18
     plan = Plan(tuple(Fault(At(time), action) for time, action in steps), (at + 50) * MS)
+    return Scenario(tuple(calls), plan)
+
+
+def draw_rotation(
+    random: Random, nodes: Sequence[str], operation: Callable[[int, str, str, bool], Call]
+) -> Scenario:
+    """Return a sequence of operations, each of which reaches only a bare majority. Some writes are interrupted."""
+    calls, steps, size = [], list[tuple[int, AnyAction]](), len(nodes) // 2 + 1
+    for at in range(10, 10 + 20 * 40, 20):
+        order, is_write = tuple(random.sample(nodes, len(nodes))), random.random() < 0.5
+        calls.append(operation(at, order[0], "x", is_write))
+        steps.append((at * MS - 1, Partition((order[:size], order[size:]), 19 * MS)))
+        if is_write and random.random() < 0.3:
+            steps += _interruption(random, calls[-1], order[:size], 2 * MS)
+    plan = Plan(tuple(Fault(At(time), action) for time, action in steps), calls[-1].at + 50 * MS)
     return Scenario(tuple(calls), plan)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import pairwise
 
 from distlab.check import Entry, Verdict, kept, never
 from distlab.check.streams import converged
@@ -12,9 +13,12 @@ from distlab.grade.lab import Run, Situation
 from distlab.grade.runs.connectivity import is_connected
 from distlab.grade.situations import struck
 from distlab.grade.stability import quiet_from
+from distlab.trace import Kind
 
 LOCALLY = 100 * MS
 """The time within which a running node must finish an operation that needs no other node."""
+LONGEST_SILENCE = 100 * MS
+"""Twice the interval at which a coordinator must resend its requests."""
 
 
 def has_healed(run: Run) -> bool:
@@ -35,6 +39,27 @@ def answers_locally(run: Run, entry: Entry) -> Iterator[Verdict]:
         )
         reason = f"{entry.operation} at {entry.client} did not succeed in time, although it needs no other node."
         yield never(reason, entry.call, entry.ret, expected=f"Ok within {ms(LOCALLY)}", got=got)
+
+
+@for_each(lambda run: [entry for entry in run.history if entry.ret and not entry.is_ok])
+def resends(run: Run, entry: Entry) -> Iterator[Verdict]:
+    """Check that the coordinator of an unsuccessful operation was never silent for long, whatever its messages are."""
+    if run.scenario.noise.sync[1] > 5 * MS:  # a sync holds messages back
+        return
+    sends = (e for e in run.trace.of(Kind.SEND) if e.node == entry.client)
+    times = [
+        entry.began,
+        *(e.time for e in sends if entry.call < e.id < entry.ret),
+        entry.ended or 0,
+    ]
+    for start, end in pairwise(times):
+        is_long = end - start > LONGEST_SILENCE
+        if is_long and is_connected(run, entry.client, entry.client, start, end):
+            reason = (
+                f"{entry.client} did not resend its requests while {entry.operation} was pending."
+            )
+            wanted, got = "a message at least every 50 ms", f"none for {ms(end - start)}"
+            yield never(reason, entry.call, entry.ret, expected=wanted, got=got)
 
 
 def nodes_agree(run: Run) -> Verdict:

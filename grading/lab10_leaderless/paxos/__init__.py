@@ -5,14 +5,16 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
+from distlab.grade.with_rules import with_rules
 from grading.lab10_leaderless import failure_models
-from grading.lab10_leaderless.paxos import judges
+from grading.lab10_leaderless.paxos import judges, one_node
 from grading.lab10_leaderless.paxos.cluster import cluster
 from grading.lab10_leaderless.paxos.generate import TARGET, generate
+from grading.lab10_leaderless.paxos.rules import ReplicaRules
 from grading.lab10_leaderless.paxos.schedules import SCHEDULES
 from grading.lab10_leaderless.quorums.judges import REPLICA_RESTARTED
 
-PART = Part(
+_PART = Part(
     code="F",
     title="Paxos",
     page="labs/lab10-paxos.md",
@@ -47,3 +49,4 @@ PART = Part(
         ),
     ),
 )
+PART = with_rules(_PART, ReplicaRules, one_node=one_node.REPLICA)

@@ -7,7 +7,8 @@ from msgspec.structs import replace
 from distlab.core import Address, Fail, Info, Ok
 from distlab.grade.mutants import Mutants
 from labs.lab10_leaderless.acceptor_storage import AcceptorState, Ballot
-from labs.lab10_leaderless.paxos import Accept, Accepted, Prepare, Rejected, Replica, ResendTimer
+from labs.lab10_leaderless.paxos import Replica, ResendTimer
+from labs.lab10_leaderless.paxos_messages import Accept, Accepted, Prepare, Promise, Rejected
 from labs.lab10_leaderless.paxos_protocol import Cas
 
 mutant = Mutants("F")
@@ -108,3 +109,54 @@ class GivesUpWhenRejected(Replica):
 
     def _back_off(self, proposal, beaten_by):
         self._end(proposal, Fail("rejected"))
+
+
+@mutant("LL-S8")
+class OwnPromiseInMemory(Replica):
+    """A proposer keeps its promise to itself only in memory, so it uses the ballot again after a restart."""
+
+    def _prepare(self, proposal, above):
+        state = self._state(proposal.operation.key)
+        ballot = Ballot(max(state.promised, above).round + 1, self.address)
+        self.states[state.key] = replace(state, promised=ballot)
+        self._start_phase(proposal, Prepare(state.key, ballot))
+
+
+@mutant("LL-S8")
+class ForgetsItsPromiseToItself(Replica):
+    """Ballots are unique, but a node's promise to itself is not durable, so it later grants a lower ballot."""
+
+    def _prepare(self, proposal, above):
+        state = self._state(proposal.operation.key)
+        ballot = Ballot(max(state.promised, above).round + 1, f"{self.address}.{proposal.ticket}")
+        self.states[state.key] = replace(state, promised=ballot)
+        self._start_phase(proposal, Prepare(state.key, ballot))
+
+
+@mutant("LL-S8")
+class CountsLatePromisesAsAccepted(Replica):
+    """A proposer counts a promise that arrives in the accept phase, so it succeeds without a majority."""
+
+    def on_promise(self, promise: Promise, sender: Address) -> None:
+        proposal = self._proposal_for(promise)
+        if proposal and isinstance(proposal.request, Accept) and len(proposal.replies) == 1:
+            self.on_accepted(Accepted(promise.key, promise.ballot), sender)
+        else:
+            super().on_promise(promise, sender)
+
+
+@mutant("LL-L6")
+class IgnoresRepeatedAccepts(Replica):
+    """An acceptor does not reply to a ballot that it has already accepted, so a lost reply is never replaced."""
+
+    def on_accept(self, accept: Accept, sender: Address) -> None:
+        if accept.ballot != self._state(accept.key).accepted:
+            super().on_accept(accept, sender)
+
+
+@mutant("LL-L6")
+class IgnoresTheBallotThatBeatIt(Replica):
+    """A rejected proposer tries only its next round, so it needs many attempts to overtake the others."""
+
+    def _back_off(self, proposal, beaten_by):
+        super()._back_off(proposal, Ballot())

@@ -1,6 +1,6 @@
 """The schedules of part 10F. Times are in milliseconds. By default, the nodes are r1, r2 and r3.
 
-Students define the messages, so a schedule cannot aim at one. To interrupt a proposer at every stage, it starts
+Students may define the messages, so a schedule cannot aim at one. To interrupt a proposer at every stage, it starts
 operations on several keys 1 ms apart, and then injects one fault. An operation must succeed only if it is alone
 on its key, so a schedule that tests progress waits for the timeout before it uses the key again.
 """

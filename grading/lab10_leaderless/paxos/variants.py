@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-from distlab.core import MS, Fail, Info
+from distlab.core import MS, Fail, Info, Ok
 from distlab.grade.mutants import Variants
 from labs.lab10_leaderless.acceptor_storage import Ballot
-from labs.lab10_leaderless.paxos import (
-    Accept,
-    BackoffTimer,
-    DeadlineTimer,
-    Rejected,
-    Replica,
-    ResendTimer,
-)
+from labs.lab10_leaderless.paxos import BackoffTimer, DeadlineTimer, Replica, ResendTimer
+from labs.lab10_leaderless.paxos_messages import Accept, Prepare, Rejected
+from labs.lab10_leaderless.paxos_protocol import Write
 
 variant = Variants("F")
 
@@ -52,3 +47,35 @@ class ProposerGivesUpLate(Replica):
 
     def set_timer(self, timer, after):
         super().set_timer(timer, after + 40 * MS if isinstance(timer, DeadlineTimer) else after)
+
+
+@variant()
+class CallsItsOwnAcceptor(Replica):
+    """Sends no message to itself, takes its ballots from tickets, and skips the accept phase where it may."""
+
+    def _prepare(self, proposal, above):
+        key = proposal.operation.key
+        ballot = Ballot(max(self._state(key).promised, above).round + 1, str(proposal.ticket))
+        self._start_phase(proposal, Prepare(key, ballot))
+
+    def _start_phase(self, proposal, request):
+        is_unchanged = isinstance(request, Accept) and request.value == proposal.found
+        if is_unchanged and len({reply.accepted for reply in proposal.replies.values()}) == 1:
+            self._end(
+                proposal, Ok(None if isinstance(proposal.operation, Write) else proposal.found)
+            )
+            return
+        proposal.request, proposal.replies = request, {}
+        self._handle(request)
+        if proposal.request is request and proposal.ticket in self.proposals:
+            self._send_request(proposal)
+
+    def send(self, to, message):
+        if to != self.address:
+            super().send(to, message)
+        elif not isinstance(message, Prepare | Accept):
+            self._handle(message)
+
+    def _handle(self, message):
+        name, count = self.handlers[type(message)]
+        getattr(self, name)(*(message, self.address)[:count])

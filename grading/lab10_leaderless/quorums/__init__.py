@@ -6,6 +6,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
 from grading.lab10_leaderless import failure_models
+from grading.lab10_leaderless.network.judges import resends
 from grading.lab10_leaderless.quorums import judges
 from grading.lab10_leaderless.quorums.cluster import cluster
 from grading.lab10_leaderless.quorums.generate import generate
@@ -51,7 +52,7 @@ PART = Part(
             "finish at the timeout.",
             6,
             "availability",
-            judge=judges.is_available,
+            judge=all_of(judges.is_available, resends),
             needs=(MESSAGE_LOST,),
         ),
     ),

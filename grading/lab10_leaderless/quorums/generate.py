@@ -17,15 +17,18 @@ def generate(random: Random) -> Scenario:
     timeout = random.choice([400, 1_000, 1_000, 1_400])
     shape = {"nodes": nodes, "n": n, "timeout": timeout}
     names, keys = config_of(shape).nodes, random.choice(["x", "xy", "uvwxyz"])
-    majority, values = n // 2 + 1, common.draw_values(random)
+    is_rotation = nodes == n and random.random() < 0.2
+    majority, values = n // 2 + 1, common.draw_values(random, 1 if is_rotation else 0.3)
     sizes = random.choice([[majority], [majority], [majority, majority, n], [*range(1, n + 1)]])
-    is_duel = nodes == n and random.random() < 0.35
+    is_duel = nodes == n and random.random() < 0.4
 
     def operation(at: int, node: str, key: str, is_write: bool) -> Call:
-        w, r = (majority, majority) if is_duel else random.choices(sizes, k=2)
+        w, r = (majority, majority) if is_duel or is_rotation else random.choices(sizes, k=2)
         return put(at, node, next(values), w, r, key) if is_write else get(at, node, r, key)
 
-    if is_duel:
+    if is_rotation:
+        scenario = common.draw_rotation(random, names, operation)
+    elif is_duel:
         scenario = common.draw_duels(random, names, operation)
     else:
         rounds = common.draw_rounds(random, keys, 7)

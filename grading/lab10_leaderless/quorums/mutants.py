@@ -4,10 +4,17 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from distlab.core import Address, Fail, Info
+from distlab.core import MS, Address, Fail, Info
 from distlab.grade.mutants import Mutants
 from labs.lab10_leaderless.quorum_protocol import Put
-from labs.lab10_leaderless.quorums import Replica, RequestId, ResendTimer, StoreReply, Version
+from labs.lab10_leaderless.quorums import (
+    Replica,
+    RequestId,
+    ResendTimer,
+    Store,
+    StoreReply,
+    Version,
+)
 
 mutant = Mutants("C")
 
@@ -101,3 +108,21 @@ class AsksOnlyAQuorum(Replica):
             if to not in self.config.home_replicas(pending.operation.key)[:needed]:
                 return
         super().send(to, message)
+
+
+@mutant("LL-S4")
+class IgnoresAnEqualValue(Replica):
+    """A replica keeps its old version if the new one has the same value, so a write in between can win."""
+
+    def on_store(self, store: Store, sender: Address) -> None:
+        stored = self._cell(store.cell.key)
+        is_equal = stored.value == store.cell.value
+        super().on_store(Store(store.id, stored) if is_equal else store, sender)
+
+
+@mutant("LL-L3")
+class ResendsTooRarely(Replica):
+    """The coordinator resends only every 120 ms, so it misses a brief connection."""
+
+    def set_timer(self, timer, after):
+        super().set_timer(timer, 120 * MS if isinstance(timer, ResendTimer) else after)

@@ -119,3 +119,22 @@ class TreeOfOneLevel(RepairNode):
                 super().on_compare(compare, sender)
             elif theirs != self._hash(prefix):
                 self.send(sender, Leaf(prefix, self.table.scan(prefix)))
+
+
+@mutant("LL-L5")
+class KeepsRecoveredTombstones(RepairNode):
+    """After a restart, a replica also waits for its own confirmation, so it never removes its tombstones."""
+
+    def on_start(self) -> None:
+        super().on_start()
+        for waiting in self.tombstones.values():
+            waiting.add(self.address)
+
+
+@mutant("LL-S7")
+class ForgetsDotsAfterAGap(RepairNode):
+    """Rebuilds the dots after a gap from its rows and tombstones, so an old hint restores a deleted row."""
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.seen_beyond = {r.dot for r in self.table.scan()} | {t.dot for t in self.tombstones}

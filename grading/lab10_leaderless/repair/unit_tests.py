@@ -8,7 +8,7 @@ from distlab.core import MS
 from distlab.core.codec import encode
 from distlab.grade.facts import ms
 from distlab.grade.scenario import Scenario
-from distlab.grade.schedules import from_steps, partition
+from distlab.grade.schedules import Planned, from_steps, partition, power_failure
 from distlab.grade.simulated import set_up
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import require
@@ -18,6 +18,7 @@ from grading.lab10_leaderless.repair.cluster import SETTLING_TIME, cluster
 from grading.lab10_leaderless.repair.schedules import ALL, delete, insert
 
 DELETED, KEPT, MOST_DISK = 2_000, 10, 2_000
+DELETED_BEFORE_RESTART = 300
 SMALL, LARGE, DIFFERENCE = 125, 4_000, 5
 MOST_GROWTH, ALLOWANCE, MOST_TRAFFIC = 3, 10_000, 100_000
 HEALED = 1_000
@@ -40,14 +41,22 @@ def _converged(solution: Solution, scenario: Scenario, rows: int) -> Simulation:
 
 
 def frees_disk_space(solution: Solution) -> None:
-    rows = range(1, DELETED + KEPT + 1)
+    _frees(solution, DELETED, "There were no faults.")
+    restarts = power_failure(610, *ALL)
+    fault = "r1 was briefly isolated, and all replicas restarted."
+    _frees(solution, DELETED_BEFORE_RESTART, fault, partition(490, "r1 | r2 r3", 130), *restarts)
+
+
+def _frees(solution: Solution, count: int, circumstances: str, *faults: Planned) -> None:
+    rows = range(1, count + KEPT + 1)
     deleted = [row for row in rows if row % (len(rows) // KEPT)]
-    scenario = from_steps(*(insert(5, node, *rows) for node in ALL), delete(500, "r1", *deleted))
+    inserts = (insert(5, node, *rows) for node in ALL)
+    scenario = from_steps(*inserts, delete(500, "r1", *deleted), *faults)
     for node, device in _converged(solution, scenario, KEPT).devices.items():
         size = sum(map(device.files.size, device.files.files()))
         reason = (
             f"{node} has only {KEPT} rows, but its files are still large {ms(SETTLING_TIME)} after "
-            f"r1 deleted {DELETED:,} others. There were no faults."
+            f"r1 deleted {count:,} others. {circumstances}"
         )
         require(size <= MOST_DISK, reason, f"at most {MOST_DISK:,} bytes", f"{size:,} bytes")
 
