@@ -6,18 +6,36 @@ value, so ``b"fig"`` becomes ``b"fi\\xe7"``.
 
 from __future__ import annotations
 
-from typing import Any, Literal
+import importlib
+from collections.abc import Callable
+from functools import partial
+from typing import Any, Literal, get_args
 
 from msgspec.structs import force_setattr, replace
 
-from distlab.core import Address, Job, Message, Node, Ok, Operation, Ticket, Timer
+from distlab.core import MS, Address, Job, Message, Node, Ok, Operation, Ticket, Timer
+from distlab.core.effects import Sent
+from distlab.core.solo import Solo
 from labs.lab9_store import blocks
 from labs.lab9_store.caller import Caller
-from labs.lab9_store.entries import Write
+from labs.lab9_store.entries import Adopt, Lead, Write, rows_in
 from labs.lab9_store.observed import Observed, ServerView
-from labs.lab9_store.protocol import Chunk, Commit, Prepare, ReadAt, Reply, Request
-from labs.lab9_store.replica import Behind, Committed
-from labs.lab9_store.rows import Corruption, Row, partition_of
+from labs.lab9_store.protocol import (
+    DAMAGED,
+    START,
+    Chunk,
+    Commit,
+    Group,
+    Prepare,
+    ReadAt,
+    Reply,
+    Request,
+    Result,
+    StoreConfig,
+    Verb,
+)
+from labs.lab9_store.replica import Behind, Committed, Propose
+from labs.lab9_store.rows import Corruption, Row, new_row, partition_of
 from labs.lab9_store.storage import Manifest, MergeJob
 
 Field = Literal["key", "value"]
@@ -193,3 +211,75 @@ class DamagedServer(DamagesMessages, Observed):
         except Corruption as error:
             return str(error)
         return ""
+
+
+# -- unit tests ---------------------------------------------------------------------------------------
+
+KEYS = (b"{apple}-a", b"{apple}-b", b"{apple}-c")
+
+
+def _leader() -> Solo:
+    """Return a leader that serves ``KEYS``, and for which one row is enough to start a merge."""
+    group = Group("g1", (Address("g1a"), Address("g1b")))
+    config = StoreConfig((group,), "g1", (Address("log"),), memtable_limit=1)
+    solo = Solo(importlib.import_module("labs.lab9_store.server").Server, config, "g1a")
+    node: Any = solo.node
+    entries = Adopt(6, 1, ""), Lead(solo.address, node.incarnation, Address("log"))
+    solo.deliver(Committed(0, entries, 2), "log")
+    return solo
+
+
+def _raises(action: Callable[[], object]) -> bool:
+    try:
+        action()
+    except Corruption:
+        return True
+    return False
+
+
+def unnoticed(value: bytes | None, position: int, field: Field) -> list[str]:
+    """Damage one of three rows that have this value, and return the checks that do not notice it."""
+    rows = tuple(new_row(key, 10, value) for key in KEYS)
+    solo, client = _leader(), Address("c1")
+    node: Any = solo.node
+    for row in rows:
+        node.store_row(6, row)
+    force_setattr(bad := rows[position], field, _flipped(getattr(bad, field)))
+    writer = blocks.TableWriter(solo.disk, "damaged")
+    for row in rows:
+        writer.add_block([row])
+    writer.finish(blocks.build_bloom(KEYS))
+    integrity = importlib.import_module("labs.lab9_store.integrity")
+    noticed = {
+        "read_row": _raises(lambda: node.read_row(6, KEYS[position], 10)),
+        "rows_of": _raises(lambda: list(node.rows_of(6))),
+        "start_merge": _raises(node.merge_if_needed),
+        "find_damage": integrity.find_damage(solo.disk, "damaged") is not None,
+    }
+    solo, verbs = _leader(), get_args(Verb)
+    node = solo.node
+    calls = [Commit("c1", 0, 5, rows), *(Request(verb, 0, verb, bad) for verb in verbs)]
+    entries = (
+        Write(Request("c2", 1, "put", bad), client, 10),
+        ReadAt("c2", 2, client, bad),
+        Prepare(5, 6, 6, rows, client),
+        Chunk(6, 2, START, rows, START, None),
+    )
+    for call in calls:
+        solo.deliver(call, client)
+    node.propose(*entries)
+    solo.advance(20 * MS)
+    sent = [effect.message for effect in solo.effects if isinstance(effect, Sent)]
+    proposed = [entry for each in sent if isinstance(each, Propose) for entry in each.entries]
+    noticed["propose"] = all(row.is_intact() for entry in proposed for row in rows_in(entry))
+    noticed["on_commit"] = Reply("c1", 0, DAMAGED) in sent
+    noticed["on_request"] = all(Reply(verb, 0, DAMAGED) in sent for verb in verbs)
+    noticed["apply"] = all(_raises(partial(node.apply, entry)) for entry in entries)
+    return [check for check, has_noticed in noticed.items() if not has_noticed]
+
+
+def accepted(results: list[tuple[bytes, bytes | None, int]]) -> list[bool]:
+    """Return whether a client accepts each key's value with this checksum."""
+    program = importlib.import_module("labs.lab9_store.integrity").CheckedClient
+    client: Any = Solo(program, StoreConfig(())).node
+    return [bool(client.accepts_result(key, Result(10, v, c))) for key, v, c in results]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
 from grading.lab9_store import failure_models
-from grading.lab9_store.checking import judges
+from grading.lab9_store.checking import judges, unit_tests
 from grading.lab9_store.checking.cluster import cluster
 from grading.lab9_store.checking.generate import generate
 from grading.lab9_store.checking.schedules import SCHEDULES
@@ -34,6 +34,7 @@ PART = Part(
             "end-to-end-checksums",
             judge=judges.clients_get_intact_values,
             needs=(judges.FLIPPED,),
+            unit_tests=unit_tests.END_TO_END,
         ),
         Promise(
             "OP-S5",
@@ -41,6 +42,7 @@ PART = Part(
             7,
             "damage-must-not-spread",
             judge=judges.damage_does_not_spread,
+            unit_tests=unit_tests.SPREADING,
             needs=(judges.DAMAGED_AT_REST,),
         ),
         Promise(
@@ -56,6 +58,7 @@ PART = Part(
                 common.moves_complete,
                 common.operations_complete,
             ),
+            unit_tests=unit_tests.SCRUBBING,
             needs=(judges.DAMAGED_AT_REST,),
         ),
     ),

@@ -260,3 +260,30 @@ class RetriesDamagedMergeForever(Integrity):
             for path in self.manifest.paths():
                 if path in outcome.value:
                     self.log.warning("integrity", outcome.value[path])
+
+
+@mutant("OP-S4")
+class TrustsMissingValues(CheckedClient):
+    """The client accepts every result without a value, even one that belongs to a damaged key."""
+
+    def accepts_result(self, key, result):
+        return result.value is None or super().accepts_result(key, result)
+
+
+@mutant("OP-S4")
+class TrustsTombstones(Integrity):
+    """A read does not verify a tombstone, although its key may be damaged."""
+
+    def read_row(self, partition, key, version):
+        row = super(Integrity, self).read_row(partition, key, version)
+        return row if row and row.value is None else super().read_row(partition, key, version)
+
+
+@mutant("OP-L1", replaces="integrity:find_damage")
+def verifies_only_blocks(disk, path):
+    """A scrub verifies the checksums of a table's blocks, but not those of its rows."""
+    try:
+        list(open_table(disk, path).rows(disk))
+    except Corruption as error:
+        return str(error)
+    return None

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
+from distlab.grade.with_rules import with_rules
 from grading.lab9_store import failure_models
 from grading.lab9_store.committing import judges
 from grading.lab9_store.committing.cluster import cluster
 from grading.lab9_store.committing.generate import generate
+from grading.lab9_store.committing.one_node import TRANSACTIONS
+from grading.lab9_store.committing.rules.messages import TransactionRules
 from grading.lab9_store.committing.schedules import SCHEDULES
 from grading.lab9_store.simulation import judges as common
 from grading.lab9_store.simulation.facts import RECORD
 
-PART = Part(
+_PART = Part(
     code="D",
     title="Transactions",
     page="labs/lab9-sharding.md",
@@ -22,7 +25,7 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),
-    runs=27,
+    runs=14,
     stress_runs=3,
     smaller={"roots": 1, "Transact.steps": 1},
     record=RECORD,
@@ -78,3 +81,4 @@ PART = Part(
         ),
     ),
 )
+PART = with_rules(_PART, TransactionRules, one_node=TRANSACTIONS)

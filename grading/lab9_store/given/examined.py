@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from itertools import islice
 from typing import Any
 
+from msgspec.structs import force_setattr
+
 from labs.lab9_store import blocks
 from labs.lab9_store.rows import Row, new_row, row_order
 
@@ -81,3 +83,25 @@ def _plain(result: Any, method: str, most: int | None) -> Any:
     if isinstance(result, Row) and result.is_intact():
         return result.key, result.version, result.value
     return None if result is None else f"{result!r}, which is not an intact Row"
+
+
+def lost_rows() -> list[str]:
+    """Return the methods that do not return a row exactly as it is, if it does not match its checksum."""
+    module = importlib.import_module("labs.lab9_store.tables")
+    disk: Any = CountingDisk()
+    rows, memtable = [Row(key, 10, b"1", 7) for key in (b"a", b"ab", b"ac")], module.Memtable()
+    module.write_table(disk, "table", iter(rows), 50)
+    table = module.open_table(disk, "table")
+    tablet = module.Tablet([], [table])
+    for row in rows:
+        memtable.add(row)
+    holds = {
+        "SortedTable.get": table.get(disk, b"ab", 10) == rows[1],
+        "SortedTable.rows": list(table.rows(disk, b"")) == rows,
+        "Tablet.get": tablet.get(disk, b"ab", 10) == rows[1],
+        "Tablet.scan": list(tablet.scan(disk, 10, b"", None)) == rows,
+    }
+    force_setattr(rows[1], "key", b"a\xe2")
+    holds["Memtable.get"] = memtable.get(b"ab", 10) is rows[1]
+    holds["Memtable.rows"] = any(row is rows[1] for row in memtable.rows(b""))
+    return [method for method, is_right in holds.items() if not is_right]

@@ -8,20 +8,30 @@ from __future__ import annotations
 from inspect import get_annotations
 from typing import Any
 
-from msgspec import DecodeError, Struct, msgpack
+from msgspec import DecodeError, Raw, Struct, msgpack
 
-from distlab.core import DamagedFile, JobOutcome, NoSuchFile
+from distlab.core import Address, DamagedFile, JobOutcome, Message, NoSuchFile
 from labs.lab9_store.entries import Discard, Entry, Partition, Phase, Write
 from labs.lab9_store.protocol import Chunk, Result
-from labs.lab9_store.rows import Corruption, Row
+from labs.lab9_store.rows import Corruption, Row, partition_of
 from labs.lab9_store.service import Service
 from labs.lab9_store.storage import MANIFEST, Manifest, MergeJob
 
 Contents = tuple[tuple[int, bytes, int, bytes | None], ...]
 """The partition, key, version and value of each row of a server."""
-_BOOKKEEPING = {"_entry", "_phases", "_peak_memory", "incarnation"} | {
-    name for cls in Service.__mro__ for name in get_annotations(cls) if name.startswith("_")
-}
+WATCHED_KEYS = (b"apple", b"cherry", b"grape")
+"""The keys of a server that runs alone."""
+WATCHED = {n: [key for key in WATCHED_KEYS if partition_of(key) == n] for n in (2, 6)}
+_BOOKKEEPING = {
+    "_entry",
+    "_phases",
+    "_peak_memory",
+    "_results",
+    "_stored",
+    "_held",
+    "_last_index",
+    "incarnation",
+} | {name for cls in Service.__mro__ for name in get_annotations(cls) if name.startswith("_")}
 
 
 class ServerView(Struct, frozen=True):
@@ -143,6 +153,92 @@ class Observed(Service):
             self.observe("built baselines", baselines=built)
 
 
+class PartitionView(Struct, frozen=True, array_like=True):
+    """A partition's replicated state, and what the server's methods say about it."""
+
+    state: Partition
+    rows: list[Row]
+    locked: list[bytes]
+    may_hand_over: bool
+    passed: list[int]
+    """The prepared transactions for which ``may_merge`` allows a version just above their snapshot."""
+
+
+class Stepwise(Observed):
+    """The server of parts C and D when it runs alone. It records the effect of each entry."""
+
+    _results: list[Result]
+    _stored: list[Row]
+    _held: list[tuple[Address, Message]] | None = None
+    """The messages of the current entry. They follow its record, so that no crash can leave them without it."""
+
+    def reload(self) -> None:
+        super().reload()
+        self._results, self._stored = [], []
+        self._observe_step(None, self._views())
+
+    def leadership_changed(self) -> None:
+        super().leadership_changed()
+        self.observe("changed its role", is_leader=self.is_leader)
+
+    def apply(self, entry: Entry) -> None:
+        before, self._results, self._stored = self._views(), [], []
+        held = self._held = []
+        super(Observed, self).apply(entry)
+        self._held = None
+        self._observe_step(entry, before)
+        for to, message in held:
+            super().send(to, message)
+
+    def send(self, to: Address, message: Message) -> None:
+        if self._held is None:
+            super().send(to, message)
+        else:
+            self._held.append((to, message))
+
+    def execute(self, write: Write) -> Result:
+        self._results.append(super(Observed, self).execute(write))
+        return self._results[-1]
+
+    def store_row(self, partition: int, row: Row) -> None:
+        self._stored.append(row)
+        super(Observed, self).store_row(partition, row)
+
+    def _observe_step(self, entry: Entry | None, before: Raw) -> None:
+        step = entry, before, self._views(), self._results, self._stored
+        self.observe("applied an entry", step=msgpack.encode(step))
+
+    def _views(self) -> Raw:
+        views = {
+            n: PartitionView(
+                state := self.partitions[n],
+                list(self.rows_of(n)),
+                [key for key in keys if self.is_locked(n, key)],
+                bool(self.may_hand_over(n)),
+                [txn for txn in state.metadata.prepared if self.may_merge(n, txn + 1)],
+            )
+            for n, keys in WATCHED.items()
+        }
+        return Raw(msgpack.encode(views))
+
+
+class SlowToHandOver(Stepwise):
+    """Delays hand-overs in part C, as the transactions of part D would."""
+
+    _last_index: int = 0
+
+    def apply(self, entry: Entry) -> None:
+        self._last_index = self.applied
+        super().apply(entry)
+
+    def may_hand_over(self, partition: int) -> bool:
+        return self._last_index >= 4 * self.partitions[partition].epoch
+
+
+class Reload(Message, frozen=True):
+    """Makes a running server recover, as it does when it has copied a replica with the same files."""
+
+
 class Unsharded(Observed):
     """The server of part B. It serves every partition, and executes each write without any check."""
 
@@ -164,6 +260,14 @@ class Unsharded(Observed):
         except (Corruption, DamagedFile, NoSuchFile) as error:
             self.observe("failed to recover", error=str(error))
             self.stop(f"recovery failed: {error}")
+
+    def on_reload(self, _: Reload) -> None:
+        if not self.is_suspended:
+            if self.merging is not None:
+                self.cancel_job(self.merging)
+                self.merging = None
+            self.reload()
+            self.fetch()
 
     def apply_write(self, write: Write) -> None:
         super(Observed, self).execute(write)

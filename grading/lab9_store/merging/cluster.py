@@ -35,7 +35,12 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     members[LOG] = Member(fakes.ScriptedLog, LogConfig(replicas, len(replicas) // 2 + 1), "log")
     return Stage(
         cluster=Cluster({str(node): member for node, member in members.items()}),
-        operations=(fakes.Writes, fakes.RequestMajorMerge, fakes.DropPartition),
+        operations=(
+            fakes.Writes,
+            fakes.RequestMajorMerge,
+            fakes.DropPartition,
+            fakes.ReloadReplicas,
+        ),
         until=stable_at(scenario) + CATCH_UP_TIME,
         settle=None,
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.core import Address, Ok, Operation, Ticket
 from grading.lab9_store.simulation.fakes import Log
 from labs.lab9_store.entries import Discard, MajorMerge, Write
+from labs.lab9_store.observed import Reload
 from labs.lab9_store.protocol import Request
 from labs.lab9_store.rows import new_row, partition_of
 
@@ -28,6 +29,10 @@ class DropPartition(Operation, frozen=True):
     """Commit an entry that removes all rows of this key's partition, as after a move."""
 
     key: str
+
+
+class ReloadReplicas(Operation, frozen=True):
+    """Make every replica call ``recover`` without a restart, as after a copy."""
 
 
 class ScriptedLog(Log):
@@ -58,4 +63,9 @@ class ScriptedLog(Log):
 
     def on_drop_partition(self, drop: DropPartition, ticket: Ticket) -> None:
         self.append(Discard(partition_of(drop.key.encode()), 0))
+        self.finish(ticket, Ok())
+
+    def on_reload_replicas(self, _: ReloadReplicas, ticket: Ticket) -> None:
+        for replica in self.config.replicas:
+            self.send(replica, Reload())
         self.finish(ticket, Ok())

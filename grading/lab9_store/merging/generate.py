@@ -82,6 +82,19 @@ def generate(random: Random) -> Scenario:
         "memtable_limit": (random.choice([100, 100, 200, 4_000]) + 3 * len(padding)) * scale,
         "block_size": random.choice([150, 150, 1_000]),
     }
+    if (
+        random.random() < 0.4
+    ):  # recoveries without a restart, while the later calls are being merged
+        longest_step, later = 30, times[len(times) // 2 :]
+        reloads = (time + random.randint(2, 6) for time in later if random.random() < 0.6)
+        calls += [Call(time * MS, LOG, "ReloadReplicas") for time in reloads]
+        if (
+            random.random() < 0.5
+        ):  # one follows several changes, of which only the first starts a merge
+            at = HORIZON - 10
+            calls += [_call(random, 20 + n, at, 0.5, padding) for n in range(4)]
+            calls.append(Call((at + 5) * MS, LOG, "ReloadReplicas"))
+        calls.sort(key=lambda call: call.at)
     return Scenario(
         tuple(calls),
         replace(plan, faults=tuple(faults)),

@@ -350,3 +350,14 @@ class IgnoresReleaseRequest(Merges):
             partition.metadata.merge_version > files.baseline.version
             for partition, files in zip(self.partitions, self.tablet_files, strict=True)
         )
+
+
+@mutant("OB-S3")
+class RecoveryKeepsDrops(Merges):
+    """A running server that recovers still remembers a drop, and ignores that partition's tables."""
+
+    def recover(self):
+        dropped = getattr(self, "dropped", ())
+        super().recover()
+        for partition in dropped:
+            self.drop_rows(partition)

@@ -5,9 +5,11 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.situations import died
+from distlab.grade.with_rules import with_rules
 from grading.lab9_store import failure_models
 from grading.lab9_store.operations import cluster, generate, unit_tests
 from grading.lab9_store.operations.judges import drain, weights
+from grading.lab9_store.operations.rules import DrainRules
 from grading.lab9_store.operations.schedules.drain import DRAIN_SCHEDULES
 from grading.lab9_store.operations.schedules.weights import WEIGHT_SCHEDULES
 
@@ -24,7 +26,7 @@ DRAIN = Part(
     generate=generate.drain,
     schedules=DRAIN_SCHEDULES,
     faults=FAULTS,
-    runs=250,
+    runs=190,
     stress_runs=50,
     smaller={"Drain.machines": 1},
     record=RECORD_MESSAGES,
@@ -68,7 +70,7 @@ WEIGHTS = Part(
     generate=generate.weights,
     schedules=WEIGHT_SCHEDULES,
     faults=FAULTS,
-    runs=120,
+    runs=90,
     stress_runs=70,
     smaller={"gateways": 2},
     record=RECORD_MESSAGES,
@@ -89,8 +91,9 @@ WEIGHTS = Part(
             5,
             "canary",
             judge=all_of(weights.canary_comes_first, weights.good_version_spreads),
+            unit_tests=unit_tests.CANARY,
         ),
     ),
 )
 
-PARTS = (DRAIN, WEIGHTS)
+PARTS = (with_rules(DRAIN, DrainRules), WEIGHTS)

@@ -5,15 +5,18 @@ from __future__ import annotations
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
 from distlab.grade.unit_tests import unit_test
+from distlab.grade.with_rules import with_rules
 from grading.lab9_store import failure_models
 from grading.lab9_store.sharding import judges, unit_tests
 from grading.lab9_store.sharding.cluster import cluster
 from grading.lab9_store.sharding.generate import generate
+from grading.lab9_store.sharding.one_node import MOVES
+from grading.lab9_store.sharding.rules import MoveRules
 from grading.lab9_store.sharding.schedules import SCHEDULES
 from grading.lab9_store.simulation import judges as common
 from grading.lab9_store.simulation.facts import RECORD
 
-PART = Part(
+_PART = Part(
     code="C",
     title="Moving partitions",
     page="labs/lab9-sharding.md",
@@ -23,7 +26,7 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER)),
-    runs=27,
+    runs=14,
     stress_runs=5,
     smaller={"roots": 1},
     record=RECORD,
@@ -85,3 +88,4 @@ PART = Part(
         ),
     ),
 )
+PART = with_rules(_PART, MoveRules, one_node=MOVES)

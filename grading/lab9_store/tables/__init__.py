@@ -22,6 +22,7 @@ PART = Part(
                 unit_test("a memtable", tests.memtable, "tables"),
                 unit_test("a sorted table", tests.sorted_table, "tables"),
                 unit_test("a tablet", tests.tablet, "tables"),
+                unit_test("damaged rows", tests.unchanged_rows, "tables"),
                 unit_test("any rows", tests.any_rows, "tables"),
             ),
         ),

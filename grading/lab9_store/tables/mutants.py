@@ -6,7 +6,7 @@ from bisect import bisect_left, bisect_right
 
 from distlab.grade.mutants import Mutants
 from labs.lab9_store import blocks
-from labs.lab9_store.rows import Row, row_order
+from labs.lab9_store.rows import Row, new_row, row_order
 from labs.lab9_store.tables import (
     Memtable,
     SortedTable,
@@ -122,3 +122,11 @@ def merges_eagerly(sources):
         if previous is None or row.version != previous.version or row.key != previous.key:
             yield row
         previous = row
+
+
+@mutant("OB-S1")
+class CopiesRows(Memtable):
+    """The memtable computes each row's checksum again, which hides damage."""
+
+    def add(self, row):
+        super().add(new_row(row.key, row.version, row.value))

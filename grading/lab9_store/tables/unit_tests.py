@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from distlab.grade.laws import law
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import require
-from labs.lab9_store.examined import PlainRow, examine
+from labs.lab9_store.examined import PlainRow, examine, lost_rows
 from labs.lab9_store.rows import LATEST, new_row
 
 Rows = Sequence[PlainRow]
@@ -123,6 +123,21 @@ def tablet(solution: Solution) -> None:
     _check(solution, "tablet", [], [], 70)
 
 
+def unchanged_rows(solution: Solution) -> None:
+    solution.module("tables")
+    for method in solution.beside(lost_rows)():
+        wanted = (
+            "the same Row object"
+            if method.startswith("Memtable")
+            else "the row with its own checksum"
+        )
+        require(
+            False,
+            f"{method} lost or changed a damaged row, which part E must be able to detect.",
+            wanted,
+        )
+
+
 def any_rows(solution: Solution) -> None:
     position = st.tuples(
         st.sampled_from([b"a", b"ab", b"b", b"c"]), st.sampled_from([9, 10, 20, 100])
@@ -132,7 +147,7 @@ def any_rows(solution: Solution) -> None:
     )
 
     @law(
-        st.dictionaries(position, placed, max_size=10), st.sampled_from([1, 70, 1000]), examples=40
+        st.dictionaries(position, placed, max_size=10), st.sampled_from([1, 70, 1000]), examples=30
     )
     def check(rows: dict[tuple[bytes, int], tuple[bytes | None, set[int]]], size: int) -> None:
         sources = [

@@ -174,3 +174,11 @@ class KeepsFirstBlockingGroup(Drainer):
         super()._advance(drain, survey)
         if before.state == self.statuses[drain].state == State.BLOCKED:
             self.statuses[drain] = before
+
+
+@mutant("OP-S6")
+class ExpiresCommandTooEarly(Drainer):
+    """The drainer treats a command as expired at the last moment at which an agent still executes it."""
+
+    def _is_command_pending(self, survey):
+        return super()._is_command_pending(replace(survey, time=survey.time + 1))

@@ -6,6 +6,7 @@ import json
 
 from msgspec.structs import replace
 
+from distlab.core import Address
 from distlab.grade.mutants import Mutants
 from labs.lab9_store.gateways import MAX_WEIGHT, Configure, Publish
 from labs.lab9_store.weights import INSTALLED, Gateway, Publisher, parse_weights
@@ -138,3 +139,22 @@ class SendsConfigurationOnce(Publisher):
         if (to, message.version) not in self.sent:
             self.sent |= {(to, message.version)}
             super().send(to, message)
+
+
+@mutant("OP-S8")
+class InstallsSameVersionAgain(Gateway):
+    """The gateway installs a repeated configuration again, which erases the failures from its health reports."""
+
+    def on_configure(self, update: Configure, sender: Address):
+        if update.version == self.version:
+            self.install(update.version, parse_weights(update.text, self.config.servers))
+        super().on_configure(update, sender)
+
+
+@mutant("OP-S9")
+class TrustsReportOfNewerVersion(Publisher):
+    """The publisher takes a report about a newer version as evidence for the one that it knows."""
+
+    def _approves_candidate(self, health):
+        version = min(health.version, self.candidate.version)
+        return super()._approves_candidate(replace(health, version=version))

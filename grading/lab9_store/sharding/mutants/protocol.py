@@ -1,4 +1,4 @@
-"""Known bugs of part 9C."""
+"""Known bugs of part 9C that break a run of the whole cluster."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Known bugs of part 9D."""
+"""Known bugs of part 9D in the steps of the protocol."""
 
 from __future__ import annotations
 

@@ -1,0 +1,79 @@
+"""Known bugs of part 9D that need a late or repeated input."""
+
+from __future__ import annotations
+
+from distlab.core import Address
+from distlab.grade.mutants import Mutants
+from labs.lab9_store.entries import Phase
+from labs.lab9_store.protocol import EXPIRED, Inquiry, Vote
+from labs.lab9_store.transactions import Transactions
+
+mutant = Mutants("D")
+
+
+@mutant("OB-S9")
+class PreparesDecidedAgain(Transactions):
+    """A late Prepare locks the keys of a transaction that the primary has already aborted."""
+
+    def _can_prepare(self, prepare):
+        metadata = self.partitions[prepare.partition].metadata
+        outcomes, metadata.outcomes = metadata.outcomes, {}
+        can_prepare = super()._can_prepare(prepare)
+        metadata.outcomes = outcomes
+        return can_prepare
+
+
+@mutant("OB-S9")
+class RefusesRepeatedPrepare(Transactions):
+    """A participant votes "no" on a repeated Prepare, because of the transaction's own locks."""
+
+    def apply_prepare(self, prepare):
+        if prepare.txn not in self.partitions[prepare.partition].metadata.prepared:
+            super().apply_prepare(prepare)
+        elif self.is_leader:
+            self.send(prepare.coordinator, Vote(prepare.txn, prepare.partition, False))
+
+
+@mutant("OB-S9")
+class CommitsUnprepared(Transactions):
+    """The primary records a commit for a transaction that it has not prepared."""
+
+    def apply_decide(self, decide):
+        partition = self.partitions[decide.partition]
+        is_undecided = self._result_of(decide.txn, decide.partition) is None
+        if is_undecided and partition.phase is Phase.SERVING:
+            partition.metadata.outcomes[decide.txn] = decide.version
+        super().apply_decide(decide)
+
+
+@mutant("OB-S9")
+class FrozenCopyRecordsAborts(Transactions):
+    """A leaving partition records an abort after its metadata may have been sent, so the new owner can commit."""
+
+    def apply_decide(self, decide):
+        partition = self.partitions[decide.partition]
+        is_undecided = self._result_of(decide.txn, decide.partition) is None
+        if is_undecided and partition.phase is Phase.LEAVING:
+            partition.metadata.outcomes[decide.txn] = 0
+        super().apply_decide(decide)
+
+
+@mutant("OB-S9")
+class DecidesBelowHorizon(Transactions):
+    """A late Decide records an abort for a transaction whose outcome has been forgotten."""
+
+    def apply_decide(self, decide):
+        partition = self.partitions[decide.partition]
+        is_expired = self._result_of(decide.txn, decide.partition) == EXPIRED
+        if is_expired and partition.phase is Phase.SERVING:
+            partition.metadata.outcomes[decide.txn] = 0
+        super().apply_decide(decide)
+
+
+@mutant("OB-L3")
+class IgnoresExpiredInquiries(Transactions):
+    """The primary does not answer an inquiry below its horizon, so the participant's keys stay locked."""
+
+    def on_inquiry(self, inquiry: Inquiry, sender: Address):
+        if self._result_of(inquiry.txn, inquiry.primary) != EXPIRED:
+            super().on_inquiry(inquiry, sender)

@@ -1,0 +1,1 @@
+"""The rules of a server that runs alone in part 9D."""
