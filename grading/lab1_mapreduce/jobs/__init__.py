@@ -7,15 +7,12 @@ from functools import partial
 from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
-from distlab.grade.unit_tests import unit_test
 from grading.lab1_mapreduce import failure_models
-from grading.lab1_mapreduce.jobs import generate
+from grading.lab1_mapreduce.jobs import generate, unit_tests
 from grading.lab1_mapreduce.jobs.cluster import cluster, cluster_with_baseline
 from grading.lab1_mapreduce.jobs.judges import commits, liveness, outputs, reexecution, words, work
 from grading.lab1_mapreduce.jobs.judges import situations as seen
 from grading.lab1_mapreduce.jobs.schedules import core, deaths, hard, network, stragglers
-from grading.lab1_mapreduce.jobs.unit_tests import memory, nodes
-from grading.lab1_mapreduce.jobs.unit_tests import outputs as output_unit_tests
 
 _same_bytes = partial(
     Promise,
@@ -55,10 +52,6 @@ _part = partial(
     record=RECORD_MESSAGES,
 )
 
-DURABLE = unit_test(
-    "map output survives a power failure", output_unit_tests.reported_is_durable, "map_side"
-)
-
 PARTS = (
     _part(
         code="A",
@@ -74,45 +67,7 @@ PARTS = (
                 10,
                 needs=(seen.MEMORY_FULL,),
                 judge=all_of(liveness.ends_in_time, outputs.equals_sequential_run),
-                unit_tests=(
-                    unit_test(
-                        "every line is read by exactly one map task",
-                        output_unit_tests.every_line_in_one_split,
-                        "records",
-                    ),
-                    unit_test(
-                        "a line belongs to the split that contains its first byte",
-                        output_unit_tests.lines_go_by_their_first_byte,
-                        "records",
-                    ),
-                    unit_test(
-                        "lines may be longer than a split or a read",
-                        output_unit_tests.lines_longer_than_a_read,
-                        "records",
-                    ),
-                    unit_test(
-                        "many sorted runs are merged", output_unit_tests.merge_of_many_runs, "runs"
-                    ),
-                    unit_test(
-                        "the combiner preserves the mean", output_unit_tests.mean_of_means, "my_app"
-                    ),
-                    DURABLE,
-                    unit_test(
-                        "a reduce task is attempted three times",
-                        output_unit_tests.reduced_more_than_once,
-                        "reduce_side",
-                    ),
-                    unit_test(
-                        "a map task is attempted twice",
-                        output_unit_tests.mapped_more_than_once,
-                        "map_side",
-                    ),
-                    unit_test(
-                        "a crash during the final sync is not blamed on a record",
-                        output_unit_tests.no_record_is_blamed_for_the_disk,
-                        "map_side",
-                    ),
-                ),
+                unit_tests=unit_tests.SAME_BYTES,
             ),
             _counters(2, needs=(seen.POISONED,)),
             Promise(
@@ -122,38 +77,14 @@ PARTS = (
                 8,
                 "order-and-place",
                 judge=outputs.in_order_and_in_place,
-                unit_tests=(
-                    unit_test(
-                        "partition_of() returns known values",
-                        output_unit_tests.partition_values,
-                        "partition",
-                    ),
-                    unit_test(
-                        "any key can be partitioned", output_unit_tests.partition_law, "partition"
-                    ),
-                    unit_test(
-                        "keyless rows spread evenly", output_unit_tests.rows_are_dealt, "map_side"
-                    ),
-                ),
+                unit_tests=unit_tests.PARTITIONS,
             ),
             Promise(
                 "MR-C1",
                 "A map or reduce task must use a bounded amount of memory, regardless of the size of its input.",
                 5,
                 "memory",
-                unit_tests=(
-                    unit_test(
-                        "map 1 MB in 32 kB of memory", memory.mapped_in_little_memory, "map_side"
-                    ),
-                    unit_test(
-                        "reduce 1 MB in 32 kB of memory",
-                        memory.reduced_in_little_memory,
-                        "reduce_side",
-                    ),
-                    unit_test(
-                        "a map task uses the combiner", memory.few_words_are_combined, "map_side"
-                    ),
-                ),
+                unit_tests=unit_tests.MEMORY,
             ),
         ),
     ),
@@ -196,25 +127,12 @@ PARTS = (
                 1,
                 "few-questions",
                 judge=work.idle_workers_rest,
-                unit_tests=(
-                    unit_test(
-                        "Idle does not list a finished job", nodes.ended_job_is_not_listed, "master"
-                    ),
-                    unit_test(
-                        "a worker deletes the files of a finished job",
-                        nodes.files_of_ended_jobs_are_deleted,
-                        "worker",
-                    ),
-                ),
+                unit_tests=unit_tests.CLEANUP,
             ),
             _every_job_ends(
                 5,
                 needs=(MESSAGE_LOST,),
-                unit_tests=(
-                    unit_test(
-                        "late reports are acknowledged", nodes.late_reports_are_noted, "master"
-                    ),
-                ),
+                unit_tests=unit_tests.REPORTS,
             ),
         ),
     ),
@@ -245,15 +163,9 @@ PARTS = (
                 "first-wins",
                 judge=all_of(commits.one_attempt_counts, work.no_record_counts_twice),
                 needs=(seen.TOO_LATE, seen.PAUSED, seen.TWIN),
-                unit_tests=(
-                    unit_test(
-                        "the counters of a rejected attempt are ignored",
-                        nodes.rejected_counters_are_ignored,
-                        "recovery",
-                    ),
-                ),
+                unit_tests=unit_tests.FIRST_WINS,
             ),
-            _one_output_of_each(5, needs=(seen.LOST_OUTPUT,)),
+            _one_output_of_each(5, needs=(seen.LOST_OUTPUT,), unit_tests=unit_tests.PIECES),
             Promise(
                 "MR-S5",
                 "A task must be re-executed if its work is lost, and must not be re-executed otherwise.",
@@ -266,38 +178,13 @@ PARTS = (
                     words.what_nobody_needs_is_stopped,
                 ),
                 needs=(seen.LOST_OUTPUT, seen.AFTER_COMMIT),
-                unit_tests=(
-                    DURABLE,
-                    unit_test(
-                        "an unreachable map output is re-created although its worker is alive",
-                        nodes.missed_output_is_made_again,
-                        "master",
-                    ),
-                    unit_test(
-                        "any message renews a lease", nodes.any_message_renews_the_lease, "master"
-                    ),
-                    unit_test(
-                        "a lease lasts for config.lease", nodes.configured_lease_is_used, "master"
-                    ),
-                    unit_test(
-                        "a late Abandon is ignored", nodes.late_abandon_stops_nothing, "worker"
-                    ),
-                ),
+                unit_tests=unit_tests.REEXECUTION,
             ),
             _every_job_ends(
                 9,
                 needs=(seen.DIED, seen.LOST_OUTPUT),
                 judge=all_of(liveness.ends_in_time, words.who_works_says_so),
-                unit_tests=(
-                    unit_test(
-                        "work continues after Abandon", nodes.works_again_after_abandon, "worker"
-                    ),
-                    unit_test(
-                        "a worker returns after many lease expiries",
-                        nodes.returning_worker_gets_work,
-                        "master",
-                    ),
-                ),
+                unit_tests=unit_tests.RECOVERY,
             ),
         ),
     ),
@@ -366,18 +253,7 @@ PARTS = (
                 "rows",
                 judge=outputs.every_row_once,
                 needs=(seen.DEALT_TWICE,),
-                unit_tests=(
-                    unit_test(
-                        "a re-executed task distributes rows identically (SPARK-23207)",
-                        output_unit_tests.rows_dealt_twice,
-                        "spreading",
-                    ),
-                    unit_test(
-                        "many tasks with two rows each fill every output",
-                        output_unit_tests.few_rows_of_many_tasks,
-                        "spreading",
-                    ),
-                ),
+                unit_tests=unit_tests.ROWS,
             ),
             Promise(
                 "MR-S10",
@@ -386,9 +262,7 @@ PARTS = (
                 "checkpoint",
                 judge=all_of(reexecution.noted_is_remembered, reexecution.names_are_new),
                 needs=(seen.MASTER_BACK,),
-                unit_tests=(
-                    unit_test("checkpoints stay small", nodes.checkpoints_stay_small, "checkpoint"),
-                ),
+                unit_tests=unit_tests.CHECKPOINTS,
             ),
             Promise(
                 "MR-L3",

@@ -593,3 +593,63 @@ class LeasesByTheWallClock(Master):
                 self.on_worker_silent(WorkerSilent(other))
         self.last_contact[worker] = now
         super().renew_worker_lease(worker)
+
+
+@mutant("MR-S5", kind="cost")
+class AbandonsByTask(Worker):
+    """The worker matches ``Abandon`` by task, so a delayed one stops a newer attempt of that task."""
+
+    def on_abandon(self, abandon: p.Abandon, master: Address) -> None:
+        if self.order is not None:
+            mine, named = self.order.attempt, abandon.attempt
+            if (mine.job, mine.phase, mine.task) == (named.job, named.phase, named.task):
+                super().on_abandon(p.Abandon(mine), master)
+
+
+@mutant("MR-S5", kind="cost")
+class AbandonsAnyShuffle(Worker):
+    """During the shuffle, the worker does not check which attempt an ``Abandon`` names."""
+
+    def on_abandon(self, abandon: p.Abandon, master: Address) -> None:
+        attempt = self.fetching.order.attempt if self.fetching else abandon.attempt
+        super().on_abandon(p.Abandon(attempt), master)
+
+
+@mutant("MR-S4")
+class PieceOfAnyAttempt(Worker):
+    """The reducer matches a piece by its map task, so it accepts a delayed piece of an output that was replaced."""
+
+    def on_piece(self, piece: p.Piece, holder: Address) -> None:
+        for source in self.fetching.missing if self.fetching else ():
+            wanted = source.output.attempt
+            if (wanted.job, wanted.task) == (piece.output.job, piece.output.task):
+                piece = structs.replace(piece, output=wanted)
+        super().on_piece(piece, holder)
+
+
+@mutant("MR-S5", kind="cost")
+class AnyGoneEndsTheShuffle(Worker):
+    """The reducer gives up on any ``Gone``, even a delayed one about an output that it does not need."""
+
+    def on_gone(self, gone: p.Gone, holder: Address) -> None:
+        if self.fetching is not None:
+            self.report(p.OutputLost(self.fetching.order.attempt, gone.output))
+
+
+@mutant("MR-S5", kind="cost")
+class StaleAskIsNoSignOfLife(Master):
+    """The master ignores an outdated ``Ask`` before it renews the worker's lease."""
+
+    def on_ask(self, ask: p.Ask, worker: Address) -> None:
+        last = self.last_replies.get(worker)
+        if last is None or ask.request >= last.request:
+            super().on_ask(ask, worker)
+
+
+@mutant("MR-L1")
+class IgnoresLateLosses(Master):
+    """The master does not acknowledge ``OutputLost`` for a finished job, so that worker never asks for work again."""
+
+    def on_output_lost(self, lost: p.OutputLost, worker: Address) -> None:
+        if self.table_of(lost.attempt) is not None:
+            super().on_output_lost(lost, worker)

@@ -327,3 +327,30 @@ class IgnoresLateMaps(Master):
     def on_map_done(self, done: p.MapDone, worker: Address) -> None:
         if self.table_of(done.attempt) is not None:
             super().on_map_done(done, worker)
+
+
+@mutant("MR-L1")
+class NotedByTask(Worker):
+    """The worker matches ``Noted`` by task, so a delayed one acknowledges the report of a newer attempt."""
+
+    def on_noted(self, noted: p.Noted, master: Address) -> None:
+        task = noted.attempt.job, noted.attempt.phase, noted.attempt.task
+        attempt = next((a for a in self.reports if (a.job, a.phase, a.task) == task), noted.attempt)
+        super().on_noted(p.Noted(attempt, noted.accepted), master)
+
+
+@mutant("MR-L1")
+class IgnoresLateFailures(Master):
+    """The master does not acknowledge ``AttemptFailed`` for a finished job."""
+
+    def on_attempt_failed(self, failed: p.AttemptFailed, worker: Address) -> None:
+        if self.table_of(failed.attempt) is not None:
+            super().on_attempt_failed(failed, worker)
+
+
+@mutant("MR-L1")
+class BelievesAnyIdle(Worker):
+    """An idle worker takes a delayed ``Idle`` for the current one, and deletes the outputs of a newer job."""
+
+    def on_idle(self, idle: p.Idle, master: Address) -> None:
+        super().on_idle(p.Idle(self.pending_request or idle.request, idle.jobs), master)

@@ -1,4 +1,4 @@
-"""Unit tests for a single master or worker. They cover rules of parts 1B and 1C that a cluster run cannot check.
+"""Unit tests for a single master. They cover rules of parts 1B and 1C that a cluster run cannot check.
 
 Mock peers send one message per tick and resend it as real peers do, so the tested node need not reply
 immediately.
@@ -6,7 +6,6 @@ immediately.
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
 from distlab.core import MS, Message
@@ -17,15 +16,16 @@ from distlab.grade.unit_tests import Bench, Wrong, require
 from grading.lab1_mapreduce.jobs.cluster import LEASE
 from grading.lab1_mapreduce.jobs.judges.liveness import BOUND
 from labs.lab1_mapreduce import protocol as p
-from labs.lab1_mapreduce.attempts import MapAttempt
+
+Report = p.MapDone | p.ReduceDone | p.AttemptFailed | p.OutputLost
 
 TICK = 20 * MS
 TICKS = 50
 """The number of ticks for which a test waits for the node to act. They add up to one second, or five leases."""
 
-_LINE = b"a b\n"
+LINE = b"a b\n"
 _COUNTERS = (("records", 1), ("skipped", 0))
-_MASTER = "master-1"
+MASTER = "master-1"
 
 EXPIRIES = 15
 """The number of times that a worker's lease expires in one test. It exceeds the default ``max_failures``."""
@@ -34,11 +34,11 @@ MAX_CHECKPOINT_BYTES = 250_000
 """The limit on the master's disk use in a job of 100 map tasks. The reference solution needs under a tenth of it."""
 
 
-def _job(maps: int) -> tuple[p.JobSpec, Objects]:
+def small_job(maps: int) -> tuple[p.JobSpec, Objects]:
     """Return a job with ``maps`` map tasks and one reduce task, and a store that holds its input."""
     store = Objects()
-    store.put_if_absent("in/0", _LINE * maps)
-    return p.JobSpec("job", "WordCount", ("in/0",), 1, len(_LINE)), store
+    store.put_if_absent("in/0", LINE * maps)
+    return p.JobSpec("job", "WordCount", ("in/0",), 1, len(LINE)), store
 
 
 def _in_words(answer: p.RunMap | p.RunReduce | p.Idle | None) -> str:
@@ -52,12 +52,12 @@ class _Master(Bench):
     """A master under test that has received one job. The test simulates its workers."""
 
     def __init__(self, solution: Solution, maps: int, lease: int | None = LEASE) -> None:
-        self.spec, store = _job(maps)
+        self.spec, store = small_job(maps)
         self.saying: dict[str, Message] = {}
         """For each mock worker, the message that it sends in every tick."""
         self.requests = 0
         config = p.MasterConfig(lease=lease, backups=False)
-        super().__init__(solution.module("master").Master, config, _MASTER, store=store)
+        super().__init__(solution.module("master").Master, config, MASTER, store=store)
         self.deliver(p.Submit(self.spec), "client")
 
     def tick(self) -> None:
@@ -91,7 +91,7 @@ class _Master(Bench):
             _in_words(answer),
         )
 
-    def report(self, worker: str, report: p.MapDone | p.ReduceDone | p.OutputLost) -> None:
+    def report(self, worker: str, report: Report) -> None:
         """Resend a report from ``worker`` until the master acknowledges it, for at most ``TICKS`` ticks."""
         self.saying[worker] = report
         for _ in range(TICKS):
@@ -142,16 +142,19 @@ def missed_output_is_made_again(solution: Solution) -> None:
 
 
 def any_message_renews_the_lease(solution: Solution) -> None:
-    """Check that a worker keeps its lease, and its map output, while it sends nothing but one repeated report."""
-    for is_reducer in (False, True):
+    """Check that a worker keeps its lease, and its map output, while it repeats one message of any kind."""
+    for kind in (p.AttemptFailed, p.OutputLost, p.MapDone, p.Ask, p.Heartbeat):
         master = _Master(solution, maps=2)
         held = master.mapped("worker-1")
+        outdated = p.Ask((1, master.requests))
         report: Message
-        if is_reducer:
+        if kind is p.OutputLost:
             other = master.mapped("worker-2")
             report = p.OutputLost(master.attempt("worker-1", p.RunReduce), other)
         else:
-            report = p.AttemptFailed(master.attempt("worker-1", p.RunMap), "killed", None)
+            failed = p.AttemptFailed(master.attempt("worker-1", p.RunMap), "killed", None)
+            stale = (outdated, p.MapDone(held, (20,), _COUNTERS), p.Heartbeat(held))
+            report = next(each for each in (failed, *stale) if isinstance(each, kind))
         master.saying["worker-1"] = report
         for _ in range(2 * LEASE // TICK):
             master.tick()
@@ -247,14 +250,31 @@ def checkpoints_stay_small(solution: Solution) -> None:
         )
 
 
-def _after_a_job(solution: Solution) -> tuple[_Master, p.Attempt, p.Attempt]:
-    """Return a master whose job has finished, and the attempts of the job's map task and reduce task."""
+def _after_a_job(solution: Solution) -> tuple[_Master, list[Report]]:
+    """Return a master whose job has finished, and the reports that it received during the job."""
     master = _Master(solution, maps=1, lease=None)
-    mapped = master.mapped("worker-1")
-    reduced = master.attempt("worker-1", p.RunReduce)
+    failed = p.AttemptFailed(master.attempt("worker-1", p.RunMap), "killed", None)
+    master.report("worker-1", failed)
+    mapped = p.MapDone(master.mapped("worker-1"), (20,), _COUNTERS)
+    reduced = p.ReduceDone(master.attempt("worker-1", p.RunReduce))
     master.objects.put_if_absent(p.part_key("job", 0), b"a\t1\nb\t1\n")
-    master.report("worker-1", p.ReduceDone(reduced))
-    return master, mapped, reduced
+    master.report("worker-1", reduced)
+    return master, [reduced, mapped, failed]
+
+
+def _require_noted(master: _Master, report: Report, when: str) -> None:
+    before = len(master.said(p.Noted))
+    master.saying["worker-1"] = report
+    for _ in range(TICKS):
+        master.tick()
+        if any(noted.attempt == report.attempt for noted in master.said(p.Noted)[before:]):
+            return
+    raise Wrong(
+        f"After {when}, the master never acknowledged a worker's report (a {type(report).__name__} "
+        "message). Without an acknowledgment, the worker resends the report forever.",
+        "an acknowledgment (a Noted message)",
+        "no acknowledgment",
+    )
 
 
 def late_reports_are_noted(solution: Solution) -> None:
@@ -262,27 +282,33 @@ def late_reports_are_noted(solution: Solution) -> None:
 
     A worker whose ``Noted`` was lost does not ask for more work until it receives another ``Noted``.
     """
-    master, mapped, reduced = _after_a_job(solution)
+    master, reports = _after_a_job(solution)
     for _ in range(TICKS):
         master.tick()
-    for report in (p.ReduceDone(reduced), p.MapDone(mapped, (20,), _COUNTERS)):
-        before = len(master.said(p.Noted))
-        master.saying["worker-1"] = report
-        for _ in range(TICKS):
-            master.tick()
-        require(
-            any(noted.attempt == report.attempt for noted in master.said(p.Noted)[before:]),
-            "After the job had finished, the master never acknowledged a worker's report of a completed "
-            f"task (a {type(report).__name__} message). Without an acknowledgment, the worker resends the "
-            "report forever.",
-            "an acknowledgment (a Noted message)",
-            "no acknowledgment",
-        )
+    for report in reports:
+        _require_noted(master, report, "the job had finished")
+
+
+def reports_are_noted_after_a_restart(solution: Solution) -> None:
+    """Check that the master acknowledges each kind of report about a finished job, also in its next epoch."""
+    master = _Master(solution, maps=1)
+    mapped = p.MapDone(master.mapped("worker-2"), (20,), _COUNTERS)
+    stalled = master.attempt("worker-1", p.RunReduce)
+    master.expire_lease("worker-1")
+    reduced = p.ReduceDone(master.attempt("worker-2", p.RunReduce))
+    master.objects.put_if_absent(p.part_key("job", 0), b"a\t1\nb\t1\n")
+    master.report("worker-2", reduced)
+    lost = p.OutputLost(stalled, mapped.attempt)
+    _require_noted(master, lost, "the job had finished")
+    master.crash()
+    master.start()
+    for report in (lost, p.AttemptFailed(stalled, "killed", None), mapped, reduced):
+        _require_noted(master, report, "the job had finished and the master had restarted")
 
 
 def ended_job_is_not_listed(solution: Solution) -> None:
     """Check that ``Idle`` stops listing a job after the job has finished, so that workers can delete its files."""
-    master, _, _ = _after_a_job(solution)
+    master, _ = _after_a_job(solution)
     for _ in range(TICKS):
         if not master.said(p.JobOver):
             master.deliver(p.Submit(master.spec), "client")
@@ -296,125 +322,3 @@ def ended_job_is_not_listed(solution: Solution) -> None:
         "an Idle message that lists no jobs",
         _in_words(answer),
     )
-
-
-class _Worker(Bench):
-    """A worker under test. The test simulates its master, which acknowledges reports and assigns ``waiting``."""
-
-    def __init__(self, solution: Solution, config: p.WorkerConfig) -> None:
-        self.spec, store = _job(maps=2)
-        self.listed: tuple[str, ...] = ("job",)
-        """The jobs that ``Idle`` lists."""
-        self.waiting: list[p.Attempt] = []
-        """The map attempts to assign in reply to the worker's next requests."""
-        self.orders: dict[p.Request, p.RunMap] = {}
-        self.answered = 0
-        """The number of the worker's messages that the mock master has processed."""
-        super().__init__(solution.module("worker").Worker, config, "worker-1", store=store)
-
-    def tick(self) -> None:
-        messages = self.said(to=_MASTER)[self.answered :]
-        self.answered += len(messages)
-        for message in messages:
-            match message:
-                case p.Ask(request) if request == max(ask.request for ask in self.said(p.Ask)):
-                    if self.waiting and request not in self.orders:
-                        attempt = self.waiting.pop()
-                        split = p.Split("in/0", attempt.task * len(_LINE), len(_LINE))
-                        self.orders[request] = p.RunMap(request, attempt, self.spec, split)
-                    self.deliver(self.orders.get(request) or p.Idle(request, self.listed), _MASTER)
-                case p.MapDone(attempt) | p.AttemptFailed(attempt):
-                    self.deliver(p.Noted(attempt, isinstance(message, p.MapDone)), _MASTER)
-        self.advance(TICK)
-
-    def comes_to(self, holds: Callable[[], object]) -> bool:
-        """Advance time until ``holds()`` is true, for at most ``TICKS`` ticks. Return whether it became true.
-
-        One more tick replies to a request that the worker sends at the last moment.
-        """
-        for _ in range(TICKS + 1):
-            if holds():
-                return True
-            self.tick()
-        return bool(holds())
-
-    def begins(self, task: int, situation: str = "A worker was idle") -> p.Attempt:
-        """Assign a map task to the worker, wait until the worker starts it, and return the attempt."""
-        attempt = p.Attempt("job", "map", task, _MASTER, 1, task + 1)
-        self.waiting.append(attempt)
-        require(
-            self.comes_to(lambda: self.job_of(attempt)),
-            f"{situation}, but it did not request and start the map task that the master had available.",
-            "a request for work, then the start of the task",
-            "no request within a second"
-            if self.waiting
-            else "a request, but no start within a second",
-        )
-        return attempt
-
-    def job_of(self, attempt: p.Attempt) -> Any:
-        """Return the running background job of the attempt, or None if there is none."""
-        maps = (job for job in self.jobs if isinstance(job, MapAttempt))
-        return next((job for job in maps if job.order.attempt == attempt), None)
-
-    def completes(self, attempt: p.Attempt) -> bool:
-        """Finish the attempt's background job if it is running. Return whether the worker then sends ``MapDone``."""
-        if (job := self.job_of(attempt)) is not None:
-            self.finish_job(job)
-        return self.comes_to(lambda: any(done.attempt == attempt for done in self.said(p.MapDone)))
-
-
-def files_of_ended_jobs_are_deleted(solution: Solution) -> None:
-    """Check that a worker deletes a map output when ``Idle`` no longer lists its job."""
-    worker = _Worker(solution, p.WorkerConfig((_MASTER,), heartbeat=None, fetch_patience=None))
-    attempt = worker.begins(0)
-    worker.completes(attempt)
-    worker.listed = ()
-    require(
-        worker.comes_to(lambda: not worker.disk.files(f"{attempt.path}/")),
-        "A worker did not delete the map output of a finished job within a second. It must delete a "
-        "job's files once the master no longer lists the job as running.",
-        "no files of the finished job",
-        "the remaining files " + ", ".join(worker.disk.files(f"{attempt.path}/")),
-    )
-
-
-def late_abandon_stops_nothing(solution: Solution) -> None:
-    """Check that a delayed ``Abandon`` for a worker's previous attempt does not stop its current attempt."""
-    worker = _Worker(solution, p.WorkerConfig((_MASTER,)))
-    first = worker.begins(0)
-    worker.completes(first)
-    second = worker.begins(1)
-    worker.deliver(p.Abandon(first), _MASTER)
-    for _ in range(LEASE // TICK + 1):  # a worker may take a whole lease to stop an attempt
-        worker.tick()
-    before = len(worker.said(p.Heartbeat))
-    situation = (
-        "A worker stopped its current task when a delayed cancellation (an Abandon message) for its "
-        "previous task arrived. It must stop only the attempt that the message names."
-    )
-    require(
-        worker.comes_to(lambda: p.Heartbeat(second) in worker.said(p.Heartbeat)[before:]),
-        situation,
-        "more heartbeats for the current task",
-        "no more heartbeats",
-    )
-    require(
-        worker.completes(second),
-        situation,
-        "a completion report for the current task",
-        "no completion report",
-    )
-
-
-def works_again_after_abandon(solution: Solution) -> None:
-    """Check that a worker asks for work again after ``Abandon``, because it may be the only worker left."""
-    worker = _Worker(solution, p.WorkerConfig((_MASTER,)))
-    first = worker.begins(0)
-    for _ in range(2 * LEASE // TICK):  # let the timers that the worker set while idle expire
-        worker.tick()
-    worker.deliver(p.Abandon(first), _MASTER)
-    worker.comes_to(lambda: not worker.job_of(first))
-    if (job := worker.job_of(first)) is not None:  # MR-S5, not this test, checks that the job stops
-        worker.finish_job(job)
-    worker.begins(1, "A worker was idle after the master had canceled its task")
