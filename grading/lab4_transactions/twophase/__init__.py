@@ -23,6 +23,7 @@ from grading.lab4_transactions.twophase.judges import (
 from grading.lab4_transactions.twophase.schedules import SCHEDULES
 from grading.lab4_transactions.twophase.schedules.calm import load
 from grading.lab4_transactions.twophase.unit_tests import config as config_tests
+from grading.lab4_transactions.twophase.unit_tests import duplicates
 
 TICKS = {"timers": 30}
 """The extra timer firings allowed per 50 ms unit of the workload: enough for a 5 ms tick on three nodes."""
@@ -122,6 +123,18 @@ PART_A = Part(
             "isolation",
             judge=all_of(contents.isolated, duties.lives_differ),
             needs=(CROSSED, MESSAGE_LOST),
+            unit_tests=(
+                unit_test(
+                    "a duplicate Work after each kind of ending",
+                    duplicates.ended_work_is_not_repeated,
+                    "participant",
+                ),
+                unit_test(
+                    "Worked replies from two incarnations",
+                    duplicates.balances_belong_to_the_vote,
+                    "coordinator",
+                ),
+            ),
         ),
         Promise(
             "TX2-L1",
