@@ -19,6 +19,7 @@ from grading.lab3_scheduler.containers.unit_tests import (
     manager,
     master,
     node_manager,
+    states,
     succession,
 )
 
@@ -103,6 +104,11 @@ PART_A = Part(
                 unit_test(
                     "leases expire by the RM's clock",
                     node_manager.expired_on_the_rms_clock,
+                    "node_manager",
+                ),
+                unit_test(
+                    "late messages in each state",
+                    states.late_messages_change_nothing,
                     "node_manager",
                 ),
                 unit_test("incarnation numbers increase", node_manager.lives_rise, "node_manager"),
