@@ -50,6 +50,13 @@ PARTS = (
                 1,
                 judge=effects.answers_are_true,
                 needs=(seen.CAME_AGAIN,),
+                unit_tests=(
+                    unit_test(
+                        "a duplicate of each kind of call",
+                        unit_tests.duplicates_get_the_same_reply,
+                        "server",
+                    ),
+                ),
             ),
             Promise(
                 "RPC-C1",

@@ -414,3 +414,15 @@ class RecoversSettledReplies(Server):
             session = self.sessions[entry.call.id.client]
             if entry.call.id.incarnation == session.incarnation:
                 session.answers[entry.call.id.number] = entry.answer
+
+
+@mutant("RPC-S5")
+class RefusalShowsTheCurrentBalance(Server):
+    """The server repeats a refusal with the current balance instead of the original one."""
+
+    def on_call(self, call: Call, sender: Address) -> None:
+        session = self.session_of(call)
+        if session and (saved := session.answers.get(call.id.number)) and saved.refused:
+            self.send(sender, Answer(call.id, self.balances[call.account], refused=True))
+        else:
+            super().on_call(call, sender)
