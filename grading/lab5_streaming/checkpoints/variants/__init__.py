@@ -1,0 +1,1 @@
+"""Correct implementations of part 5D that differ from the reference solution. The grader must accept them."""
