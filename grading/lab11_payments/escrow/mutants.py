@@ -15,7 +15,15 @@ from labs.lab11_payments.orders import (
     Task,
     orders_of,
 )
-from labs.lab11_payments.protocol import ALREADY_PAID, CARD_DECLINED, Pay, Refund, Response, Submit
+from labs.lab11_payments.protocol import (
+    ALREADY_PAID,
+    CARD_DECLINED,
+    KEY_REUSED,
+    Pay,
+    Refund,
+    Response,
+    Submit,
+)
 from labs.lab11_payments.transfers import Declined, Reserved
 
 mutant = Mutants("A")
@@ -249,3 +257,17 @@ def corrects_the_rounding_in_one_share(payment):
     error = payment.total - sum(shares)
     shares[max(range(len(exact)), key=lambda n: (exact[n] - shares[n]) * error)] += error
     return shares
+
+
+@mutant("PAY-S2")
+class LetsAWaitingRequestOwnItsKey(Orders):
+    """A request that waits only in memory makes another one fail with KEY_REUSED, which succeeds after a crash."""
+
+    def on_submit(self, submit: Submit, sender: Address) -> None:
+        request = submit.request
+        waiting = [call.request for calls in self.locks.values() for call, _ in calls]
+        owner = next((other for other in waiting if other.key == request.key), request)
+        if request.key not in self.tasks and owner != request:
+            self.send(sender, Response(submit.number, KEY_REUSED))
+        else:
+            super().on_submit(submit, sender)

@@ -11,7 +11,7 @@ from distlab.core import MS, Address, Node
 from distlab.core.cluster import Member
 from distlab.grade.lab import OneNode, Stage
 from distlab.grade.scenario import ONE_NODE, Scenario
-from distlab.grade.schedules import from_steps
+from distlab.grade.schedules import from_steps, power_failure
 from distlab.grade.solution import Solution
 from distlab.grade.with_rules import luck
 from grading.lab11_payments.bank.fakes import BankWithGateway
@@ -58,7 +58,7 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     return stage_of(members, scenario)
 
 
-def generate(random: Random) -> Scenario:
+def _lives_of_orders(random: Random) -> Scenario:
     """Return the lives of one to three orders. The amounts are tiny, so that ties and exact fits are common."""
     prices = {f"o{n + 1}": random.randint(2, 6) for n in range(random.choice([1, 1, 2, 3]))}
     cards, pace = (
@@ -92,6 +92,28 @@ def generate(random: Random) -> Scenario:
     return from_steps(
         *calls, abandoned=[k for k in keys if keys.count(k) == 1 and random.random() < 0.1]
     )
+
+
+def _contested_keys(random: Random) -> Scenario:
+    """Return different requests with one key, which are repeated in any order, often after a restart.
+
+    Some of them wait for an unfinished payment, while others can start or be refused at once.
+    """
+    calls = [pay(5, "k0", "ann", random.choice(["slow", "slow-declining"]), o1=4)]
+    for key, order in ("k1", "o2"), ("k2", "o4"):
+        waiting = [pay(0, key, "ben", o1=4), pay_out(0, key), refund(0, key, 1), refund(0, key, 2)]
+        payments = [pay(0, key, buyer, "", 0, **{order: 101}) for buyer in ("ann", "ben")]
+        free = [*payments, refund(0, key, 1, order), pay_out(0, key, order)]
+        rivals = [random.choice(waiting), random.choice(free)]
+        rivals += random.sample(waiting + free, random.randint(0, 1))
+        calls += [replace(call, at=(20 + 5 * n) * MS) for n, call in enumerate(rivals)]
+        calls += [replace(call, at=random.randint(70, 120) * MS) for call in rivals]
+    restart = power_failure(random.randint(30, 55), "orders") if random.random() < 0.6 else []
+    return from_steps(*calls, *restart)
+
+
+def generate(random: Random) -> Scenario:
+    return (_contested_keys if random.random() < 0.2 else _lives_of_orders)(random)
 
 
 ORDERS = OneNode(node="orders", cluster=cluster, generate=generate, runs=190, has_real_records=True)

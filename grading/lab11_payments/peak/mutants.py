@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.mutants import Mutants
 from labs.lab11_payments.peak import LOG, Dispatcher, ResendTimer, funds, funds_gaining
-from labs.lab11_payments.transfers import Confirm, Reserve
+from labs.lab11_payments.transfers import Cancel, Confirm, Reserve
 
 mutant = Mutants("C")
 
@@ -149,3 +149,14 @@ class ReleasesAReservationWhenItIsRepeated(Dispatcher):
         if self.blocked.pop(reserve.transfer.key, None):
             self._send(reserve)
         super().on_reserve(reserve)
+
+
+@mutant("PAY-S8")
+class DropsTheCancelOfAWaitingReservation(Dispatcher):
+    """A waiting reservation seems to need no Cancel, but an earlier copy of it has reached the accounts service."""
+
+    def _postpone(self, decision):
+        if isinstance(decision, Cancel) and decision.transfer.key in self.blocked:
+            del self.blocked[decision.transfer.key]
+        else:
+            super()._postpone(decision)

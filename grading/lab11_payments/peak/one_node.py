@@ -7,9 +7,10 @@ from random import Random
 
 from distlab.core import MS, Address, Node
 from distlab.core.cluster import Member
+from distlab.faults import Fault
 from distlab.grade.lab import OneNode, Stage
-from distlab.grade.scenario import ONE_NODE, Scenario
-from distlab.grade.schedules import from_steps
+from distlab.grade.scenario import ONE_NODE, Call, Scenario
+from distlab.grade.schedules import Planned, crash, from_steps, late, twice
 from distlab.grade.solution import Solution
 from distlab.grade.with_rules import luck
 from grading.lab11_payments.bank.fakes import BankWithGateway
@@ -55,7 +56,7 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     return stage_of(members, scenario)
 
 
-def generate(random: Random) -> Scenario:
+def _chain(random: Random) -> list[Call]:
     """Return a payment of two orders, and requests that move its money on. The seller is also a buyer."""
     card, orders, at = random.choice(["", "", "final"]), ["o1", "o3"], 5
     calls = [pay(at, "k0", "ben", card, o1=PRICE, o3=PRICE)]
@@ -71,7 +72,50 @@ def generate(random: Random) -> Scenario:
             calls.append(pay_out(at, key, order))
         else:
             calls.append(refund(at, key, random.choice([1, PRICE, PRICE]), order))
-    return from_steps(*calls, write_time=random.choice([5, 10, 20]))
+    return calls
+
+
+def _shared_account(random: Random) -> list[Call | Planned]:
+    """Return several requests whose decisions supply one account, and payments that spend all of it and more.
+
+    The decisions confirm payouts, confirm refunds, or cancel refunds that the card declines. The dispatcher may
+    have to recover them before the payments arrive.
+    """
+    orders = ["o1", "o3", "o5"][: random.randint(2, 3)]
+    kind = random.choice(["payout", "refund", "declined refund"])
+    card, price = ("final" if kind == "declined refund" else ""), 2 * PRICE // len(orders)
+    calls, at = [pay(5, "k0", "ben", card, 0, **dict.fromkeys(orders, price))], 150
+    if kind != "refund":
+        calls += [pay_out(at + n, f"s{n}", order) for n, order in enumerate(orders)]
+    if kind != "payout":
+        at += 300 * bool(card)
+        calls += [refund(at + n, f"r{n}", price, order) for n, order in enumerate(orders)]
+    buyer, money = ("ben", 2 * PRICE) if kind == "refund" else ("books", price * len(orders))
+    at += random.choice([150, 300, 500])
+    restart = [crash(at - 30, "dispatcher")] if random.random() < 0.4 else []
+    amounts = random.choice([[money], [money], [money - 1, 1]]) + [1] * random.randint(2, 3)
+    for number, amount in enumerate(amounts):
+        calls.append(pay(at, f"p{number}", buyer, "", 0, **{f"o{2 * number + 2}": amount}))
+        at += random.choice([1, 1, 20, 60])
+    return [*calls, *restart]
+
+
+def _late_decisions(random: Random, count: int) -> list[Fault]:
+    """Return faults that delay the decisions, and let a copy of each ``Reserve`` arrive at some time before them.
+
+    A decision then finds its reservation in any state: answered, waiting, passed on again, or forgotten.
+    """
+    link, faults = ("orders", "dispatcher"), []
+    for n in range(1, count + 1):
+        faults.append(twice(*link, "Reserve", random.randint(20, 80), n))
+        faults += [late(*link, name, random.randint(1, 80), n) for name in ("Confirm", "Cancel")]
+    return faults
+
+
+def generate(random: Random) -> Scenario:
+    steps = _chain(random) if random.random() < 0.4 else _shared_account(random)
+    faults = _late_decisions(random, 2 * len(steps)) if random.random() < 0.5 else []
+    return from_steps(*steps, *faults, write_time=random.choice([5, 10, 20]))
 
 
 DISPATCHER = OneNode(
