@@ -13,7 +13,18 @@ from grading.lab9_store.sharding import one_node as moves
 from grading.lab9_store.sharding.one_node import KEYS, SERVER, WORLD
 from labs.lab9_store.entries import Decide, Entry, MajorMerge
 from labs.lab9_store.observed import WATCHED, Stepwise
-from labs.lab9_store.protocol import Commit, Inquiry, Prepare, ReadAt, Report, Resolve, Vote
+from labs.lab9_store.protocol import (
+    Commit,
+    Inquiry,
+    NewVersion,
+    Prepare,
+    ReadAt,
+    Reply,
+    Report,
+    Resolve,
+    Result,
+    Vote,
+)
 from labs.lab9_store.rows import new_row, partition_of
 
 REMOTE = partition_of(b"fig")
@@ -86,6 +97,17 @@ class World(moves.World):
             self.snapshots[name] = self.new_version()
         return self.snapshots[name]
 
+    def _overtake(self) -> None:
+        """Read a key that is never locked, at a snapshot above every version that is still in flight."""
+        snapshot = self.new_version()
+        self.submit(ReadAt(f"overtaker-{snapshot}", 1, WORLD, new_row(b"mango", snapshot, None)))
+
+    def on_new_version(self, call: NewVersion) -> None:
+        version = self.new_version()
+        if len(self.entries) % 2:
+            self._overtake()
+        self.send(SERVER, Reply(call.session, call.seq, Result(version)))
+
     def on_read_key(self, read: ReadKey, ticket: Ticket) -> None:
         row = new_row(read.key.encode(), self.snapshot(read.name), None)
         self.submit(ReadAt(f"reader-{ticket}", 1, WORLD, row))
@@ -124,6 +146,8 @@ class World(moves.World):
     def _decide(self, txn: int, others: list[Prepare], agrees: bool) -> None:
         commits = agrees and all(self.votes.get((txn, each.partition)) for each in others)
         version = self.outcomes.setdefault(txn, self.new_version() if commits else 0)
+        if version:
+            self._overtake()
         for prepare in others:
             self.submit(Resolve(txn, prepare.partition, version))
 
@@ -144,6 +168,12 @@ class World(moves.World):
 
     def on_vote(self, vote: Vote) -> None:
         self.votes[vote.txn, vote.partition] = vote.is_yes
+        for commit in (each for each in self.commits.values() if each.txn == vote.txn):
+            primary, *others = prepares_of(commit)
+            is_prompt = primary.partition == REMOTE and vote.txn % 300 == 0
+            has_votes = all((vote.txn, each.partition) in self.votes for each in others)
+            if is_prompt and has_votes and vote.txn not in self.outcomes:
+                self._decide(vote.txn, others, agrees=True)
 
     def on_inquiry(self, inquiry: Inquiry) -> None:
         if inquiry.txn in self.outcomes:

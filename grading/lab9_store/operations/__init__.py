@@ -7,11 +7,13 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
 from distlab.grade.situations import died
 from distlab.grade.with_rules import with_rules
 from grading.lab9_store import failure_models
-from grading.lab9_store.operations import cluster, generate, unit_tests
+from grading.lab9_store.operations import cluster, generate
 from grading.lab9_store.operations.judges import drain, weights
 from grading.lab9_store.operations.rules import DrainRules
 from grading.lab9_store.operations.schedules.drain import DRAIN_SCHEDULES
 from grading.lab9_store.operations.schedules.weights import WEIGHT_SCHEDULES
+from grading.lab9_store.operations.unit_tests.drain import FINAL_STATES
+from grading.lab9_store.operations.unit_tests.weights import CANARY, VALIDATION
 
 PAGE = "labs/lab9-operations.md"
 FAULTS = frozenset((FaultKind.MESSAGES, FaultKind.POWER))
@@ -47,6 +49,7 @@ DRAIN = Part(
             5,
             "limits-and-stopping",
             judge=all_of(drain.obeys_the_operator, drain.final_states_are_true),
+            unit_tests=FINAL_STATES,
             needs=(drain.TAKEN_DOWN,),
         ),
         Promise(
@@ -82,7 +85,7 @@ WEIGHTS = Part(
             5,
             "validation",
             judge=weights.routes_with_last_good_version,
-            unit_tests=unit_tests.VALIDATION,
+            unit_tests=VALIDATION,
         ),
         Promise(
             "OP-S9",
@@ -91,7 +94,7 @@ WEIGHTS = Part(
             5,
             "canary",
             judge=all_of(weights.canary_comes_first, weights.good_version_spreads),
-            unit_tests=unit_tests.CANARY,
+            unit_tests=CANARY,
         ),
     ),
 )

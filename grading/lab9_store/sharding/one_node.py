@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from random import Random
 from typing import Any
 
+from msgspec import msgpack
 from msgspec.structs import replace
 
 from distlab.core import MS, Address, Message, Node, Ok, Operation, Ticket
@@ -15,7 +16,7 @@ from distlab.grade.lab import OneNode, Stage
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.solution import Solution
 from grading.lab9_store.simulation.fakes import Log, LogConfig
-from labs.lab9_store.entries import Adopt, Discard, Entry, Freeze, Lead, Write
+from labs.lab9_store.entries import Adopt, Discard, Entry, Freeze, Lead, Metadata, Write
 from labs.lab9_store.observed import WATCHED, WATCHED_KEYS, SlowToHandOver
 from labs.lab9_store.protocol import (
     ROOT,
@@ -39,6 +40,7 @@ from labs.lab9_store.rows import PARTITIONS, new_row, partition_of
 
 SERVER, PEER, WORLD = Address("g1a"), Address("g1b"), Address("world")
 KEYS = tuple(key.decode() for key in WATCHED_KEYS)
+APPLE = partition_of(b"apple")
 QUIET = 40 * MS
 """The time for which a run continues after its last call."""
 
@@ -65,6 +67,16 @@ class Repeat(Operation, frozen=True):
     """Earlier messages of one class arrive again or, if g1b leads, it proposes earlier entries again."""
 
     choice: int
+
+
+class MoveEarly(Operation, frozen=True):
+    """Before g1a first leads, g1b begins or completes a move of the partition of ``apple`` to g2."""
+
+    completes: bool
+
+
+def _only_chunk(epoch: int) -> Chunk:
+    return Chunk(APPLE, epoch, START, (), START, msgpack.encode(Metadata()))
 
 
 def _some_of_a_class(values: Sequence[Any], choice: int) -> list[Any]:
@@ -237,6 +249,52 @@ class World(Log):
             self.tell(replace(chunk, epoch=pull.epoch))
 
 
+class WorldWithOldLayouts(World):
+    """The partition of ``apple`` began at g2. Layouts that the server has missed or forgotten arrive late."""
+
+    old_layouts: list[Layout]
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.old_layouts, self.layout = [], replace(self.layout, number=0)
+        self.entries.remove(Adopt(APPLE, 1, ""))
+        self._assign_unseen(Assignment(1, "g2"))
+        self._assign_unseen(Assignment(2, "g1", "g2", False))
+        self.entries += [Adopt(APPLE, 2, "g2"), _only_chunk(2)]
+        self._assign_unseen(Assignment(2, "g1", "g2"))
+
+    def on_move_early(self, move: MoveEarly, ticket: Ticket) -> None:
+        if SERVER not in self.incarnations and self.layout.assignments[APPLE].epoch == 2:
+            self._assign_unseen(Assignment(3, "g2", "g1", False))
+            self.entries.append(Freeze(APPLE, 3))
+            self.chunks[APPLE] = {}
+            if move.completes:
+                self.chunks[APPLE][START] = _only_chunk(3)
+                self._assign_unseen(Assignment(3, "g2", "g1"))
+                self.entries.append(Discard(APPLE, 3))
+        self.finish(ticket, Ok())
+
+    def _assign_unseen(self, assignment: Assignment) -> None:
+        """Send a new layout only to g1b."""
+        old = self.layout
+        self.old_layouts += [old] if old.number else []
+        assignments = *old.assignments[:APPLE], assignment, *old.assignments[APPLE + 1 :]
+        self.layout = Layout(old.number + 1, assignments)
+        self.send(WORLD, self.layout)
+
+    def on_layout(self, layout: Layout) -> None:
+        """Receive a layout as g1b."""
+
+    def publish(self, **changes: Any) -> None:
+        self.old_layouts.append(self.layout)
+        super().publish(**changes)
+
+    def on_report(self, report: Report) -> None:
+        for layout in self.old_layouts[report.known :]:
+            self.send(SERVER, layout)
+        super().on_report(report)
+
+
 def stage(
     scenario: Scenario,
     server: type[Node],
@@ -258,7 +316,8 @@ def stage(
 
 
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
-    return stage(scenario, solution.extended(solution.module("server").ShardServer, SlowToHandOver))
+    server = solution.extended(solution.module("server").ShardServer, SlowToHandOver)
+    return stage(scenario, server, WorldWithOldLayouts, (MoveEarly,))
 
 
 Draw = Callable[[Random], tuple[str, dict[str, Any]]]
@@ -293,7 +352,13 @@ def walk(random: Random, draws: Sequence[Draw], weights: Sequence[int], **shape:
 
 
 def generate(random: Random) -> Scenario:
-    return walk(random, (ask, reassign, repeat), (random.choice([2, 4]), 4, 1))
+    scenario = walk(random, (ask, reassign, repeat), (random.choice([2, 4]), 4, 1))
+    if random.random() < 0.5:
+        return scenario
+    early = Call(0, WORLD, "MoveEarly", {"completes": random.random() < 0.4})
+    # The other calls wait, so that g1a first acts on the old layouts.
+    later = (replace(call, at=call.at + 15 * MS) for call in scenario.calls)
+    return replace(scenario, calls=(early, *later))
 
 
 MOVES = OneNode(node=SERVER, cluster=cluster, generate=generate, runs=35, late=30 * MS)

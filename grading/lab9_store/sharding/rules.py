@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterator
 from typing import Any
 
 from distlab.grade.lab import Run
@@ -21,8 +22,8 @@ from labs.lab9_store.entries import (
     decode_metadata,
 )
 from labs.lab9_store.observed import PartitionView
-from labs.lab9_store.protocol import NOT_AN_INTEGER, Chunk, Layout, Reply, Request
-from labs.lab9_store.replica import Committed, Confirmed
+from labs.lab9_store.protocol import NOT_AN_INTEGER, Assignment, Chunk, Layout, Reply, Request
+from labs.lab9_store.replica import Committed, Confirmed, Propose
 from labs.lab9_store.rows import LATEST, partition_of
 
 ONLY_IN_ENTRIES = "You must change the replicated state only while you apply an entry."
@@ -132,13 +133,46 @@ class MoveRules(ServerRules):
 
     @rule(
         "OB-S7",
+        "The group serves the partition, and the layout has a newer epoch",
+        receives=Committed,
+    )
+    def freezes_for_a_move(self, _: Committed) -> Breach | None:
+        for step, known in self._own_changes(Freeze):
+            if all(each.epoch < step.entry.epoch for each in known):
+                return Breach(f"{step}, although the root had not begun epoch {step.entry.epoch}")
+        return None
+
+    @rule(
+        "OB-S7",
+        "The partition is absent, and the layout assigns it to `self.config.group` in a newer epoch",
+        receives=Committed,
+    )
+    def adopts_as_assigned(self, _: Committed) -> Breach | None:
+        for step, known in self._own_changes(Adopt):
+            owners = {(each.epoch, each.owner) for each in known}
+            if (step.entry.epoch, "g1") not in owners:
+                return Breach(f"{step}, although no layout had assigned it to g1 in that epoch")
+        return None
+
+    def _own_changes(self, cls: type) -> Iterator[tuple[Step, list[Assignment]]]:
+        """Yield each step that this server proposed and that had an effect, with what it could have known then."""
+        for step in (step for step in self.applied(cls) if step.has_effect):
+            if proposals := [e for e in self.sent(Propose) if step.entry in e.what.entries]:
+                yield step, self._published(step.number, proposals[0])
+
+    def _published(self, number: int, before: Event) -> list[Assignment]:
+        """Return the partition's assignments in the layouts that the root sent before an event."""
+        sent = self.run.trace.sent(Layout)
+        return [event.what.assignments[number] for event in sent if event.id < before.id]
+
+    @rule(
+        "OB-S7",
         "The old owner must not call `drop_rows` until the new owner has committed the last chunk.",
         receives=Committed,
     )
     def discards_late_enough(self, _: Committed) -> Breach | None:
         for step in self.applied(Discard):
-            sent = (e.what for e in self.run.trace.sent(Layout) if e.id < self.event.id)
-            known = [each.assignments[step.number] for each in sent]
+            known = self._published(step.number, self.event)
             needed = step.before.state.epoch, True
             if step.has_effect and all((each.epoch, each.is_settled) < needed for each in known):
                 return Breach(f"{step}, although that move had not settled")

@@ -77,3 +77,15 @@ class IgnoresExpiredInquiries(Transactions):
     def on_inquiry(self, inquiry: Inquiry, sender: Address):
         if self._result_of(inquiry.txn, inquiry.primary) != EXPIRED:
             super().on_inquiry(inquiry, sender)
+
+
+@mutant("OB-S8")
+class LateResolveLowersClock(Transactions):
+    """A participant sets its clock to the commit version, although a later read has overtaken the Resolve."""
+
+    def apply_resolve(self, resolve):
+        metadata = self.partitions[resolve.partition].metadata
+        prepare = metadata.prepared.get(resolve.txn)
+        super().apply_resolve(resolve)
+        if prepare and resolve.version and prepare.primary != resolve.partition:
+            metadata.clock = resolve.version

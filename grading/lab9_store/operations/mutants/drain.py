@@ -182,3 +182,12 @@ class ExpiresCommandTooEarly(Drainer):
 
     def _is_command_pending(self, survey):
         return super()._is_command_pending(replace(survey, time=survey.time + 1))
+
+
+@mutant("OP-S7")
+class EarlyStopIsNotDurable(Drainer):
+    """A stop that overtakes its start is kept only in memory, so the late start runs the drain after a restart."""
+
+    def on_stop_drain(self, request: StopDrain, sender):
+        self.statuses.setdefault(request.drain, Status(request.drain, State.STOPPED))
+        super().on_stop_drain(request, sender)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.core import Address
 from distlab.grade.mutants import Mutants
 from labs.lab9_store.entries import (
+    Adopt,
     Discard,
     Phase,
 )
@@ -93,3 +94,28 @@ class KeepsOldMetadata(Moves):
         metadata = self.partitions[discard.partition].metadata
         super().apply_discard(discard)
         self.partitions[discard.partition].metadata = metadata
+
+
+@mutant("OB-S7")
+class DiscardsOnOldLayout(Moves):
+    """A new leader takes another group's settled assignment of an earlier epoch as proof, and drops the only copy."""
+
+    def advance_moves(self):
+        super().advance_moves()
+        for number, assignment in enumerate(self.layout.assignments):
+            is_elsewhere = assignment.is_settled and assignment.owner not in ("", self.config.group)
+            if is_elsewhere and self.partitions[number].phase is Phase.LEAVING:
+                self.propose(Discard(number, self.partitions[number].epoch))
+
+
+@mutant("OB-S7")
+class AdoptsOnOldLayout(Moves):
+    """A new leader takes the layout of an earlier move as a new assignment, and invents an epoch for it."""
+
+    def advance_moves(self):
+        super().advance_moves()
+        for number, assignment in enumerate(self.layout.assignments):
+            partition = self.partitions[number]
+            is_coming = assignment.owner == self.config.group and not assignment.is_settled
+            if is_coming and partition.phase is Phase.ABSENT and assignment.epoch < partition.epoch:
+                self.propose(Adopt(number, partition.epoch + 1, assignment.source))
