@@ -31,16 +31,18 @@ from distlab.grader.stages.added_faults import AddedFaults
 from distlab.grader.stages.adversary import Attacks
 from distlab.grader.stages.guided_runs import GuidedRuns
 from distlab.grader.stages.known_failures import listed
+from distlab.grader.stages.one_node import OneNodeRuns
 from distlab.grader.stages.scenarios import RandomRuns, Schedules
 from distlab.grader.stages.stage import SearchStage
 from distlab.grader.stages.stress import StressRuns
 
 Stages = Sequence[type[SearchStage]]
 
-SEARCH: Stages = (RandomRuns, StressRuns, Attacks, GuidedRuns)
+SEARCH: Stages = (RandomRuns, OneNodeRuns, StressRuns, Attacks, GuidedRuns)
 STAGES: dict[str, Stages] = {
     "Extra faults": (Schedules, AddedFaults),
     "Random runs": (RandomRuns,),
+    "Runs of one node": (OneNodeRuns,),
     "Stress runs": (StressRuns,),
     "Adversary": (Attacks,),
     "Hypothesis": (GuidedRuns,),
