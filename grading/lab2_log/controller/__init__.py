@@ -16,6 +16,7 @@ from grading.lab2_log.controller.unit_tests import (
     decisions,
     random_walk,
     shutdown,
+    specification,
 )
 from grading.lab2_log.replication.unit_tests.answering import (
     an_answer_that_says_nothing,
@@ -92,7 +93,9 @@ PART_E = Part(
                     controller.leaders_are_answered,
                     "controller",
                 ),
-                unit_test("only a caught-up follower joins the ISR", decisions.caught_up, "insync"),
+                unit_test(
+                    "only a caught-up follower joins the ISR", specification.joining, "insync"
+                ),
                 unit_test(
                     "a joining follower must reach the start of the epoch", where_the_epoch_began
                 ),
@@ -200,7 +203,9 @@ PART_E = Part(
             judge=judged_apart(liveness.nobody_is_thrown_out),
             needs=(BURST, FAILED_OVER),
             unit_tests=(
-                unit_test("lag is measured in time, not in records", decisions.in_time, "insync"),
+                unit_test(
+                    "lag is measured in time, not in records", specification.leaving, "insync"
+                ),
                 unit_test(
                     "a short gap in heartbeats does not fence a broker",
                     controller.a_short_silence,

@@ -12,7 +12,7 @@ from grading.lab2_log import failure_models
 from grading.lab2_log.replication import cluster, generate
 from grading.lab2_log.replication.judges import commits, elections, waiting
 from grading.lab2_log.replication.schedules import electing, following
-from grading.lab2_log.replication.unit_tests import answering, asking, three_brokers
+from grading.lab2_log.replication.unit_tests import answering, asking, specifications, three_brokers
 
 PAGE = "labs/lab2.md"
 
@@ -103,7 +103,7 @@ PART_B = Part(
             unit_tests=(
                 unit_test("two fetches with different max_wait", answering.each_in_its_time),
                 unit_test("one consumer has two waiting fetches", answering.one_waits_twice),
-                unit_test("a fetch with min_bytes=0 does not wait", answering.nothing_is_enough),
+                unit_test("a fetch waits for exactly min_bytes", specifications.min_bytes),
             ),
         ),
         _in_sync(
@@ -162,7 +162,8 @@ PART_C = Part(
             unit_tests=(
                 *(unit_test(name, story) for name, story in three_brokers.STORIES.items()),
                 unit_test(
-                    "KIP-595: the leader detects divergence from a fetch", asking.only_fetches
+                    "the leader supports both methods of reconciliation",
+                    specifications.reconciliation,
                 ),
                 unit_test("a leader restarts and is reelected", answering.after_a_restart),
                 unit_test(

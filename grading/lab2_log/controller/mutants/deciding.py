@@ -357,3 +357,12 @@ class SessionsOnTheWallClock(Controller):
 
     def monotonic(self) -> int:
         return self.now()
+
+
+@mutant("RL-L4")
+class FinishesOnlyTheLastElection(Controller):
+    """A deposed controller finishes only the latest of its pending ElectPreferred operations."""
+
+    def resign_as_controller(self) -> None:
+        self.pending_elect_requests = self.pending_elect_requests[-1:]
+        super().resign_as_controller()

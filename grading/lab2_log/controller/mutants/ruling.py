@@ -15,6 +15,7 @@ _elect_if_leaderless = decisions.elect_if_leaderless
 _register_broker = decisions.register_broker
 _fence_broker = decisions.fence_broker
 _alter_isr = decisions.alter_isr
+_elect_preferred = decisions.elect_preferred
 _first_live = decisions.first_live
 
 
@@ -225,3 +226,22 @@ def suspected_once(
     trusting = _register_broker(cluster, broker, life, known.life, rules).partitions
     first = next(iter(after.partitions))
     return structs.replace(after, partitions={**trusting, first: after.partitions[first]})
+
+
+@mutant("RL-S9", replaces="decisions:alter_isr")
+def accepts_a_newer_epoch(
+    cluster: Cluster, broker: str, request: AlterPartition, rules: Rules
+) -> Cluster:
+    """The controller rejects an AlterPartition request from an older epoch, but accepts one from a newer epoch."""
+    if (state := cluster.partitions.get(request.partition)) is not None:
+        epoch = min(request.leader_epoch, state.leader_epoch)
+        request = structs.replace(request, leader_epoch=epoch)
+    return _alter_isr(cluster, broker, request, rules)
+
+
+@mutant("RL-S4", replaces="decisions:elect_preferred")
+def prefers_in_all_partitions(cluster: Cluster, partition: str) -> Cluster:
+    """The controller elects the preferred leader of every partition, instead of only the requested one."""
+    for name in cluster.partitions:
+        cluster = _elect_preferred(cluster, name)
+    return cluster

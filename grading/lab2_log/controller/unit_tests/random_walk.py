@@ -1,4 +1,6 @@
-"""Applies random commands with ``decisions.apply`` and checks the results against a simple model of the replicas."""
+"""Applies random commands with ``decisions.apply`` and checks the results against a simple model of the replicas
+and against the specification.
+"""
 
 from __future__ import annotations
 
@@ -11,6 +13,7 @@ from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Wrong
 from grading.lab2_log.controller.facts import contrast, elr_of, isr_of, leader_of
 from grading.lab2_log.controller.unit_tests.decisions import ALL3, P, command_text, moved_on
+from grading.lab2_log.controller.unit_tests.specification import check_decision
 from labs.lab2_log.brokers import AlterPartition, PartitionState
 from labs.lab2_log.metadata import (
     Alter,
@@ -22,6 +25,9 @@ from labs.lab2_log.metadata import (
     Rules,
 )
 
+OTHER = PartitionState("orders-1", ("b3", "b1"), "", 0, ("b3", "b1"), 0)
+"""A second partition, which must be affected only by its own commands and its own replicas."""
+
 
 class Walk:
     """A random sequence of commands, with a model (``full``) of the replicas that really have every committed
@@ -32,7 +38,7 @@ class Walk:
         self.apply = decisions.apply
         self.random = Random(seed)
         self.rules = Rules(self.random.choice([1, 2, 2, 3]), self.random.random() < 0.2)
-        self.now = Cluster({}, {P: PartitionState(P, ALL3, "", 0, ALL3, 0)})
+        self.now = Cluster({}, {P: PartitionState(P, ALL3, "", 0, ALL3, 0), OTHER.partition: OTHER})
         self.full = set(ALL3)
         self.lives = dict.fromkeys(ALL3, 0)
         self.story: list[Command] = []
@@ -83,7 +89,7 @@ class Walk:
                     *contrast(before.partitions[P], self.state()),
                 )
         elif kind == "prefer":
-            self.do(Prefer(P))
+            self.do(Prefer(random.choice([P, OTHER.partition])))
         elif kind == "alter" and state.leader:
             self.alter(state)
 
@@ -92,37 +98,32 @@ class Walk:
         return self.lives[b]
 
     def alter(self, state: PartitionState) -> None:
-        """Apply a random ISR proposal, sometimes with an outdated version. A valid proposal means that its live
-        members have caught up.
+        """Apply a random ISR proposal, sometimes with a wrong sender, epoch or version. A valid proposal means that
+        its live members have caught up.
         """
         random = self.random
-        others = [b for b in ALL3 if b != state.leader and random.random() < 0.6]
-        isr = tuple(b for b in ALL3 if b == state.leader or b in others)
-        late = random.choice([0, 0, 0, 1])
-        is_current = not late and self.is_live(state.leader)
-        if is_current:
+        sender = state.leader if random.random() < 0.8 else random.choice(ALL3)
+        isr = tuple(b for b in ALL3 if b == sender or random.random() < 0.6)
+        epoch, version = (
+            current + random.choice([-1, *[0] * 10, 1])
+            for current in (state.leader_epoch, state.version)
+        )
+        if (sender, epoch, version) == (state.leader, state.leader_epoch, state.version):
             self.full |= {b for b in isr if self.is_live(b)}
-        request = AlterPartition(1, P, state.leader_epoch, isr, state.version - late)
-        before = self.now
-        self.do(Alter(state.leader, request))
-        if late and self.now != before:
-            raise Wrong(
-                "decisions.apply changed the cluster state for a request to change the in-sync replicas "
-                f"that carried the outdated version {request.version}. The current version was "
-                f"{state.version}, so the request must be rejected.",
-                *contrast(before.partitions[P], self.state()),
-            )
+        self.do(Alter(sender, AlterPartition(1, P, epoch, isr, version)))
 
     def is_live(self, b: str) -> bool:
         return b in self.now.brokers and not self.now.brokers[b].is_fenced
 
     def do(self, command: Command) -> None:
-        before = self.state()
+        before = self.now
         self.story.append(command)
         self.now = self.apply(self.now, command, self.rules)
-        self.check(before, self.state(), command)
+        self.check(before.partitions[P], self.state())
+        if len(before.brokers) == len(ALL3):
+            check_decision(before, command, self.rules, self.now)
 
-    def check(self, old: PartitionState, new: PartitionState, command: Command) -> None:
+    def check(self, old: PartitionState, new: PartitionState) -> None:
         moved_on("", old, new)
         if new.unclean > old.unclean:
             if not self.rules.unclean:
@@ -163,21 +164,11 @@ class Walk:
                 f"leader {able[0]}",
                 "no leader",
             )
-        if isinstance(command, Fence) and new.unclean == old.unclean:
-            is_out = command.broker in old.isr and command.broker not in (*new.isr, *new.elr)
-            if is_out and len(new.isr) < self.rules.min_insync:
-                raise Wrong(
-                    f"Broker {command.broker} was declared dead, which left fewer in-sync replicas than "
-                    f"the minimum (min_insync={self.rules.min_insync}). No record can be committed now, "
-                    "so decisions.apply had to keep that broker electable, but it did not.",
-                    f"electable out-of-sync replicas (ELR) that include {command.broker}",
-                    f"electable out-of-sync replicas (ELR): {elr_of(new)}",
-                )
 
 
 def walks(solution: Solution) -> None:
     decisions = solution.module("decisions")
-    for seed in range(100):
+    for seed in range(60):
         walk = Walk(decisions, seed)
         try:
             for _ in range(80):

@@ -99,6 +99,13 @@ def epochs_are_enough(partition: Partition, offset: int, epoch: int) -> EpochEnd
     return None if epoch == NO_EPOCH or mine.epoch == epoch else mine
 
 
+@mutant("RL-S2", replaces="reconcile:divergence")
+def compares_only_offsets(partition: Partition, offset: int, epoch: int) -> EpochEnd | None:
+    """The leader's divergence check compares only offsets, so it misses a short log with an epoch that it lacks."""
+    mine = _end_offset_for_epoch(partition.epochs, partition.log.end, epoch)
+    return None if epoch == NO_EPOCH or offset <= mine.end_offset else mine
+
+
 @mutant("RL-S7", replaces="epochs:check_leader_epoch", code="2C-m3", source="KIP-320")
 def unfenced(mine: int, theirs: int) -> str:
     """The leader does not check the leader epoch of requests, so it serves followers from any epoch."""

@@ -244,6 +244,12 @@ def one_byte_at_least(records: bytes, min_bytes: int, now: int, due: int) -> boo
 
 
 @mutant("LOG-L1", replaces="leader:can_complete_fetch")
+def waits_for_one_more_byte(records: bytes, min_bytes: int, now: int, due: int) -> bool:
+    """The leader keeps a fetch waiting when exactly min_bytes bytes are available."""
+    return len(records) > min_bytes or not min_bytes or now >= due
+
+
+@mutant("LOG-L1", replaces="leader:can_complete_fetch")
 def never_due(records: bytes, min_bytes: int, now: int, due: int) -> bool:
     """The leader ignores max_wait, so a fetch waits indefinitely for min_bytes."""
     return len(records) >= min_bytes

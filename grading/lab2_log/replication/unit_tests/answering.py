@@ -68,22 +68,6 @@ def each_in_its_time(solution: Solution) -> None:
     )
 
 
-def nothing_is_enough(solution: Solution) -> None:
-    """A fetch with ``min_bytes=0`` must get an immediate reply, even if its ``max_wait`` is long."""
-    broker = Broker(solution, min_insync=1, lag_time=NEVER)
-    broker.leads("b1", 0, "b1")
-    request = Fetch(77, PARTITION, 0, min_bytes=0, max_wait=600 * MS)
-    broker.receives(
-        "a consumer fetches with min_bytes=0 and will wait up to 600 ms", request, "consumer"
-    )
-    broker.wait(PROMPT)
-    why = (
-        "Broker b1 kept a consumer's fetch waiting, although the fetch asked for a minimum of 0 bytes "
-        "(min_bytes=0). An empty reply satisfies such a fetch."
-    )
-    broker.require(broker.answer(77) is not None, why, "an immediate, empty reply", "no reply")
-
-
 def one_waits_twice(solution: Solution) -> None:
     """A new record must be returned to all waiting fetches, even if two of them come from the same consumer."""
     broker = Broker(solution, min_insync=1, lag_time=NEVER)

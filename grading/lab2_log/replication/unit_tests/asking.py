@@ -25,7 +25,6 @@ from labs.lab2_log.brokers import (
     UNKNOWN_LEADER_EPOCH,
     AlterPartition,
     BrokerConfig,
-    EpochEnd,
     EpochOffset,
     Fetch,
     Fetched,
@@ -458,49 +457,3 @@ def has_what_it_says(solution: Solution) -> None:
         "records before it fetches past them."
     )
     broker.require(end >= said, why, f"log end offset {said}", f"log end offset {end}")
-
-
-def only_fetches(solution: Solution) -> None:
-    """The leader must detect a diverged log from the ``last_epoch`` of a fetch, without an OffsetForEpoch request
-    (KIP-595).
-    """
-    broker = Broker(solution, min_insync=1, lag_time=NEVER)
-    broker.leads("b1", 0, "b1", "b2", "b3")
-    for _ in range(3):
-        broker.produce(1)
-    broker.leads("b2", 1, "b1", "b2", "b3")
-    broker.leads("b1", 2, "b1", "b2", "b3")
-    for _ in range(2):
-        broker.produce(1)
-    for offset, last, parting in (
-        (4, 1, True),
-        (5, 0, True),
-        (4, 0, True),
-        (3, 0, False),
-        (2, 0, False),
-    ):
-        asked = broker.fetch("b3", offset, 2, last)
-        broker.wait(PROMPT)
-        answer = broker.answer(asked)
-        got = reply_text(answer)
-        if answer is not None and not answer.error:
-            got = f"a reply {'with' if answer.records else 'without'} records"
-            if (end := answer.diverging) is not None:
-                got += f" that says that epoch {end.epoch} ends at offset {end.end_offset}"
-        if parting:
-            broker.require(
-                answer is not None and answer.diverging == EpochEnd(0, 3) and not answer.records,
-                "Leader b1 did not tell follower b3 that their logs diverge. The follower's last record "
-                f"is at offset {offset - 1} and from epoch (term) {last}, but the leader has no such "
-                "record. In the leader's log, epoch 0 ends at offset 3 and epoch 2 follows.",
-                "a reply that has no records and says that epoch 0 ends at offset 3",
-                got,
-            )
-        else:
-            broker.require(
-                answer is not None and answer.diverging is None and bool(answer.records),
-                f"Leader b1 did not simply return records when follower b3 fetched at offset {offset}. "
-                "The follower's log is a prefix of the leader's log, so it needs no truncation.",
-                "a reply with records",
-                got,
-            )
