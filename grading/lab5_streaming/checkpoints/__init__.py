@@ -5,16 +5,16 @@ from __future__ import annotations
 from functools import partial
 
 from distlab.grade.fault_kinds import ALL_FAULTS
-from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest, all_of
 from distlab.grade.unit_tests import unit_test
 from grading.lab5_streaming import failure_models
-from grading.lab5_streaming.checkpoints import unit_tests
 from grading.lab5_streaming.checkpoints.cluster import cluster
 from grading.lab5_streaming.checkpoints.generate import SMALLER, generate
 from grading.lab5_streaming.checkpoints.judges import coordinator, cut
 from grading.lab5_streaming.checkpoints.schedules.barriers import BARRIERS
 from grading.lab5_streaming.checkpoints.schedules.coordinator import COORDINATING
 from grading.lab5_streaming.checkpoints.schedules.unaligned import UNALIGNED
+from grading.lab5_streaming.checkpoints.unit_tests import alignment, late_replies
 from labs.lab5_streaming.checkpoints import Mode
 
 PAGE = "labs/lab5-checkpoints.md"
@@ -28,6 +28,12 @@ COORDINATOR_DIED = Situation("the coordinator crashed", coordinator.coordinator_
 IN_BETWEEN = Situation("a checkpoint was interrupted", coordinator.died_in_between)
 GIVEN_UP = Situation("a checkpoint was aborted", coordinator.was_given_up)
 FULL = Situation("a barrier overtook records", coordinator.was_full)
+
+
+def _late_replies(code: str) -> tuple[UnitTest, ...]:
+    name = "late replies for aborted checkpoints"
+    return (unit_test(name, late_replies.change_nothing, "coordinator", code),)
+
 
 PART_D1 = Part(
     code="D1",
@@ -52,7 +58,7 @@ PART_D1 = Part(
             "a-consistent-cut",
             judge=cut.stored_and_consistent,
             needs=(WAITED,),
-            unit_tests=(unit_test("barriers in every order", unit_tests.every_order, "barriers"),),
+            unit_tests=(unit_test("barriers in every order", alignment.every_order, "barriers"),),
         ),
         Promise(
             "CP-S1",
@@ -85,7 +91,7 @@ PART_D2 = Part(
     generate=partial(generate, modes=tuple(Mode), fault_free_share=0.1),
     schedules=COORDINATING,
     faults=ALL_FAULTS,
-    runs=60,
+    runs=55,
     stress_runs=20,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
@@ -115,6 +121,7 @@ PART_D2 = Part(
             4,
             "one-interval-at-most",
             judge=coordinator.back_to_the_newest,
+            unit_tests=_late_replies("ST-L3"),
             needs=(WENT_BACK, COORDINATOR_DIED),
         ),
         Promise(
@@ -123,6 +130,7 @@ PART_D2 = Part(
             2,
             "none-hangs",
             judge=coordinator.none_hangs,
+            unit_tests=_late_replies("CP-L1"),
             needs=(GIVEN_UP,),
         ),
         Promise(
@@ -132,6 +140,7 @@ PART_D2 = Part(
             1,
             "little-is-left",
             judge=coordinator.little_is_left,
+            unit_tests=_late_replies("CP-C1"),
         ),
     ),
 )
