@@ -22,7 +22,7 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.REDELIVERY, FaultKind.POWER)),
-    runs=90,
+    runs=60,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

@@ -85,3 +85,24 @@ class ComparesCountsAsText(ObservedRemoveSet, frozen=True):
 
     def _has_removed(self, dot):
         return dot not in self.additions and str(dot[1]) <= str(self.seen.get(dot[0], 0))
+
+
+@mutant("LL-S3")
+class EqualCountsSkipTheMerge(ObservedRemoveSet, frozen=True):
+    """If two states include the same additions, a merge returns the smaller one, and loses the other's removals."""
+
+    def merged(self, other):
+        if self.seen == other.seen:
+            return min(self, other, key=lambda state: len(state.additions))
+        return super().merged(other)
+
+
+@mutant("LL-S3")
+class KeepsDotsOfPresentElements(ObservedRemoveSet, frozen=True):
+    """A merge restores a removed addition if the remover has the element again, so it outlives the newer one."""
+
+    def merged(self, other):
+        merged, common = super().merged(other), {*self.elements()} & {*other.elements()}
+        both = self.additions | other.additions
+        restored = {dot: element for dot, element in both.items() if element in common}
+        return replace(merged, additions=merged.additions | restored)

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from itertools import permutations
+from itertools import combinations, permutations
+from random import Random
 from typing import Any
 
 from hypothesis import strategies as st
 
 from distlab.grade.laws import law
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import require, unit_test
+from distlab.grade.unit_tests import Wrong, require, unit_test
 from labs.lab10_leaderless.crdt_scripts import Step, run_script
 
 COUNTER, SET = "Counter", "ObservedRemoveSet"
@@ -20,6 +21,11 @@ SHORT_HISTORY = 4
 """The number of steps up to which the laws are checked on all triples of states, and not only on the latest."""
 LONG_PREFIX = 11
 """The number of equal changes with which some histories begin, so that counts have two digits."""
+HISTORIES = {COUNTER: 40, SET: 300}
+"""The number of random histories whose states are compared with the handout's definitions."""
+FINAL_MERGES = 30
+"""The number of merges of arbitrary states after such a history. They reveal differences that a read cannot see yet."""
+CLOSE_MERGES = 12
 Action = tuple[str, str, Any]
 """A replica, a method and its argument. For ``merged``, the argument selects an earlier state."""
 
@@ -51,33 +57,38 @@ class Script:
         self.includes = [frozenset[int]()]
         """For each state, the numbers of the steps whose changes it includes."""
         self.latest = dict.fromkeys(REPLICAS, 0)
-        for replica, method, argument in actions:
-            if method == "merged":
-                self.merge(self.latest[replica], argument % len(self.includes))
-            else:
-                self.steps.append((method, self.latest[replica], replica, argument))
-                self.includes.append(self.includes[self.latest[replica]] | {len(self.steps)})
-            self.latest[replica] = len(self.steps)
+        self._observed = [frozenset[int]()]
+        """For each state, the numbers of the additions that its removals have observed."""
+        for action in actions:
+            self.act(*action)
+
+    def act(self, replica: str, method: str, argument: Any) -> None:
+        state = self.latest[replica]
+        if method == "merged":
+            self.merge(state, argument % len(self.includes))
+        else:
+            self.steps.append((method, state, replica, argument))
+            earlier = self.includes[state] if method == "removed" else ()
+            observed = {number for number in earlier if self.steps[number - 1][3] == argument}
+            self._observed.append(self._observed[state] | observed)
+            self.includes.append(self.includes[state] | {len(self.steps)})
+        self.latest[replica] = len(self.steps)
 
     def merge(self, one: int, other: int) -> int:
         self.steps.append(("merged", one, other, None))
         self.includes.append(self.includes[one] | self.includes[other])
+        self._observed.append(self._observed[one] | self._observed[other])
         return len(self.steps)
+
+    def truncate(self, length: int) -> None:
+        del self.steps[length:], self.includes[length + 1 :], self._observed[length + 1 :]
 
     def expected(self, state: int) -> Any:
         """Return what a read of the state must give, according to the handout's definitions."""
-        changes = {number: self.steps[number - 1] for number in self.includes[state]}
+        changes = [self.steps[n - 1] for n in self.includes[state] - self._observed[state]]
         if self.class_name == COUNTER:
-            return sum(step[3] for step in changes.values())
-        removals = [(n, step[3]) for n, step in changes.items() if step[0] == "removed"]
-        return sorted(
-            {
-                element
-                for number, (method, _, _, element) in changes.items()
-                if method == "added"
-                and not any(e == element and number in self.includes[n] for n, e in removals)
-            }
-        )
+            return sum(step[3] for step in changes)
+        return sorted({step[3] for step in changes if step[0] == "added"})
 
     def lines(self, *states: int) -> list[str]:
         """Return the steps on which these states depend, as Python."""
@@ -94,20 +105,57 @@ class Script:
         return f"s{state}.{'value' if self.class_name == COUNTER else 'elements'}()"
 
 
-Check = Callable[[Script, Callable[[], list[list[Any]]]], None]
+def _scripts(class_name: str) -> Iterator[Script]:
+    """Yield histories with so few replicas and elements that states often tie, or differ in one change."""
+    changes, random = _CHANGES[class_name], Random(0)
+    for history in _SET_EXAMPLES if class_name == SET else ():
+        yield Script(class_name, history)
+    merges_of_all = [("r1", "merged", state) for state in range(LONG_PREFIX + 1)]
+    for first, last in permutations(changes, 2):
+        yield Script(class_name, [*[("r1", *first)] * LONG_PREFIX, ("r1", *last), *merges_of_all])
+    for _ in range(HISTORIES[class_name]):
+        script = Script(class_name, ())
+        replicas = REPLICAS[: random.choice([2, 2, 3])]
+        allowed = changes[: random.choice([2, len(changes), len(changes)])]
+        for _ in range(random.randint(5, 14)):
+            replica = random.choice(replicas)
+            if (luck := random.random()) < 0.15:  # all replicas agree, so their next changes tie
+                for receiver, sender in permutations(replicas, 2):
+                    script.act(receiver, "merged", script.latest[sender])
+            elif luck < 0.4:
+                script.act(replica, "merged", max(0, len(script.steps) - random.randrange(3)))
+            read = script.expected(script.latest[replica])
+            useful = [c for c in allowed if c[0] != "removed" or c[1] in read]
+            script.act(replica, *random.choice(useful if random.random() < 0.9 else allowed))
+        changed = len(script.steps)
+        for number in range(FINAL_MERGES):
+            one = len(script.steps) if number % 5 else random.randint(1, changed)
+            script.merge(*random.sample([one, random.randint(1, changed)], 2))
+        for one, other in _closest_pairs(script)[:CLOSE_MERGES]:
+            script.merge(*random.sample([one, other], 2))
+        yield script
 
 
-def _has_meaning(script: Script, run: Callable[[], list[list[Any]]]) -> None:
-    for state, got in enumerate(run()[0]):
-        reason = f"After these steps, {script.read(state)} is wrong."
-        require(
-            got == script.expected(state),
-            reason,
-            script.expected(state),
-            got,
-            "",
-            script.lines(state),
-        )
+def _closest_pairs(script: Script) -> list[tuple[int, int]]:
+    """Return the pairs of concurrent states, beginning with those that differ in the fewest changes."""
+    states = {changes: state for state, changes in enumerate(script.includes)}
+    pairs = [(a, b) for a, b in combinations(states, 2) if not (a <= b or b <= a)]
+    pairs.sort(key=lambda pair: (len(pair[0] ^ pair[1]), -len(pair[0])))
+    return [(states[a], states[b]) for a, b in pairs]
+
+
+def _has_meaning(class_name: str, solution: Solution) -> None:
+    """Compare every state with the definitions, and report the wrong one that depends on the fewest steps."""
+    solution.module("crdts")
+    found = []
+    for script in _scripts(class_name):
+        for state, got in enumerate(solution.beside(run_script)(class_name, script.steps)[0]):
+            if got != (wanted := script.expected(state)):
+                reason = f"After these steps, {script.read(state)} is wrong."
+                found.append(Wrong(reason, wanted, got, "", script.lines(state)))
+                break
+    if found:
+        raise min(found, key=lambda wrong: len(wrong.steps))
 
 
 def _obeys_laws(script: Script, run: Callable[[], list[list[Any]]]) -> None:
@@ -115,7 +163,7 @@ def _obeys_laws(script: Script, run: Callable[[], list[list[Any]]]) -> None:
     earlier = permutations(range(1, length + 1), 3) if length <= SHORT_HISTORY else ()
     for states in (tuple(script.latest.values()), *earlier):
         _obeys_laws_on(states, script, run)
-        del script.steps[length:], script.includes[length + 1 :]
+        script.truncate(length)
 
 
 def _obeys_laws_on(
@@ -146,29 +194,26 @@ def _obeys_laws_on(
         )
 
 
-def _for_histories(class_name: str, check: Check, solution: Solution) -> None:
+def _merges_lawfully(class_name: str, solution: Solution) -> None:
     solution.module("crdts")
     merges = st.tuples(st.just("merged"), st.integers(0, 12))
     actions = st.tuples(st.sampled_from(REPLICAS), st.sampled_from(_CHANGES[class_name]) | merges)
 
     def check_history(history: Sequence[Action]) -> None:
         script = Script(class_name, history)
-        check(script, lambda: solution.beside(run_script)(class_name, script.steps))
+        _obeys_laws(script, lambda: solution.beside(run_script)(class_name, script.steps))
 
     for history in _SET_EXAMPLES if class_name == SET else ():
         check_history(history)
     histories = st.lists(actions.map(lambda pair: (pair[0], *pair[1])), max_size=14)
     law(histories, examples=110)(check_history)()
-    merges_of_all = [("r1", "merged", state) for state in range(LONG_PREFIX + 1)]
-    for first, last in permutations(_CHANGES[class_name], 2) if check is _has_meaning else ():
-        check_history([*[("r1", *first)] * LONG_PREFIX, ("r1", *last), *merges_of_all])
 
 
 MEANINGS = (
-    unit_test("a counter's value", partial(_for_histories, COUNTER, _has_meaning), "crdts"),
-    unit_test("a set's elements", partial(_for_histories, SET, _has_meaning), "crdts"),
+    unit_test("a counter's value", partial(_has_meaning, COUNTER), "crdts"),
+    unit_test("a set's elements", partial(_has_meaning, SET), "crdts"),
 )
 LAWS = (
-    unit_test("merging counters", partial(_for_histories, COUNTER, _obeys_laws), "crdts"),
-    unit_test("merging sets", partial(_for_histories, SET, _obeys_laws), "crdts"),
+    unit_test("merging counters", partial(_merges_lawfully, COUNTER), "crdts"),
+    unit_test("merging sets", partial(_merges_lawfully, SET), "crdts"),
 )

@@ -6,7 +6,7 @@ from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
 from grading.lab10_leaderless import failure_models
-from grading.lab10_leaderless.dynamo import judges
+from grading.lab10_leaderless.dynamo import judges, unit_tests
 from grading.lab10_leaderless.dynamo.cluster import cluster
 from grading.lab10_leaderless.dynamo.generate import generate
 from grading.lab10_leaderless.dynamo.schedules import SCHEDULES
@@ -22,8 +22,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=80,
-    stress_runs=20,
+    runs=60,
+    stress_runs=12,
     record=RECORD_MESSAGES,
     promises=(
         Promise(
@@ -39,6 +39,7 @@ PART = Part(
                 judges.loses_nothing,
             ),
             needs=(judges.CONCURRENT_WRITES,),
+            unit_tests=unit_tests.OLD_CONTEXTS,
         ),
         Promise(
             "LL-L4",
@@ -48,6 +49,7 @@ PART = Part(
             "hinted-handoff",
             judge=all_of(judges.is_available, judges.reaches_home_replicas, resends),
             needs=(MESSAGE_LOST,),
+            unit_tests=unit_tests.OLD_MESSAGES,
         ),
         Promise(
             "LL-C2",

@@ -177,3 +177,23 @@ class FallsBackTooEarly(DynamoNode):
 
     def set_timer(self, timer, after):
         super().set_timer(timer, 15 * MS if isinstance(timer, ResendTimer) else after)
+
+
+@mutant("LL-L4")
+class OrdersVectorsAsLists(DynamoNode):
+    """Compares vectors as sorted lists, so an old reply with a concurrent vector drops the hint of a newer write."""
+
+    def _drop_hint(self, key, node, theirs):
+        ours = self._record(key).versions
+        if sorted(theirs.vector.items()) >= sorted(ours.vector.items()):
+            super()._drop_hint(key, node, ours)
+
+
+@mutant("LL-S6")
+class ContextLowersTheVector(DynamoNode):
+    """An old context overwrites the higher counters of other nodes, so a replaced value can return."""
+
+    def _with_write(self, stored, write):
+        new, seen = super()._with_write(stored, write), json.loads(write.context or "{}")
+        seen.pop(self.address, None)
+        return Versions(new.vector | seen, new.siblings)

@@ -7,7 +7,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST
 from grading.lab10_leaderless import failure_models
 from grading.lab10_leaderless.network.judges import resends
-from grading.lab10_leaderless.quorums import judges
+from grading.lab10_leaderless.quorums import judges, unit_tests
 from grading.lab10_leaderless.quorums.cluster import cluster
 from grading.lab10_leaderless.quorums.generate import generate
 from grading.lab10_leaderless.quorums.schedules import SCHEDULES
@@ -22,8 +22,8 @@ PART = Part(
     generate=generate,
     schedules=SCHEDULES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.POWER, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=100,
-    stress_runs=30,
+    runs=70,
+    stress_runs=20,
     record=RECORD_MESSAGES,
     promises=(
         Promise(
@@ -45,6 +45,7 @@ PART = Part(
             "linearizable-registers",
             judge=all_of(judges.failed_writes_stay_invisible, judges.is_linearizable),
             needs=(judges.READ_AFTER_WRITE,),
+            unit_tests=unit_tests.MAJORITIES,
         ),
         Promise(
             "LL-L3",

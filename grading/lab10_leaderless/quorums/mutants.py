@@ -6,8 +6,9 @@ from msgspec.structs import replace
 
 from distlab.core import MS, Address, Fail, Info
 from distlab.grade.mutants import Mutants
-from labs.lab10_leaderless.quorum_protocol import Put
+from labs.lab10_leaderless.quorum_protocol import Get, Put
 from labs.lab10_leaderless.quorums import (
+    QueryReply,
     Replica,
     RequestId,
     ResendTimer,
@@ -126,3 +127,26 @@ class ResendsTooRarely(Replica):
 
     def set_timer(self, timer, after):
         super().set_timer(timer, 120 * MS if isinstance(timer, ResendTimer) else after)
+
+
+@mutant("LL-S5")
+class WritesBackByValue(Replica):
+    """A read counts a replica that has an older write of an equal value as if it had the newest write."""
+
+    def _finish_if_stored(self, request):
+        pending = self.pending[request]
+        if isinstance(pending.operation, Get) and pending.chosen is not None:
+            value = pending.chosen.value
+            pending.stored_on |= {n for n, cell in pending.replies.items() if cell.value == value}
+        return super()._finish_if_stored(request)
+
+
+@mutant("LL-S5")
+class LateReplyChangesTheRead(Replica):
+    """A late reply makes a read choose again, and acknowledgements of the older value count for the newer one."""
+
+    def on_query_reply(self, reply: QueryReply, sender: Address) -> None:
+        pending = self.pending.get(reply.id)
+        if pending is not None and isinstance(pending.operation, Get):
+            pending.chosen = None
+        super().on_query_reply(reply, sender)
