@@ -14,8 +14,8 @@ from typing import Any, NamedTuple
 
 from distlab.core import MS, Message, Node, Ok, Operation, Outcome, Ticket
 from distlab.core import effects as fx
-from distlab.core.files import Files
 from distlab.core.solo import Solo
+from distlab.grade.simulated import Files
 from distlab.grade.unit_tests import Wrong
 from labs.lab10_leaderless.ring import RingConfig
 
