@@ -139,8 +139,18 @@ def _for_seeds(code: str, seeds: range, solution: Solution) -> None:
 
 
 OLD_CONTEXTS = (
-    unit_test("writes with old contexts", partial(_for_seeds, SIBLINGS, range(16)), "versions"),
+    unit_test(
+        "writes with old contexts",
+        partial(_for_seeds, SIBLINGS, range(16)),
+        "versions",
+        is_search=True,
+    ),
 )
 OLD_MESSAGES = (
-    unit_test("handoffs after old messages", partial(_for_seeds, HANDOFF, range(16)), "versions"),
+    unit_test(
+        "handoffs after old messages",
+        partial(_for_seeds, HANDOFF, range(16)),
+        "versions",
+        is_search=True,
+    ),
 )

@@ -144,4 +144,8 @@ def stays_linearizable(solution: Solution) -> None:
     try_seeds(partial(episode, solution.module("quorums").Replica), EPISODES, CODE)
 
 
-MAJORITIES = (unit_test("reading every majority after each read", stays_linearizable, "quorums"),)
+MAJORITIES = (
+    unit_test(
+        "reading every majority after each read", stays_linearizable, "quorums", is_search=True
+    ),
+)

@@ -127,6 +127,8 @@ class UnitTest(Struct, frozen=True):
     """Whether the time limit is used to test speed. Such a test must make few calls, because sandboxed calls are
     slow.
     """
+    is_search: bool = False
+    """Whether the test searches like a stage. It then runs after the schedules, whose failures are easier to read."""
 
 
 class Promise(Struct, frozen=True, metaclass=WithOldFields):

@@ -99,7 +99,13 @@ Check = Callable[[Solution], Verdict | None]
 
 
 def unit_test(
-    name: str, check: Check, module: str = "", code: str = "", *, is_timed: bool = False
+    name: str,
+    check: Check,
+    module: str = "",
+    code: str = "",
+    *,
+    is_timed: bool = False,
+    is_search: bool = False,
 ) -> UnitTest:
     """Return a unit test that fails if ``check`` raises :class:`Wrong`.
 
@@ -118,7 +124,7 @@ def unit_test(
         except NotRecorded as error:
             return unknown(str(error))
 
-    return UnitTest(name, checked, module, is_timed)
+    return UnitTest(name, checked, module, is_timed, is_search)
 
 
 def last_story(decode: Callable[[bytes], str] = repr) -> tuple[str, ...]:

@@ -16,9 +16,10 @@ from grading.lab2_log.storage.fakes import codec
 from labs.lab2_log.brokers import ALL, NONE, Fetch, Produce
 
 PROMPT = 150 * MS
-"""The time within which a broker must reply to a waiting request once the request can be completed."""
-HELD = 20 * MS
-"""The time for which two slow syncs, such as those of log maintenance, may hold a reply that was sent in time."""
+"""The time within which a broker must reply to a waiting request once the request can be completed.
+
+The judges add ``MOMENT``, for which slow syncs of log maintenance may hold a reply that was sent in time.
+"""
 
 
 def _asked(
@@ -74,7 +75,7 @@ def long_poll(run: Run) -> Verdict:
                 )
         if _was_disturbed(found, event.node, event.time, ended):
             continue
-        if ended > due + PROMPT + HELD:
+        if ended > due + PROMPT + MOMENT:
             return broken(
                 f"Broker {event.node} left a consumer's fetch without a reply for "
                 f"{(ended - event.time) // MS} ms. The consumer had asked it to wait at most "
@@ -87,7 +88,7 @@ def long_poll(run: Run) -> Verdict:
         for done, end in acks:
             since = max(done.event.time, event.time)
             is_for_it = done.life == life and end > request.offset and request.min_bytes <= 1
-            if is_for_it and since + PROMPT + HELD < ended and done.event.time < due:
+            if is_for_it and since + PROMPT + MOMENT < ended and done.event.time < due:
                 return broken(
                     f"Broker {event.node} kept a consumer's fetch at offset {request.offset} waiting for "
                     f"{(ended - since) // MS} ms, although the record at that offset was already "
@@ -112,7 +113,7 @@ def producers_wait(run: Run) -> Verdict:
         ended = reply.event.time if reply else run.time
         if _was_disturbed(found, event.node, event.time, ended):
             continue
-        if ended > last + request.timeout + PROMPT + HELD:
+        if ended > last + request.timeout + PROMPT + MOMENT:
             return broken(
                 f"Broker {event.node} left a producer's request without a reply for "
                 f"{(ended - event.time) // MS} ms. It must reply, with an error if necessary, when the "
@@ -126,7 +127,7 @@ def producers_wait(run: Run) -> Verdict:
             continue
         end = reply.answer.base_offset + codec.opened(request.records).last_delta + 1
         since = _could_be_committed(run, found, life, event.id, end)
-        if since is not None and ended > since + PROMPT + HELD:
+        if since is not None and ended > since + PROMPT + MOMENT:
             return broken(
                 f"Leader {event.node} replied to a producer {(ended - since) // MS} ms after all in-sync "
                 f"replicas had the producer's batch (offset {reply.answer.base_offset}). It must reply as "

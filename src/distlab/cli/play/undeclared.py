@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Iterable, Sequence
 from itertools import permutations, product
 
@@ -23,7 +22,7 @@ from distlab.faults import (
 )
 from distlab.faults.actions import Action
 from distlab.grade.failure_model import Allowance, Calls, FailureModel
-from distlab.grade.failure_model.model import NOISE
+from distlab.grade.failure_model.model import FOREVER, NOISE
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Lab, Part
 from distlab.grade.scenario import Scenario
@@ -68,7 +67,7 @@ def observed_model(
     }
     operations = " ".join({call.operation for scenario in scenarios for call in scenario.calls})
     calls = Calls(operations, "value values", may_repeat=True)
-    return FailureModel(*allowances, calls=[calls], ends_by=sys.maxsize)
+    return FailureModel(*allowances, calls=[calls], ends_by=FOREVER)
 
 
 def _entries(fault: Fault) -> Iterable[Seen]:

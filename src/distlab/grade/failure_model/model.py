@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Iterator, Sequence
 from itertools import permutations, product
 
@@ -21,6 +20,9 @@ from distlab.grade.failure_model.calls import Calls
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.scenario import Call, Scenario
 from distlab.trace.labels import lasting
+
+FOREVER = 2**62
+"""A duration without a limit. ``sys.maxsize`` is less than an hour in the browser."""
 
 LONGEST_RUN = 45 * SECOND
 """The default time by which all faults end and all calls begin."""
@@ -98,7 +100,7 @@ class FailureModel:
     def longest(self, action: type[Action], *place: str) -> int:
         """Return how long a fault of this class may last at a node or a link, or -1 if it may not strike there."""
         limits = (each.longest for each in self.of(action, *place))
-        return max((sys.maxsize if limit is None else limit for limit in limits), default=-1)
+        return max((FOREVER if limit is None else limit for limit in limits), default=-1)
 
     def survivals(self) -> list[faults.Survival]:
         """Return what may become of the unsynced writes in a crash, the greatest loss first."""
@@ -163,7 +165,7 @@ def length_of(fault: Fault, heal_at: int | None) -> int:
         case faults.Delay(by) | faults.Duplicate(by) | faults.JumpClock(_, by):
             return abs(by)
         case faults.Crash(_, restart_after):
-            length = sys.maxsize if restart_after is None else restart_after
+            length = FOREVER if restart_after is None else restart_after
         case action:
             length = getattr(action, "duration", 0)
     start = fault.when.time if isinstance(fault.when, At) else 0
@@ -213,6 +215,6 @@ def _most_at_once(allowance: Allowance, plan: Plan) -> int:
                 start = fault.when.time
                 spans.append((node, start, start + length_of(fault, plan.heal_at)))
             else:
-                spans.append((node, 0, sys.maxsize))
+                spans.append((node, 0, FOREVER))
     counts = (len({node for node, a, b in spans if a <= start < b}) for _, start, _ in spans)
     return max(counts, default=0)
