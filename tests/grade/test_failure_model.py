@@ -7,7 +7,7 @@ from distlab.core import MS, SECOND, Node
 from distlab.core.cluster import Cluster, Member
 from distlab.faults import Crash, Cut, Doing, Noise, Pause, Survival
 from distlab.grade import failure_model as m
-from distlab.grade.expectations import expectation
+from distlab.grade.failure_model.expectations import expectation
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part
 from distlab.grade.schedules import at, call, crash, cut, from_steps, late, named, partition, twice

@@ -8,12 +8,11 @@ from distlab.core import MS, Address, Message, Node, Ok, Operation, Ticket
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.failure_model import FailureModel, crashes
 from distlab.grade.lab import OneNode, Part, Promise, Stage
-from distlab.grade.rules import Breach, Rules, note, rule
+from distlab.grade.rules import Breach, Rules, note, rule, with_rules
 from distlab.grade.runs.allowed import why_not
 from distlab.grade.runs.perform import as_run, set_up
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.schedules import call, crash, from_steps
-from distlab.grade.with_rules import with_rules
 from distlab.trace import EVERYTHING
 
 

@@ -98,7 +98,7 @@ def test_a_narrator_that_raises_on_a_students_program_is_replaced(monkeypatch):
         def proof(self):
             raise KeyError("field")
 
-    monkeypatch.setattr(telling, "narrator_of", lambda lab, part: Failing)
+    monkeypatch.setattr(telling, "narrator_of", lambda *_: Failing)
     assert story_of("0", "name-not-synced", "own").rows
     with pytest.raises(KeyError):
         story_of("0", "name-not-synced")

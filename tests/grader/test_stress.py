@@ -5,7 +5,8 @@ from msgspec.structs import replace
 
 from distlab.check import broken, kept
 from distlab.faults import At, Crash, Delay, Drop, Duplicate, FailSync, Pause, Redeliver
-from distlab.grade.fault_kinds import FaultKind
+from distlab.grade.failure_model import FailureModel, crashes
+from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import load_lab, load_solution
@@ -48,8 +49,16 @@ def test_a_stress_run_replays_exactly(part):
     ],
 )
 def test_only_the_faults_of_the_part_are_added(kind, actions):
-    _, _, made = trials("10", "C", 40, faults=frozenset([kind]), generate=without_faults("10", "C"))
+    changes = {"faults": frozenset([kind]), "generate": without_faults("10", "C")}
+    _, _, made = trials("10", "C", 40, failure_model=None, **changes)
     assert {type(fault.do) for trial in made for fault in trial.scenario.plan.faults} == actions
+
+
+def test_no_fault_is_added_that_the_failure_model_forbids():
+    changes = {"faults": ALL_FAULTS, "generate": without_faults("10", "C")}
+    _, _, made = trials("10", "C", 40, failure_model=FailureModel(crashes("r1")), **changes)
+    faults = [fault.do for trial in made for fault in trial.scenario.plan.faults]
+    assert {(type(action), action.node) for action in faults} == {(Crash, "r1")}
 
 
 def test_added_faults_end_before_the_plan_heals():

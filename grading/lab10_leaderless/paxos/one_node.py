@@ -9,10 +9,10 @@ from msgspec.structs import replace
 from distlab.core import MS, Address, Info, Node, Ticket
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.lab import OneNode, Stage
+from distlab.grade.rules import luck
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.schedules import from_steps
 from distlab.grade.solution import Solution
-from distlab.grade.with_rules import luck
 from grading.lab10_leaderless.network.cluster import addresses
 from grading.lab10_leaderless.network.generate import draw_values
 from grading.lab10_leaderless.paxos import cluster as whole

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
+from distlab.grade.rules import with_rules
 from distlab.grade.situations import MESSAGE_LOST
-from distlab.grade.with_rules import with_rules
 from grading.lab11_payments import failure_models
 from grading.lab11_payments.bank import judges, one_node
 from grading.lab11_payments.bank.cluster import cluster

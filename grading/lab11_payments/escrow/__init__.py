@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
+from distlab.grade.rules import with_rules
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
 from distlab.grade.unit_tests import unit_test
-from distlab.grade.with_rules import with_rules
 from grading.lab11_payments import failure_models
 from grading.lab11_payments.escrow import one_node
 from grading.lab11_payments.escrow.cluster import cluster

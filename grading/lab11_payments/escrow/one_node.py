@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from distlab.core import MS, Address, Node
 from distlab.core.cluster import Member
 from distlab.grade.lab import OneNode, Stage
+from distlab.grade.rules import luck
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.schedules import from_steps, power_failure
 from distlab.grade.solution import Solution
-from distlab.grade.with_rules import luck
 from grading.lab11_payments.bank.fakes import BankWithGateway
 from grading.lab11_payments.escrow.cluster import BALANCES, core_members, stage_of
 from grading.lab11_payments.escrow.schedules import pay, pay_out, refund

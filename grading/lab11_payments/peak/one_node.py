@@ -9,10 +9,10 @@ from distlab.core import MS, Address, Node
 from distlab.core.cluster import Member
 from distlab.faults import Fault
 from distlab.grade.lab import OneNode, Stage
+from distlab.grade.rules import luck
 from distlab.grade.scenario import ONE_NODE, Call, Scenario
 from distlab.grade.schedules import Planned, crash, from_steps, late, twice
 from distlab.grade.solution import Solution
-from distlab.grade.with_rules import luck
 from grading.lab11_payments.bank.fakes import BankWithGateway
 from grading.lab11_payments.escrow.cluster import BALANCES, core_members, stage_of
 from grading.lab11_payments.escrow.judges.requests import every_call_returns

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
-from distlab.grade.with_rules import with_rules
+from distlab.grade.rules import with_rules
 from grading.lab12_pipeline import failure_models
 from grading.lab12_pipeline.deployment import judges, one_node
 from grading.lab12_pipeline.deployment.generate import generate

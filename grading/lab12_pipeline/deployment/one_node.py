@@ -8,11 +8,11 @@ from distlab.check import Verdict, kept, never
 from distlab.core import MS, Address, Config, Node, Ok, Operation, Ticket, Timer
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.lab import OneNode, Run, Stage
+from distlab.grade.rules import luck
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.schedules import call, from_steps
 from distlab.grade.solution import Solution
 from distlab.grade.stability import quiet_from
-from distlab.grade.with_rules import luck
 from grading.lab12_pipeline.system.cluster import SITES, TIME_TO_FINISH
 from grading.lab12_pipeline.system.facts import completions
 from grading.lab12_pipeline.system.model import job_name

@@ -173,7 +173,7 @@ PARTS = (
                 "done-stays-done",
                 judge=all_of(
                     reexecution.done_stays_done,
-                    reexecution.noted_is_remembered,
+                    reexecution.noted_survives_a_crash,
                     words.known_jobs_are_remembered,
                     words.what_nobody_needs_is_stopped,
                 ),

@@ -21,7 +21,7 @@ from distlab.check import History
 from distlab.core import MS
 from distlab.core.cluster import Cluster, Member
 from distlab.faults import Plan
-from distlab.grade.expectations import expectation
+from distlab.grade.failure_model.expectations import expectation
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution

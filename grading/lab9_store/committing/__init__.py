@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
-from distlab.grade.with_rules import with_rules
+from distlab.grade.rules import with_rules
 from grading.lab9_store import failure_models
 from grading.lab9_store.committing import judges
 from grading.lab9_store.committing.cluster import cluster

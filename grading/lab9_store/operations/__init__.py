@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, all_of
+from distlab.grade.rules import with_rules
 from distlab.grade.situations import died
-from distlab.grade.with_rules import with_rules
 from grading.lab9_store import failure_models
 from grading.lab9_store.operations import cluster, generate
 from grading.lab9_store.operations.judges import drain, weights

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part, Promise, all_of
+from distlab.grade.rules import with_rules
 from distlab.grade.unit_tests import unit_test
-from distlab.grade.with_rules import with_rules
 from grading.lab9_store import failure_models
 from grading.lab9_store.sharding import judges, unit_tests
 from grading.lab9_store.sharding.cluster import cluster

@@ -21,8 +21,8 @@ from typing import Any, TypeVar
 
 from distlab.check import Verdict, kept
 from distlab.core.values import MS
-from distlab.grade.expectations import EXTRA_FAULT as EXTRA_FAULT
-from distlab.grade.expectations import expectation
+from distlab.grade.failure_model.expectations import EXTRA_FAULT as EXTRA_FAULT
+from distlab.grade.failure_model.expectations import expectation
 from distlab.grade.lab import Judge, Run
 from distlab.trace import Event, Kind
 
@@ -80,7 +80,7 @@ def ids(*events: Event | None) -> list[int]:
 
 
 def stated(run: Run, key: str) -> Any:
-    """Return an expectation of the scenario, such as ``fine=True`` (:mod:`distlab.grade.expectations`).
+    """Return an expectation of the scenario, such as ``fine=True`` (:mod:`distlab.grade.failure_model.expectations`).
 
     Return None if the scenario has been changed, because the expectation may then no longer hold.
     """

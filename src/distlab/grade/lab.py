@@ -231,7 +231,7 @@ class Target(Struct, frozen=True, kw_only=True):
 class OneNode(Struct, frozen=True, kw_only=True):
     """Runs of one node among models of correct peers (:mod:`distlab.grader.stages.one_node`).
 
-    Pass it to :func:`distlab.grade.with_rules.with_rules`.
+    Pass it to :func:`distlab.grade.rules.with_rules`.
     """
 
     node: str
@@ -299,7 +299,7 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     failure_model: FailureModel | None = None
     """The faults and calls that the part allows (:mod:`distlab.grade.failure_model`)."""
     rules: Sequence[type] = ()
-    """The classes of the part's rules. :func:`distlab.grade.with_rules.with_rules` sets this field and the next."""
+    """The classes of the part's rules. :func:`distlab.grade.rules.with_rules` sets this field and the next."""
     one_node: OneNode | None = None
 
     def __post_init__(self) -> None:

@@ -13,9 +13,9 @@ from itertools import pairwise
 from msgspec import Struct
 
 from distlab.check import Verdict, broken, kept
+from distlab.faults import Twin
 from distlab.grade.lab import Run
 from distlab.grade.unit_tests import MOMENT
-from distlab.grade.uptime import end_of
 from distlab.trace import Event, Kind
 from grading.lab1_mapreduce.jobs.facts import orders, phase_of
 from labs.lab1_mapreduce import protocol as p
@@ -269,9 +269,6 @@ def noted_is_remembered(run: Run) -> Verdict:
                 master.may_be_lost(noted, event.time, lease, starts)
                 for master in (before, seen[who])
             )
-            # An older twin hears from no worker, and may record the loss on the disk that it shares.
-            ends = (end_of(run, (event.node, n)) for n in range(event.incarnation - 1))
-            is_lost |= any(end > noted.event.time for end in ends)
             if attempt.phase == "reduce" or not is_lost:
                 return broken(
                     f"Node {event.node} restarted and assigned {phase_of(attempt)} again, although it had "
@@ -283,6 +280,13 @@ def noted_is_remembered(run: Run) -> Verdict:
                     got=f"a new attempt on {event.peer}",
                 )
     return kept()
+
+
+def noted_survives_a_crash(run: Run) -> Verdict:
+    """Check :func:`noted_is_remembered` in part 1C, whose master need not protect its files from an older twin."""
+    actions = (event.what for event in run.trace.of(Kind.FAULT))
+    has_twin = any(isinstance(each, Twin) and each.node.startswith("master") for each in actions)
+    return kept() if has_twin else noted_is_remembered(run)
 
 
 def names_are_new(run: Run) -> Verdict:

@@ -14,7 +14,7 @@ from msgspec import structs
 
 from distlab.check import Entry, Verdict, broken, kept, never
 from distlab.core import MS, Fail, Ok
-from distlab.grade import expectations
+from distlab.grade.failure_model import expectations
 from distlab.grade.lab import Run
 from labs.lab4_transactions.twophase import Transact
 

@@ -14,9 +14,9 @@ from distlab.faults import STEPS, AnyAction, At, Fault, Nth, Plan
 from distlab.faults.actions import Action
 from distlab.faults.names import names_in
 from distlab.faults.timeouts import SILENCE
-from distlab.grade.expectations import signed
 from distlab.grade.failure_model.allowances import Allowance
 from distlab.grade.failure_model.calls import Calls
+from distlab.grade.failure_model.expectations import signed
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.scenario import Call, Scenario
 from distlab.trace.labels import lasting
@@ -85,7 +85,7 @@ class FailureModel:
         self.expectations = frozenset(expectations.split())
 
     def sign(self, scenario: Scenario) -> Scenario:
-        """Tie the scenario's expectations to its calls and faults (:mod:`~distlab.grade.expectations`)."""
+        """Tie the scenario's expectations to its calls and faults (:mod:`.expectations`)."""
         return scenario if self.expectations.isdisjoint(scenario.shape) else signed(scenario)
 
     def kinds(self) -> frozenset[FaultKind]:
@@ -178,7 +178,7 @@ def _places(fault: Fault, cluster: Cluster) -> Iterator[list[tuple[str, ...]]]:
         sides = [cluster.members if name == "*" else [name] for name in names]
         for place in product(*sides):
             holders = product(*(_holders(name, cluster) for name in place))
-            yield [each for each in holders if len(set(each)) == len(each)]
+            yield [each for each in holders if each == names or len(set(each)) == len(each)]
 
 
 def _named_places(fault: Fault) -> list[tuple[str, ...]]:

@@ -17,7 +17,7 @@ from msgspec import Struct
 from distlab.check import Verdict
 from distlab.core.cluster import Cluster
 from distlab.core.errors import HarnessBug
-from distlab.grade.expectations import SIGNATURE, is_unchanged, signed
+from distlab.grade.failure_model.expectations import SIGNATURE, is_unchanged, signed
 from distlab.grade.lab import Lab, Part, Promise, UnitTest
 from distlab.grade.limits.cpu_limit import BUSY_LIMIT, RETRY_LIMIT, RUN_LIMIT, Stuck
 from distlab.grade.limits.garbage import uncollected

@@ -44,8 +44,8 @@ from distlab.faults import (
     Survival,
     Trigger,
 )
-from distlab.grade.expectations import EXTRA_FAULT
 from distlab.grade.failure_model import FailureModel
+from distlab.grade.failure_model.expectations import EXTRA_FAULT
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Lab, Part, Run
 from distlab.grade.runs.perform import Performance

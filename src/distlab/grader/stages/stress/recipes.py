@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from distlab.core.cluster import Cluster
 from distlab.core.values import MS, Address
 from distlab.faults import At, Crash, Plan
-from distlab.grade.expectations import EXTRA_FAULT
+from distlab.grade.failure_model.expectations import EXTRA_FAULT
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.lab import Part
 from distlab.grade.scenario import Scenario

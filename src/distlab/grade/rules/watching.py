@@ -1,23 +1,4 @@
-"""Rules: sentences of a handout that are checked at the step of one node that would break them.
-
-A bug's symptom often needs several coincidences, but its first wrong step needs one. A :class:`Rules` object sees one
-node's inputs, outputs and restarts in order. It reads none of the node's fields, and its memory survives restarts::
-
-    class Deciding(Rules):
-        nodes = "orders"
-
-        def subject(self, message: Any) -> str:
-            return message.key
-
-        @rule("PAY-S1", "You must never send both `Confirm` and `Cancel` for a key", sends=Cancel)
-        def one_decision(self, cancel: Cancel) -> Breach | None:
-            if confirms := self.sent(Confirm):
-                return Breach(f"canceled {cancel.key}, which it had confirmed", confirms[0])
-            return None
-
-A message leaves only when the node's earlier syncs have completed, so further inputs may come between the handler that
-sent it and its event. A rule that forbids a message *after* some input must therefore use :meth:`Rules.knew`.
-"""
+"""Shows the steps of a run to the rules of each node, and finds the first step that breaks one."""
 
 from __future__ import annotations
 

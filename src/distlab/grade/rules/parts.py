@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from distlab.check import Verdict, kept
 from distlab.grade.lab import RECORD_MESSAGES, Judge, OneNode, Part, Promise, Run, Situation, Stage
-from distlab.grade.rules import Rules, first_breach, steps_of
+from distlab.grade.rules.watching import Rules, first_breach, steps_of
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
 
