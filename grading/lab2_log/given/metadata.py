@@ -40,7 +40,7 @@ class BrokerState(Struct, frozen=True):
         Checking ``former`` is not enough, because an incarnation can crash before the controller has registered
         it.
         """
-        return life != self.life and sent_at != 0 and 0 < self.since - sent_at <= MAX_DELAY
+        return life != self.life and 0 < self.since - sent_at <= MAX_DELAY
 
 
 class Cluster(Struct, frozen=True):

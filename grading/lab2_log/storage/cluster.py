@@ -65,6 +65,9 @@ def _holders(scenario: Scenario, simulation: Simulation, role: str) -> list[Addr
     if role != "keeper":
         return simulation.cluster.with_role(role)
     broker, now = Address("broker"), simulation.time
+    troubles = simulation.trace.of(Kind.FAULT, Kind.STOP)
+    if any(not isinstance(event.what, Rot) for event in troubles):
+        return []  # the broker may not have moved its recovery point
     files = simulation.devices[broker].files
     contents = [files.read(name) for name in files.files() if files.size(name)]
     old = [

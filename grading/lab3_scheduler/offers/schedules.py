@@ -16,7 +16,7 @@ from distlab.faults import (
     Pause,
     Survival,
 )
-from distlab.grade.schedules import nth, schedule
+from distlab.grade.schedules import exact, nth, schedule
 from grading.lab3_scheduler.containers.cluster import GPU, LARGE, SMALL, task, tasks
 from grading.lab3_scheduler.offers.cluster import run_job
 
@@ -61,14 +61,16 @@ SCHEDULES = (
         nodes=TWO * 2,
         on="requests",
     ),
-    schedule(
-        "one large task competes with many small ones",
-        "its framework declines small offers and must get a new one when more is free",
-        run_job([task(f"t{n + 1}", 20 + 5 * n) for n in range(12)]),
-        run_job([task("large", 20, (4096, 4))], "fw-2", at=20 * MS),
-        nodes=ONE,
-        frameworks=2,
-        refuse=5_000,
+    exact(
+        schedule(
+            "one large task competes with many small ones",
+            "its framework declines small offers and must get a new one when more is free",
+            run_job([task(f"t{n + 1}", 20 + 5 * n) for n in range(12)]),
+            run_job([task("large", 20, (4096, 4))], "fw-2", at=20 * MS),
+            nodes=ONE,
+            frameworks=2,
+            refuse=5_000,
+        )
     ),
     schedule(
         "eight frameworks decline a machine that the ninth needs",
@@ -78,14 +80,16 @@ SCHEDULES = (
         nodes=[[4096, 4, GPU], [4096, 4, ""]],
         frameworks=9,
     ),
-    schedule(
-        "a framework declines one machine and waits for another",
-        "a long refusal of one machine must not apply to the other",
-        run_job(tasks(1, 100, (4096, 4), label=GPU)),
-        run_job(tasks(2, 20, label=GPU), "fw-2", at=40 * MS),
-        nodes=[[4096, 4, ""], [4096, 4, GPU]],
-        frameworks=2,
-        refuse=5_000,
+    exact(
+        schedule(
+            "a framework declines one machine and waits for another",
+            "a long refusal of one machine must not apply to the other",
+            run_job(tasks(1, 100, (4096, 4), label=GPU)),
+            run_job(tasks(2, 20, label=GPU), "fw-2", at=40 * MS),
+            nodes=[[4096, 4, ""], [4096, 4, GPU]],
+            frameworks=2,
+            refuse=5_000,
+        )
     ),
     schedule(
         "an offer is partly accepted",
