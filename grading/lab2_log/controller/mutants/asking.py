@@ -219,12 +219,3 @@ class DefaultLagTime(InSync):
         wanted = super().wanted_isr(partition, state)
         self.config = config
         return wanted
-
-
-@mutant("RL-S9", replaces="insync:wanted_isr")
-def joins_only_when_caught_up(
-    state: PartitionState, progress: dict[str, Progress], needed: int, now: int, lag_time: int
-) -> tuple[str, ...]:
-    """The leader proposes a follower only if it was recently caught up, although a recent fetch is enough."""
-    older = {b: structs.replace(known, fetched_at=known.caught_up) for b, known in progress.items()}
-    return _wanted_isr(state, older, needed, now, lag_time)

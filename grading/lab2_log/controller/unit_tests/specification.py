@@ -108,6 +108,8 @@ def _check_wanted_isr(solution: Solution, *, is_member: bool) -> None:
         if fetched == caught_up or (fetched < caught_up and end < leader_end)
         # The handout does not say whether "within lag_time" includes the limit.
         if is_member or fetched != lag
+        # A leader may also keep out a follower that would have to leave again at once.
+        if is_member or not fetched < lag <= caught_up
     ]
     rule = (
         "is in the ISR, and must stay unless it has not been caught up for more than lag_time"
