@@ -8,7 +8,7 @@ handlers. It records these faults as an ordinary scenario, which can be minimize
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from functools import partial
 from random import Random
 
 from msgspec.structs import replace
@@ -17,48 +17,25 @@ from distlab.core.values import MS, Address, Message, SessionMessage
 from distlab.faults import AnyAction, Crash, Delay, Drop, Duplicate, Plan, Redeliver, Survival
 from distlab.grade.draw import logarithmic
 from distlab.grade.lab import Part
-from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import ONE_NODE
-from distlab.grader.reports.sources import Source, label, read_label
-from distlab.grader.stages.stage import SearchStage, Subject, Test, Trial
+from distlab.grader.reports.sources import Source
+from distlab.grader.stages.stage import Subject
+from distlab.grader.stages.stress.recorded_runs import RecordedRuns
 from distlab.grader.stages.stress.recording import Recording, Tactic
-from distlab.sim import stream
 from distlab.sim.network import Link
 
 AFTER_LAST_CALL = 500 * MS
 """The time for which faults continue after the last call, if the scenario sets no time to heal."""
 
 
-class OneNodeRuns(SearchStage):
+class OneNodeRuns(RecordedRuns):
     """Runs ``OneNode.runs`` scenarios, in proportion to the number of random runs."""
 
     def __init__(self, subject: Subject) -> None:
-        self._subject, one_node = subject, subject.part.one_node
-        self._count = math.ceil(one_node.runs * subject.share) if one_node else 0
-
-    def planned(self, seed: int) -> int:
-        return self._count
-
-    def run_seeded(self, test: Test, seed: int, effects: Mapping[str, int]) -> None:
-        for number in range(1, self._count + 1):
-            test(self.trial(seed, number))
-
-    def find(self, label: str, seed: int) -> Trial | None:
-        source, name = read_label(label)
-        is_ours = source is Source.ONE_NODE_RUN and name.isdecimal() and self._count
-        return self.trial(seed, int(name)) if is_ours else None
-
-    def trial(self, seed: int, number: int) -> Trial:
-        lab, part = self._subject.lab, self._subject.part
-        recording = _draw(part, stream(seed, "one node", lab.name, part.code, number))
-        done = perform(part, self._subject.solution, recording.start, prepare=recording.attach)
-        scenario = recording.scenario()
-        return Trial(
-            Source.ONE_NODE_RUN,
-            label(Source.ONE_NODE_RUN, number),
-            scenario,
-            run=replace(done.run, scenario=scenario) if done.run and not done.problem else None,
-        )
+        one_node = subject.part.one_node
+        count = math.ceil(one_node.runs * subject.share) if one_node else 0
+        draw = partial(_draw, subject.part)
+        super().__init__(subject, Source.ONE_NODE_RUN, "one node", count, draw)
 
 
 def _draw(part: Part, random: Random) -> Recording:
