@@ -2,6 +2,7 @@
 
 Each lab is such a package. The provided files, such as the protocol, come first, so a student's modified copy of
 them is never graded. The selected solution comes next: the student's own, the reference or another one.
+A student's own helpers in a replaced file remain available (:mod:`distlab.core.own_helpers`).
 
 A directory may be replaced by a *pack*, a compressed file named ``folder.pack``. Student releases store solutions
 this way so that they do not show up in editors or searches.
@@ -23,6 +24,7 @@ from typing import Any
 
 import msgspec
 
+from distlab.core.own_helpers import OwnHelpers, add_fallback
 from distlab.old_names import OldNames
 
 inherited: set[str] = set()
@@ -46,6 +48,10 @@ def overlay(
     if pins:
         prefer([_Pins(package, pins)])
     kept = {f"{package}.{name}" for name in keep}
+    if folders and Path(folders[-1]).parent.name == "labs":  # a student's solution
+        prefer([OwnHelpers(package, Path(folders[-1]), pins or ())])
+        for name in kept & sys.modules.keys():
+            add_fallback(sys.modules[name])
     for name in [n for n in sys.modules if n == package or n.startswith(package + ".")]:
         if name not in kept:
             del sys.modules[name]
