@@ -32,7 +32,6 @@ from distlab.grader.reports.result import PartResult, State
 from distlab.grader.sandbox.copies import Copy
 
 _PLACEHOLDER = re.compile(r'(raise NotImplementedError\()"\d*([A-Z]\d?)"\)')
-_TIMER_HANDLER = r'def on_\w+\(self(?:, timer: \w+)?\) -> None:\s+(?:""".*"""\s+)?'
 _REACHED = re.compile(r"placeholder of (\w+)")
 
 
@@ -56,15 +55,10 @@ def measure(lab: Lab, part: Part, runs: int | None) -> Needs:
                 solved.remove(code)
     needed = [code for code in codes if code in solved - {part.code}]
     mixed = {code for parts in _parts_by_module(lab).values() if len(parts) > 1 for code in parts}
-    shared = [
+    interleaved = [
         code
         for code in needed
         if code in mixed and not is_as_whole(grade(lab, part, runs, solved, cut=code))
-    ]
-    helpers = [
-        code
-        for code in shared
-        if is_as_whole(grade(lab, part, runs, solved, cut=code, helpers=[code]))
     ]
     faked = [
         code
@@ -72,10 +66,9 @@ def measure(lab: Lab, part: Part, runs: int | None) -> Needs:
         if codes.index(code) > codes.index(part.code)
         and any(fake_of(root(), lab, module).exists() for module in lab.part(code).modules)
     ]
-    while faked and not is_as_whole(grade(lab, part, runs, solved, faked=faked, helpers=helpers)):
+    while faked and not is_as_whole(grade(lab, part, runs, solved, faked=faked)):
         del faked[0]
-    interleaved = [code for code in shared if code not in helpers]
-    return Needs(tuple(needed), tuple(faked), tuple(interleaved), tuple(helpers))
+    return Needs(tuple(needed), tuple(faked), tuple(interleaved))
 
 
 def grade(
@@ -86,12 +79,10 @@ def grade(
     *,
     faked: Collection[str] = (),
     cut: str = "",
-    helpers: Collection[str] = (),
 ) -> PartResult:
     """Grade the reference with only the blocks of ``solved`` filled in, and with the fakes of ``faked``.
 
-    The blocks of part ``cut`` are left out of the modules that also have blocks of another part. The parts in
-    ``helpers`` keep the blocks that define helper methods, and ignore the timers that these methods set.
+    The blocks of part ``cut`` are left out of the modules that also have blocks of another part.
     """
     given = root() / "grading" / lab.name / "given"
     fakes = (fake_of(root(), lab, m) for code in faked for m in lab.part(code).modules)
@@ -99,15 +90,8 @@ def grade(
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         for file, parts in _parts_by_module(lab).items():
-            filled = {*solved, "HELPERS"} - {*faked, cut if len(parts) > 1 else ""}
-            text = file.read_text()
-            for code in helpers:
-                text = re.sub(rf"(BEGIN SOLUTION )\d*{code}:.*(?=\n +def )", r"\1HELPERS", text)
-            text = derive(text, file.name, Style.BARE, solved=filled)
-            for code in helpers:
-                text = re.sub(
-                    rf'({_TIMER_HANDLER})raise NotImplementedError\("\d*{code}"\)', r"\1pass", text
-                )
+            filled = set(solved) - {*faked, cut if len(parts) > 1 else ""}
+            text = derive(file.read_text(), file.name, Style.BARE, solved=filled)
             (folder / file.name).write_text(_PLACEHOLDER.sub(r'\1"placeholder of \2")', text))
 
         def graded(_: None) -> PartResult:

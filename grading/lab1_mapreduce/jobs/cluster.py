@@ -18,7 +18,7 @@ from typing import Any
 import msgspec
 
 from distlab.check import History
-from distlab.core import MS
+from distlab.core import MS, Node
 from distlab.core.cluster import Cluster, Member
 from distlab.faults import Plan
 from distlab.grade.failure_model.expectations import expectation
@@ -27,7 +27,14 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.sim import Simulation
 from labs.lab1_mapreduce.client import Client
-from labs.lab1_mapreduce.protocol import ClientConfig, JobSpec, MasterConfig, RunJob, WorkerConfig
+from labs.lab1_mapreduce.protocol import (
+    ClientConfig,
+    Gone,
+    JobSpec,
+    MasterConfig,
+    RunJob,
+    WorkerConfig,
+)
 
 LEASE = 200 * MS
 AFTER_HEALING = 4_500 * MS
@@ -133,10 +140,28 @@ def _nodes(solution: Solution, shape: dict[str, Any]) -> Cluster:
     members |= {
         m: Member(solution.module("master").Master, master, "master") for m in all_masters(shape)
     }
-    members |= {
-        w: Member(solution.module("worker").Worker, worker, "worker") for w in workers(shape)
-    }
+    program = solution.module("worker").Worker
+    if lease is None:
+        program = _worker_of_part_b(solution, program)
+    members |= {w: Member(program, worker, "worker") for w in workers(shape)}
     return Cluster(members, documents(shape))
+
+
+@lru_cache(maxsize=4)
+def _worker_of_part_b(solution: Solution, program: type[Node]) -> type[Node]:
+    """Return the worker, changed to ignore ``Gone`` while its file still has stubs.
+
+    That handler belongs to part 1C. In 1B no output is lost, but a late duplicate of a ``Fetch`` gets this reply
+    after its job has finished.
+    """
+    if solution.has_written("worker"):
+        return program
+
+    def on_gone(self: Node, gone: Gone) -> None:
+        pass
+
+    members = {"on_gone": on_gone, "__module__": program.__module__}
+    return type(program.__name__, (program,), members)
 
 
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
