@@ -11,4 +11,5 @@ LAB = Lab(
     parts=jobs.PARTS,
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
+    live={"B": "jobs.live"},
 )

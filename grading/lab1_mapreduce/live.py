@@ -94,6 +94,8 @@ def stage(solution: Solution, folder: Path | None, workspace: Path) -> LiveStage
     return LiveStage(
         about=[
             f"counts the words of {folder or 'the Python library'} ({files}), then indexes them",
+        ],
+        dangers=[
             f"{KILLED} will be killed (SIGKILL) when it starts its second map task, and then restarted",
             f"{STOPPED} will be paused (SIGSTOP) just before it commits, and resumed after its lease has "
             "expired",

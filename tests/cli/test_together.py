@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from distlab.grade.solution import root
+from distlab.grade.solution import load_definition, root
 from tests.command_line import run_distlab
 
 LAB = "lab0_rpc"
@@ -79,3 +79,37 @@ def test_prior_own_uses_our_code_only_for_unwritten_parts(project):
     assert code == 1
     assert "only under part D" in shown
     assert "not complete" not in shown
+
+
+FIRST = load_definition(LAB).parts[0].promises[0].code
+
+
+def edit(project: Path, module: str, addition: str) -> None:
+    with (project / "labs" / LAB / f"{module}.py").open("a") as file:
+        file.write(addition)
+
+
+@pytest.mark.parametrize("isolation", [(), ("--sandbox",)])
+def test_a_helper_in_a_replaced_file_costs_no_points(project, isolation):
+    write(project, "framing", "echo", extra="from .client import DEBUG\nassert not DEBUG\n")
+    edit(project, "client", "\nDEBUG = False\n")
+    code, shown = distlab(project, "grade", "--part", "0a", "--promise", FIRST, *isolation)
+    assert code == 0, shown
+
+
+def test_a_changed_helper_is_graded_again(project):
+    write(project, "framing", "echo", extra="from .client import DEBUG\n")
+    arguments = "grade", "--part", "0a", "--promise", FIRST
+    assert run_distlab(project, *arguments, DISTLAB_FRESH="0").returncode == 1
+    edit(project, "client", "\nDEBUG = False\n")
+    assert run_distlab(project, *arguments, DISTLAB_FRESH="0").returncode == 0
+
+
+@pytest.mark.parametrize("is_in_own_server", [True, False])
+def test_a_failure_that_our_file_causes_names_that_file(project, is_in_own_server):
+    write(project, *ALL)
+    edit(project, "clocked", "assert Server.IS_READY\n")
+    edit(project, "server", "Server.IS_READY = True\n" * is_in_own_server)
+    code, shown = distlab(project, "grade", "--part", "0d")
+    assert code == 1
+    assert ("passes with your own client.py, server.py, but" in shown) == is_in_own_server

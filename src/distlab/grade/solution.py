@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import importlib
 import sys
+from collections.abc import Collection
 
 from distlab.core.overlay import overlay as overlay
 from distlab.grade.lab import Lab, Mutant, Part
@@ -27,6 +28,7 @@ from distlab.grade.loading.layers import Layers as Layers
 from distlab.grade.loading.layers import layers_of as layers_of
 from distlab.grade.loading.patching import find_mutant as find_mutant
 from distlab.grade.loading.patching import patch as patch
+from distlab.grade.loading.required_modules import unusable
 from distlab.grade.loading.required_modules import unwritten as unwritten
 from distlab.grade.loading.required_modules import written as written
 from distlab.grade.loading.withholding import Withheld as Withheld
@@ -78,27 +80,32 @@ def load_mutant(lab: Lab, mutant: Mutant) -> Solution:
     return Solution(lab, name, layers_of(lab, lab.part(mutant.part), name, "reference").folders)
 
 
-def load_whole(lab: Lab, name: str, is_prior: bool = False) -> tuple[Solution, list[Part]]:
+def load_whole(
+    lab: Lab, name: str, is_prior: bool = False, *, ignoring: Collection[str] = ()
+) -> tuple[Solution, list[Part]]:
     """Make solution ``name`` importable for the whole lab, using the reference for the student's incomplete modules.
 
     Return the solution and the parts that the reference supplies. Raise ``NotImplementedError`` if every part is
     incomplete, unless ``is_prior`` indicates that this lab is loaded only as a dependency of another lab.
+    ``ignoring`` has the codes of the parts whose stubs may remain in another part's files.
     """
-    missing, held = unwritten(lab) if name == "own" else [], withholding(lab)
+    missing = unusable(lab, ignoring) if name == "own" else []
+    held = withholding(lab)
     embargo = held.of_lab()
     if name != "own" and embargo:
         raise Withheld(f"complete solution of lab {lab.number}", embargo)
-    if missing == list(lab.parts) and not is_prior:
+    if missing and not is_prior and unwritten(lab) == list(lab.parts):
         advice = "use SOLUTION=reference to run our solution"
         if embargo:
             advice = f"SOLUTION=reference becomes available with {embargo}"
         raise NotImplementedError(f"no part is written yet; {advice}")
     given, folders, pins = layers_of(lab, lab.parts[-1], name, "own")
     if name == "own":
-        ours = sorted({module for part in lab.parts for module in part.modules} - written(lab))
-        pins |= {
-            module: solutions_folder(lab.name) / "reference" / f"{module}.py" for module in ours
-        }
+        modules = {module for part in lab.parts for module in part.modules}
+        own = written(lab, ignoring)
+        pins = {module: file for module, file in pins.items() if module not in own}
+        for module in sorted(modules - own):
+            pins[module] = solutions_folder(lab.name) / "reference" / f"{module}.py"
         lacking = held.modules()
         pins = {module: file for module, file in pins.items() if module not in lacking}
         missing = [part for part in missing if part.code not in held.withheld]

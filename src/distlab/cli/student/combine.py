@@ -11,11 +11,12 @@ from distlab.cli.program import FAILED, PASSED, usage
 from distlab.cli.targets import single_option
 from distlab.cli.terminal.screen import Screen, styled, wrapped
 from distlab.grade.lab import Lab, Part
+from distlab.grade.loading.required_modules import unusable
 from distlab.grade.loading.withholding import withholding
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, lab_argument
 from distlab.grade.runs.earlier_labs import earlier_labs
-from distlab.grade.solution import SOLUTIONS, load_definition, load_whole, unwritten, written
+from distlab.grade.solution import SOLUTIONS, load_definition, load_whole, written
 from distlab.grader.engine.combination import Failed, tests_of
 from distlab.grader.processes.children import Children, open_children
 from distlab.grader.processes.request import Combine
@@ -86,7 +87,7 @@ def _authors(lab: Lab, parts: Sequence[Part], solution: str) -> str:
     """Describe whose code runs these parts of a lab."""
     if solution != "own":
         return _WHOSE[solution]
-    missing, withheld = unwritten(lab), withholding(lab).withheld
+    missing, withheld = unusable(lab), withholding(lab).withheld
     groups: dict[str, list[str]] = {}
     for part in parts:
         author = "your code" if part not in missing else "our solution"

@@ -30,11 +30,12 @@ from distlab.cli.state_folder import own_folder
 from distlab.cli.student.data_directory import locked_data
 from distlab.cli.targets import single_option
 from distlab.cli.terminal.screen import Screen, joined, styled, wrapped
+from distlab.cli.views.live_parts import whose_code
 from distlab.cli.views.values import from_the_difference
 from distlab.core import source
 from distlab.core.errors import StudentError, headline
 from distlab.course.assignments.loading import load_lab
-from distlab.grade.lab import Lab, Part
+from distlab.grade.lab import Lab
 from distlab.grade.live import (
     BadInput,
     Judged,
@@ -46,13 +47,14 @@ from distlab.grade.live import (
     perform,
     staged,
 )
-from distlab.grade.loading.withholding import withholding
+from distlab.grade.live_coverage import LiveRuns
 from distlab.grade.playground import HOST, serve, with_host_ports
 from distlab.grade.playground.metrics import prometheus
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, find_lab_name, root
-from distlab.grade.solution import SOLUTIONS, load_whole, unwritten
+from distlab.grade.solution import SOLUTIONS, Solution, load_whole
+from distlab.grader.processes.runner import parts_of
 from distlab.grader.sandbox.confine import die_with_parent
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
@@ -73,7 +75,7 @@ _WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transact
 
 @click.command()
 @single_option("--lab", "which lab: 0, lab1, lab1_mapreduce")
-@single_option("--part", "run only this part, if it has its own live run (such as d in lab 2)")
+@single_option("--part", "use the run that exercises this part, such as d1 in lab 2")
 @click.option(
     "--input",
     "source",
@@ -124,11 +126,12 @@ def live(
         require_extra(f"running {name} live", "tail", {"aiohttp": TAIL["aiohttp"]})
     prepare_machine()
     known = load_lab(name)
-    module = live_module(known, part)
-    if module is None or (part and keep):
-        usage(f"part {part} has no live run of its own; without PART the whole lab is run")
+    if part and keep:
+        usage("a kept cluster runs the whole lab: remove PART")
     if keep:
         module = f"grading.{name}.playground"
+    else:
+        module = _choose_run(known, part, solution, has_input=bool(source))
     if fleet and module in _WITHOUT_LOCAL_FILES:
         if part:
             usage(f"part {part} needs its databases on this machine: remove PART or HOSTS")
@@ -151,6 +154,28 @@ def live(
             raise NotReady(str(error)) from error
 
 
+def _choose_run(lab: Lab, part: str, solution: str, *, has_input: bool) -> str:
+    """Return the module of the run that ``part`` names or that exercises it, or else of the lab's default run."""
+    runs = LiveRuns(lab)
+    if not part:
+        return runs.default(has_input=has_input) if solution == "own" else runs.whole
+    module = live_module(lab, part)
+    if module is None:
+        wanted = parts_of(lab, part)[0]
+        module = runs.best_for(wanted, is_own=solution == "own")
+        module = module or runs.best_for(wanted, is_own=False)
+    if module is None:
+        usage(f"part {part} has no live run of its own; without PART the whole lab is run")
+    return module
+
+
+def _load(lab: Lab, solution: str, run: str) -> tuple[Solution, list[str]]:
+    """Load the solution for a run, and return it with the lines that say whose code that is."""
+    runs = LiveRuns(lab)
+    loaded, replaced = load_whole(lab, solution, ignoring=runs.unreached_stubs(run))
+    return loaded, whose_code(runs, run, replaced) if solution == "own" else []
+
+
 def prepare_machine() -> None:
     """Raise the limit of open files and start the fork server. Raises ``NotReady``."""
     if (files := allow_many_files()) < FEWEST_FILES:
@@ -171,7 +196,7 @@ def _run(
 ) -> int:
     screen = Screen()
     try:
-        loaded, missing = load_whole(known, solution)
+        loaded, authors = _load(known, solution, module)
         stage = staged(module, loaded, source, folder)
     except BadInput as error:
         usage(str(error))
@@ -183,7 +208,7 @@ def _run(
     if fleet and stage.needs_one_machine:
         usage("this run needs all its nodes on one machine: remove HOSTS")
     stage = on_hosts(stage, fleet) if fleet else stage
-    about = [*stage.head, *_stand_ins(known, missing), *_placement(fleet)]
+    about = [*stage.head, *authors, *_placement(fleet)]
     _forget_earlier(folder)
     try:
         with _status_page(known, folder, stage.has_status_page, metrics) as (page, addresses):
@@ -227,18 +252,6 @@ def why_not(error: Exception, known: Lab) -> str:
     return f"{headline(found)}{''.join(places[-1:])}"
 
 
-def _stand_ins(lab: Lab, missing: Sequence[Part]) -> list[str]:
-    """Return lines that list the unwritten parts, and say whether the reference solution is used for them."""
-    codes = ", ".join(part.code for part in missing)
-    lines = [f"not written yet, so our solution is used: {codes}"] if missing else []
-    held = withholding(lab)
-    if absent := [part.code for part in unwritten(lab) if part.code in held.withheld]:
-        lines.append(
-            f"not written yet: {', '.join(absent)}; our code for them becomes available with {held.of_lab()}"
-        )
-    return lines
-
-
 def _keep(
     module: str,
     known: Lab,
@@ -250,7 +263,7 @@ def _keep(
 ) -> int:
     screen = Screen()
     try:
-        loaded, missing = load_whole(known, solution)
+        loaded, authors = _load(known, solution, module)
         create = importlib.import_module(f"{module}.cluster").playground
         if fleet and "is_remote" in inspect.signature(create).parameters:
             options["is_remote"] = True
@@ -267,7 +280,7 @@ def _keep(
                 screen.say(_CONNECTING, "dim")
                 fleet.open(folder)
                 playground = with_host_ports(lambda: create(loaded, **options), fleet)
-            about = [*playground.about, *_stand_ins(known, missing), *_placement(fleet)]
+            about = [*playground.about, *authors, *_placement(fleet)]
             if playground.data:
                 about.insert(1, f"the data stays in {_shown(playground.data)}")
             _forget_earlier(folder)

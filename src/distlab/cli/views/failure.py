@@ -107,9 +107,10 @@ class FailureScreen:
             *_preceding_steps(broken, width),
             *self._story(broken, width),
             *self._found(broken, width),
-            *_apology(broken, width),
+            *_remark(broken.apology, width),
         ]
         steps = [Text(), *self._next_steps(broken, width)] if self.shows_next_steps else []
+        steps = [*_remark(self.promise.replacement_advice, width), *steps]
         if self.story is None:
             picture = self._picture(broken, width, TALLEST - len(above) - len(below) - len(steps))
         else:
@@ -412,9 +413,9 @@ def _preceding_steps(broken: Break, width: int) -> list[Text]:
     return [Text(), styled(f"{title}:"), *lines] if lines else []
 
 
-def _apology(broken: Break, width: int) -> list[Text]:
-    lines = [styled(line, "odd") for line in wrapped(broken.apology, width)]
-    return [Text(), *lines] if broken.apology else []
+def _remark(text: str, width: int) -> list[Text]:
+    lines = [styled(line, "odd") for line in wrapped(text, width)]
+    return [Text(), *lines] if text else []
 
 
 def _printed(broken: Break, width: int) -> list[Text]:

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from distlab.core.overlay import is_packed, is_there
 from distlab.grade.lab import Lab, Part
-from distlab.grade.loading.required_modules import written
+from distlab.grade.loading.required_modules import written_for
 from distlab.grade.loading.withholding import Withheld, withholding
 from distlab.grade.project.layout import (
     NoSuchThing,
@@ -83,15 +83,16 @@ def _pins(lab: Lab, part: Part, prior: str) -> dict[str, Path]:
         raise NoSuchThing("prior", prior, PRIORS)
     held = withholding(lab)
     others = {m for other in lab.parts for m in other.modules} - set(part.modules)
+    if prior == "own":
+        others -= written_for(lab, part)
     return _our_files(lab, others - held.modules(part), prior) | held.fakes(part, is_own=True)
 
 
 def _our_files(lab: Lab, others: set[str], prior: str) -> dict[str, Path]:
     solutions = solutions_folder(lab.name)
-    if prior == "own":
-        files = {m: solutions / "reference" / f"{m}.py" for m in sorted(others - written(lab))}
-        return {module: file for module, file in files.items() if is_there(file)}
     files = {module: solutions / "reference" / f"{module}.py" for module in sorted(others)}
+    if prior == "own":
+        return {module: file for module, file in files.items() if is_there(file)}
     # A lab that was written for distlab 0.1 may have simpler versions of these modules in ``oracle/``.
     simpler = {module: grading_folder(lab.name) / "oracle" / f"{module}.py" for module in files}
     return files | {module: file for module, file in simpler.items() if is_there(file)}

@@ -20,7 +20,7 @@ class Needs(Struct, frozen=True, omit_defaults=True):
     interleaved: tuple[str, ...] = ()
     """Those of ``parts`` that have a function which must be written in a module of another part."""
     helpers: tuple[str, ...] = ()
-    """Those of ``parts`` whose helper methods the reference calls from another part. A student's code need not."""
+    """Only in files of earlier releases: those of ``parts`` whose helpers the reference calls from another part."""
 
     @property
     def required(self) -> tuple[str, ...]:
@@ -30,10 +30,21 @@ class Needs(Struct, frozen=True, omit_defaults=True):
 
 def needs_of(project: Path, lab: Lab, part: Part) -> Needs:
     """Return what the grading of ``part`` needs. A part that has not been measured may need every earlier part."""
-    file = project / "grading" / lab.name / "needs.json"
-    known = msgspec.json.decode(file.read_bytes(), type=dict[str, Needs]) if file.exists() else {}
     codes = [each.code for each in lab.parts]
-    return known.get(part.code, Needs(tuple(codes[: codes.index(part.code)])))
+    return _measured(project, lab).get(part.code, Needs(tuple(codes[: codes.index(part.code)])))
+
+
+def unreached_stubs(project: Path, lab: Lab, part: Part) -> set[str]:
+    """Return the parts whose stubs in a shared module the grading of ``part`` is known not to reach."""
+    needs = _measured(project, lab).get(part.code)
+    if needs is None:
+        return set()
+    return {each.code for each in lab.parts} - {part.code, *needs.interleaved}
+
+
+def _measured(project: Path, lab: Lab) -> dict[str, Needs]:
+    file = project / "grading" / lab.name / "needs.json"
+    return msgspec.json.decode(file.read_bytes(), type=dict[str, Needs]) if file.exists() else {}
 
 
 def fake_of(project: Path, lab: Lab, module: str) -> Path:

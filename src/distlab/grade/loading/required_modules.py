@@ -8,16 +8,18 @@ imports it.
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator
+from collections.abc import Collection
+from functools import lru_cache
 from pathlib import Path
 
 from distlab.core.overlay import text_of
 from distlab.grade.lab import Lab, Part
+from distlab.grade.loading.needs import unreached_stubs
 from distlab.grade.project.layout import (
     root,
     solutions_folder,
 )
-from distlab.grade.project.markers import is_unwritten
+from distlab.grade.project.stubs import parts_with_stubs
 
 
 def needed(lab: Lab, part: Part, reference: Path, written: Path) -> set[str]:
@@ -38,13 +40,19 @@ def needed(lab: Lab, part: Part, reference: Path, written: Path) -> set[str]:
     return found & set(part.modules)
 
 
-def _imports(package: str, file: Path) -> Iterator[str]:
-    """Yield the modules of ``package`` that a file imports. Yield nothing if the file is missing or does not parse."""
+def _imports(package: str, file: Path) -> tuple[str, ...]:
+    """Return the modules of ``package`` that a file imports, or none if the file is missing or does not parse."""
     try:
-        tree = ast.parse(text_of(file))
+        return _imports_in(package, text_of(file))
     except (KeyError, SyntaxError, ValueError):
-        return
-    for node in ast.walk(tree):
+        return ()
+
+
+@lru_cache(maxsize=256)
+def _imports_in(package: str, text: str) -> tuple[str, ...]:
+    prefix = f"{package}."
+    found = []
+    for node in ast.walk(ast.parse(text.removeprefix("\ufeff"))):
         if isinstance(node, ast.Import):
             names = [alias.name for alias in node.names]
         elif isinstance(node, ast.ImportFrom):
@@ -55,26 +63,50 @@ def _imports(package: str, file: Path) -> Iterator[str]:
             names = [source, *(f"{source}.{alias.name}" for alias in node.names)]
         else:
             continue
-        for name in names:
-            if name.startswith(f"{package}."):
-                yield name.removeprefix(f"{package}.").partition(".")[0]
+        inside = [name.removeprefix(prefix) for name in names if name.startswith(prefix)]
+        found += [name.partition(".")[0] for name in inside]
+    return tuple(found)
 
 
 def unwritten(lab: Lab) -> list[Part]:
-    """Return the parts for which a required module in ``labs/`` is incomplete."""
-    folder, reference = root() / "labs" / lab.name, solutions_folder(lab.name) / "reference"
-    return [
-        part
-        for part in lab.parts
+    """Return the parts that still have a stub of their own in a required module, or that lack such a module."""
+    return unusable(lab, ignoring=[part.code for part in lab.parts])
+
+
+def unusable(lab: Lab, ignoring: Collection[str] = ()) -> list[Part]:
+    """Return the unwritten parts, and those whose files still have the stubs of another part.
+
+    Our code cannot fill the gaps in a student's design, so it replaces such a part as a whole. ``ignoring`` has the
+    codes of the parts whose stubs do no harm in another part's files, because the run does not reach them.
+    """
+    folder = root() / "labs" / lab.name
+    reference = solutions_folder(lab.name) / "reference"
+    found = []
+    for part in lab.parts:
+        incomplete = _incomplete_modules(folder, part, ignoring)
         # The first test is a shortcut for complete parts, because ``needed`` parses every module.
-        if any(is_unwritten(folder / f"{m}.py") for m in part.modules)
-        and any(is_unwritten(folder / f"{m}.py") for m in needed(lab, part, reference, folder))
-    ]
+        if incomplete and incomplete & needed(lab, part, reference, folder):
+            found.append(part)
+    return found
 
 
-def written(lab: Lab) -> set[str]:
-    """Return the complete modules in ``labs/`` that belong to a complete part."""
-    folder, missing = root() / "labs" / lab.name, unwritten(lab)
-    modules = {module for part in lab.parts if part not in missing for module in part.modules}
-    # A complete part may omit an optional file that other modules of the reference still import.
-    return {module for module in modules if not is_unwritten(folder / f"{module}.py")}
+def written(lab: Lab, ignoring: Collection[str] = ()) -> set[str]:
+    """Return the modules in ``labs/`` that can run instead of ours. See :func:`unusable` for ``ignoring``."""
+    folder = root() / "labs" / lab.name
+    missing = unusable(lab, ignoring)
+    modules: set[str] = set()
+    for part in lab.parts:
+        if part not in missing:
+            # A complete part may omit an optional file that other modules of the reference still import.
+            modules |= set(part.modules) - _incomplete_modules(folder, part, ignoring)
+    return modules
+
+
+def written_for(lab: Lab, part: Part) -> set[str]:
+    """Return the modules in ``labs/`` that can run instead of ours in the tests of ``part``."""
+    return written(lab, ignoring=unreached_stubs(root(), lab, part))
+
+
+def _incomplete_modules(folder: Path, part: Part, ignoring: Collection[str]) -> set[str]:
+    harmless = set(ignoring) - {part.code}
+    return {name for name in part.modules if parts_with_stubs(folder / f"{name}.py") - harmless}

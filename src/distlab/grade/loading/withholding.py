@@ -6,7 +6,6 @@ used. While the student has not written a later part, its fake is used if it has
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from pathlib import Path
 
@@ -19,6 +18,7 @@ from distlab.grade.project.layout import (
     root,
 )
 from distlab.grade.project.released import Embargo, read_released, withheld_parts
+from distlab.grade.project.stubs import parts_with_stubs
 
 
 def latest(embargoes: Iterable[Embargo | None]) -> Embargo | None:
@@ -104,10 +104,9 @@ class Withholding:
 
     def _is_written(self, part: Part) -> bool:
         """Return whether the student's files of this part exist, and have none of its placeholders."""
-        placeholder = re.compile(rf"""raise NotImplementedError\(\s*["']\d*{part.code}\b""")
         files = (self._project / "labs" / self._lab.name / f"{m}.py" for m in part.modules)
-        texts = [file.read_text(errors="replace") for file in files if file.is_file()]
-        return bool(texts) and not any(map(placeholder.search, texts))
+        stubs = [parts_with_stubs(file) for file in files if file.is_file()]
+        return bool(stubs) and all(part.code not in codes for codes in stubs)
 
 
 class Withheld(NoSuchThing):

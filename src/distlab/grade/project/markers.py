@@ -11,6 +11,7 @@ from pathlib import Path
 from msgspec import Struct
 
 from distlab.core.errors import DistlabError
+from distlab.grade.project.stubs import parts_with_stubs
 
 _BEGIN = re.compile(r"# BEGIN SOLUTION\b[ :]*(.*)$")
 
@@ -88,4 +89,4 @@ def _comments(source: str) -> tuple[tokenize.TokenInfo, ...]:
 
 def is_unwritten(file: Path) -> bool:
     """Return whether the file is missing or still contains an unimplemented function."""
-    return not file.exists() or "raise NotImplementedError(" in file.read_text(errors="replace")
+    return bool(parts_with_stubs(file))

@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from msgspec.structs import replace
 
 from distlab.grade.lab import Lab, Part
-from distlab.grade.solution import written
+from distlab.grade.loading.required_modules import written_for
 from distlab.grader.reports.result import (
     PartResult,
     Report,
@@ -35,11 +35,11 @@ def parts_to_run_together(lab: Lab, results: Sequence[PartResult]) -> list[Part]
     passed = [r for r in results if r.is_passed and not r.fault]
     if not any(result.substituted for result in passed):
         return []
-    own = written(lab)
     proven = {module for result in passed for module in lab.part(result.code).modules}
     chosen = []
     for result in passed:
-        part, replaced = lab.part(result.code), own.intersection(result.substituted or ())
+        part = lab.part(result.code)
+        replaced = written_for(lab, part).intersection(result.substituted or ())
         if replaced and replaced <= proven:
             chosen.append(part)
     return chosen

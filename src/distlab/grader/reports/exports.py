@@ -199,6 +199,8 @@ def in_words(promise: PromiseResult) -> str:
     lines += cause_as_text(broken.cause)
     if broken.apology:
         lines.append(broken.apology)
+    if promise.passes_with:
+        lines.append(promise.replacement_advice)
     if broken.counterexample:
         lines.append(adapt_commands(f"steer: make play ID={broken.counterexample}"))
         lines.append(adapt_commands(f"replay: make replay ID={broken.counterexample}"))

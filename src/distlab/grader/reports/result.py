@@ -140,6 +140,20 @@ class PromiseResult(Struct, frozen=True):
     page: str = ""
     like: str = ""
     """The description and name of a known bug that violates the promise in the same way, if there is one."""
+    passes_with: tuple[str, ...] = ()
+    """The student's files that ours replaced, if the promise fails with ours but passes with theirs."""
+
+    @property
+    def replacement_advice(self) -> str:
+        """Return what to do about a failure that occurs only with our modules, or "" for any other result."""
+        if not self.passes_with:
+            return ""
+        return (
+            f"{self.code} passes with your own {', '.join(self.passes_with)}, but each part is graded with our "
+            "versions of the other parts' files. If this part relies on something that only yours do, such as "
+            "setting a timer or a field, move that code into this part's files. Otherwise, our versions have "
+            "exposed a bug that yours hide. See docs/labs/index.md#structure."
+        )
 
     @property
     def earned(self) -> int:

@@ -14,8 +14,9 @@ from distlab.core.overlay import text_of
 from distlab.course.assignments.loading import load_lab
 from distlab.course.classroom.time_limits import grade_within
 from distlab.grade.lab import Lab
+from distlab.grade.loading.required_modules import written_for
 from distlab.grade.project.layout import root
-from distlab.grade.solution import layers_of, unwritten, written
+from distlab.grade.solution import layers_of, unwritten
 from distlab.grader.processes.runner import Request, grade
 from distlab.grader.reports.exports import parts_of_all
 from distlab.grader.reports.result import PartResult, Report, State
@@ -65,5 +66,5 @@ def _may_differ(lab: Lab, result: PartResult) -> bool:
     ours, folder = layers_of(lab, part, "own", "reference").pins, root() / "labs" / lab.name
     return any(
         (folder / f"{module}.py").read_text(errors="replace") != text_of(ours[module])
-        for module in written(lab) & ours.keys()
+        for module in written_for(lab, part) & ours.keys()
     )
