@@ -163,7 +163,7 @@ def judge(folder: Path, out: Path) -> int:
             p for lab in record["report"]["labs"] for part in lab["parts"] for p in part["promises"]
         ]
         kept = {p["code"] for p in promises if p["state"] == "passed"}
-        broken = {p["code"] for p in promises if p["state"] != "passed"}  # in any part
+        broken = {p["code"] for p in promises if p["state"] not in ("passed", "skipped")}
         is_right = (
             not broken if outcome == "all" else not kept if outcome == "none" else outcome in broken
         )

@@ -14,7 +14,7 @@ STEPS_TOLD = 8
 
 
 class State(StrEnum):
-    """State of a promise. Only ``PASSED`` earns points."""
+    """State of a promise. Only those in :data:`ACCEPTED` earn points."""
 
     PASSED = "passed"
     FAILED = "failed"
@@ -28,6 +28,17 @@ class State(StrEnum):
     UNKNOWN = "unknown"
     """No test violated the promise, but the tests never reached the situations needed to check it."""
     NOT_STARTED = "not started"
+    SKIPPED = "skipped"
+    """The promise stands for the student's own invariants, which the sandbox cannot check."""
+
+
+ACCEPTED = (State.PASSED, State.SKIPPED)
+"""The states that do not count against a program."""
+
+WHY_SKIPPED = "your own invariants are not checked in the sandbox; this costs no points"
+
+UNKNOWN_CAUSE = "unknown cause"
+"""The kind of a :class:`Problem` that is either the program's or the grader's fault."""
 
 
 class Frame(Struct, frozen=True):

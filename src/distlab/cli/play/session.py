@@ -26,7 +26,7 @@ from distlab.grade.limits.garbage import uncollected
 from distlab.grade.problems import Problem
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import TUTORIAL, NoSuchThing
-from distlab.grade.rules.own_invariants import separately
+from distlab.grade.rules.own_invariants import separately, watching
 from distlab.grade.runs.allowed import example_calls
 from distlab.grade.runs.invariants import Monitor
 from distlab.grade.runs.perform import Performance, perform, problem_of
@@ -84,7 +84,7 @@ class Session:
         code = scene.part if scene else subject.part.upper()
         if code not in (simulated := [part.code for part in lab.parts if part.cluster]):
             raise NoSuchThing("simulated part", code, simulated)
-        self._part = part = lab.part(code)
+        self._part = part = watching(lab.part(code))
         name = subject.solution or next(iter(scene.programs if scene else ["reference"]))
         self._bugs = {} if solution or scene else known_bugs(lab, part)
         self._solution = solution or load_solution(lab, part, name, subject.prior)

@@ -21,6 +21,7 @@ from distlab.course.assignments.loading import load_lab
 from distlab.grade.lab import Lab, Part, Promise
 from distlab.grade.limits import debugging
 from distlab.grade.project.layout import root
+from distlab.grade.rules.own_invariants import watching
 from distlab.grade.runs.perform import perform
 from distlab.grade.solution import Solution
 from distlab.grader.engine.grading import Grading
@@ -129,7 +130,7 @@ class Debugger:
 
     def _repeat(self, solution: Solution, part: Part, promise: Promise, broken: Break) -> None:
         if broken.counterexample:
-            perform(part, solution, load(broken.counterexample).scenario)
+            perform(watching(part, promise.code), solution, load(broken.counterexample).scenario)
         else:
             _find_stack(solution, part, promise, broken)
 

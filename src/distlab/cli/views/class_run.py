@@ -20,6 +20,7 @@ from distlab.course.classroom.submissions import Submission
 from distlab.course.gradebook.results import state
 from distlab.course.gradebook.run import ClassRun, graded_now
 from distlab.grade.project.layout import root
+from distlab.grader.reports.result import unknown_causes
 
 
 def say_estimate(screen: Screen, plan: Plan, found: Sequence[Submission], jobs: int) -> None:
@@ -87,6 +88,8 @@ def say_summary(screen: Screen, run: ClassRun, total: Summary) -> int:
     for record in these:
         if record.refused and record.refused != NOTHING:
             screen.say(f"  refused: {readably(record.name)}: {record.refused}", "odd")
+        for note in unknown_causes(record.report):
+            screen.say(f"  check: {readably(record.name)}: {note}", "odd")
     for record in failed:
         screen.say(f"  NOT GRADED: {readably(record.name)}: {record.failed}", "bad")
     if failed:

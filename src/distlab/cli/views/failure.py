@@ -18,6 +18,7 @@ from distlab.cli.views.lab_page import first_step, steps_command
 from distlab.cli.views.source_lines import quoted
 from distlab.cli.views.story import story_lines
 from distlab.cli.views.values import from_the_difference, value_lines
+from distlab.grade.problems import WHY_SKIPPED
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import prior_name
 from distlab.grader.protocols import PROTOCOL
@@ -90,6 +91,9 @@ class FailureScreen:
                 return self._passed(width)
             case State.NOT_STARTED:
                 return self._not_started(width)
+            case State.SKIPPED:
+                reason = wrapped(f"{WHY_SKIPPED.capitalize()}.", width)
+                return [*self._heading("SKIPPED", width, "dim"), Text(), *map(styled, reason)]
             case State.UNKNOWN:
                 return self._unknown(width)
             case _:

@@ -12,7 +12,7 @@ from distlab.course.classroom.course import Record
 from distlab.grader.reports.exports import parts_of_all
 from distlab.grader.reports.result import PromiseResult, State
 
-_UNTRIED = (State.NOT_STARTED, State.UNKNOWN)
+_UNTRIED = (State.NOT_STARTED, State.UNKNOWN, State.SKIPPED)
 
 
 class Failed(Struct, frozen=True):

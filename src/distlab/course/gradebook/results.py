@@ -35,6 +35,7 @@ from distlab.course.pages.class_page import class_page, student_page
 from distlab.course.pages.difficulties_page import difficulties_page
 from distlab.grade.limits.signals import uninterrupted
 from distlab.grader.reports import exports
+from distlab.grader.reports.result import unknown_causes
 from distlab.trace.files import read
 from distlab.trace.page import Run, to_page
 
@@ -187,6 +188,7 @@ class ClassResults:
             record.name: "; ".join(
                 (
                     *news(record),
+                    *unknown_causes(record.report),
                     *_change(record),
                     *apart(record, how),
                     *second_gradings(record),

@@ -16,7 +16,7 @@ from distlab.course.pages.student_notes import final_grades, rerun_advice, witho
 from distlab.course.prose import prose_as_html
 from distlab.grade.project.layout import prior_name
 from distlab.grader.reports.exports import parts_of_all
-from distlab.grader.reports.result import Break, PartResult, State
+from distlab.grader.reports.result import Break, PartResult, State, unknown_causes
 from distlab.grader.stages.hidden_state import SHARED_MEMORY
 
 _TABLE = """
@@ -97,6 +97,7 @@ def _row(record: Record, names: Sequence[str], how: Origin) -> str:
             *to_look_at(record),
             *apart(record, how),
             *second_gradings(record),
+            *unknown_causes(record.report),
             *news(record),
             *record.remarks,
         )

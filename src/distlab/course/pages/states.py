@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from distlab.course.messages import plural
+from distlab.grade.problems import ACCEPTED
 from distlab.grader.reports.result import (
     NO_ANSWER,
     LabResult,
@@ -22,6 +23,7 @@ WORDS = {
     State.NOT_DETERMINISTIC: ("VARIES", "bad"),
     State.UNKNOWN: ("unknown", "odd"),
     State.NOT_STARTED: ("to do", "dim"),
+    State.SKIPPED: ("skipped", "dim"),
 }
 """The label and style of each state. *Not started* is not a failure, so it is not red."""
 
@@ -40,7 +42,7 @@ def with_state(lab: LabResult | PartResult, state: State) -> list[PromiseResult]
 def is_done(lab: LabResult | PartResult) -> bool:
     """Return whether every promise passed and, for a lab, its parts do not fail when they run together."""
     fails_together = isinstance(lab, LabResult) and bool(failing_together(lab))
-    return all(p.state is State.PASSED for p in _promises(lab)) and not fails_together
+    return all(p.state in ACCEPTED for p in _promises(lab)) and not fails_together
 
 
 def is_graded_apart(report: Report, lab: LabResult) -> bool:
@@ -63,6 +65,10 @@ def short_name(lab: LabResult) -> str:
 
 def how_looked(promise: PromiseResult) -> str:
     """Return how a promise was tested, such as ``600 runs``, ``run 37`` or ``not tested``."""
+    if promise.has_unknown_cause:
+        return "cause unknown"
+    if promise.state is State.SKIPPED:
+        return "in the sandbox"
     if promise.state in BROKEN and promise.broken is not None:
         known = {
             Source.SCHEDULE: "by a schedule",

@@ -1,14 +1,14 @@
 """Lets students state invariants of their own design, which cost no points.
 
 They list them as ``ALWAYS`` in the module of their node, in the notation of :mod:`distlab.grade.runs.invariants`.
+Only the runs of :func:`watching` call them, and those never decide points.
 A sandbox hides the nodes' fields, so they are not checked there.
 """
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
+from collections.abc import Iterable, Sequence
 from functools import lru_cache, partial
 
 from msgspec.structs import replace
@@ -17,55 +17,74 @@ from distlab.check import Verdict, broken, kept
 from distlab.core.errors import ScenarioError
 from distlab.grade.lab import Part, Promise, Run, Solution, Stage
 from distlab.grade.runs.invariants import Claim, Monitor, claims
-from distlab.grade.runs.perform import set_up
 from distlab.grade.scenario import Scenario
-from distlab.sim import ProgramError, Runaway
 
 __all__ = ["separately", "with_own_invariants"]
 
 TITLE = "Your own invariants, if you state any, must hold after every step."
 SECONDS = 1.0
 """The CPU time for the invariants in one run. Its later steps go unchecked, so that it stays within its own limit."""
-TRIAL_RUNS = 2
 
 _MONITOR, _MISTAKE = "own invariants", "faulty invariants"
+
+
+class _AllHold:
+    """The judge of the promise. It finds no violation in a run that was not watched."""
+
+    def __init__(self, role: str) -> None:
+        self.role = role
+
+    def __call__(self, run: Run) -> Verdict:
+        return _all_hold(run)
 
 
 def with_own_invariants(part: Part, code: str, role: str = "server") -> Part:
     """Return the part with a promise for the invariants over the nodes with this role."""
     assert part.cluster is not None
-    build = part.cluster
+    promise = Promise(code, TITLE, 0, "invariants", judge=_AllHold(role))
+    return replace(part, promises=(*part.promises, promise))
 
-    @lru_cache(maxsize=1)
-    def stated(solution: Solution, program: type) -> Sequence[Claim] | str:
-        """Return the program's invariants, or the reason why they cannot be used."""
-        try:
-            found = claims(_listed_for(program), "invariant")
-        except ScenarioError as error:
-            return f"In ALWAYS, {error}."
-        for schedule in part.schedules[:TRIAL_RUNS] if found else ():
-            digest = partial(_digest, partial(build, solution), schedule.scenario, role)
-            unwatched = digest(())
-            if digest(found) != unwatched and digest(()) == unwatched:  # the program itself repeats
-                return "An invariant changes a node, so none was checked. It may only read their fields."
-        return found
+
+def invariants_promise(promises: Iterable[Promise]) -> Promise | None:
+    """Return the promise that stands for the student's invariants, if it is one of these."""
+    return next((each for each in promises if isinstance(each.judge, _AllHold)), None)
+
+
+def watching(part: Part, code: str | None = None) -> Part:
+    """Return the part with runs that check the invariants, unless ``code`` is given and is not their promise's."""
+    promise = invariants_promise(part.promises)
+    if promise is None or code not in (None, promise.code):
+        return part
+    assert part.cluster is not None
+    assert isinstance(promise.judge, _AllHold)
+    build = part.cluster
+    role = promise.judge.role
+
+    @lru_cache(maxsize=1)  # a claim remembers across runs that it does not return
+    def stated(program: type) -> Sequence[Claim]:
+        return claims(_listed_for(program), "invariant")
 
     def cluster(solution: Solution, scenario: Scenario) -> Stage:
         stage = build(solution, scenario)
         if solution.is_sandboxed:
             return stage
-        found = stated(solution, stage.cluster.members[stage.cluster.with_role(role)[0]].program)
-        if isinstance(found, str):
-            return replace(stage, notes={**stage.notes, _MISTAKE: found})
+        try:
+            found = stated(stage.cluster.members[stage.cluster.with_role(role)[0]].program)
+        except ScenarioError as error:
+            return replace(stage, notes={**stage.notes, _MISTAKE: f"In ALWAYS, {error}."})
         return _watched(stage, found, role) if found else stage
 
-    promise = Promise(code, TITLE, 0, "invariants", judge=_all_hold)
-    return replace(part, cluster=cluster, promises=(*part.promises, promise))
+    return replace(part, cluster=cluster)
+
+
+def are_stated(run: Run) -> bool:
+    """Return whether the program of a watched run lists any invariants."""
+    return _MONITOR in run.notes or _MISTAKE in run.notes
 
 
 def separately(promise: Promise, run: Run) -> list[Promise]:
     """Return a promise for each invariant that this promise stands for, or else the promise itself."""
-    if promise.judge is not _all_hold or _MONITOR not in run.notes:
+    if not isinstance(promise.judge, _AllHold) or _MONITOR not in run.notes:
         return [promise]
     return [
         Promise(claim.name, claim.title, 0, judge=partial(_all_hold, only=claim))
@@ -86,16 +105,6 @@ def _listed_for(program: type) -> list[object]:
 def _watched(stage: Stage, invariants: Sequence[Claim], role: str) -> Stage:
     monitor = Monitor(invariants, members=stage.cluster.with_role(role), seconds=SECONDS)
     return replace(stage, notes={**stage.notes, _MONITOR: monitor}, observe=monitor.attach)
-
-
-def _digest(
-    build: Callable[[Scenario], Stage], scenario: Scenario, role: str, invariants: Sequence[Claim]
-) -> int:
-    stage = _watched(build(scenario), invariants, role)
-    simulation = set_up(stage, scenario, frozenset())
-    with suppress(ProgramError, Runaway):
-        simulation.run(stage.until, settle=stage.settle)
-    return simulation.digest
 
 
 def _all_hold(run: Run, only: Claim | None = None) -> Verdict:

@@ -3,8 +3,9 @@
 Typically a function lacks its ``return`` or returns the wrong type, so that a judge, a unit test or a provided
 module raises. Another cause is an ``on_start`` that does not initialize a declared field.
 
-The same check is then run with the reference solution. If it raises there too, the error is a bug in distlab. If
-no reference is available, the judges and unit tests are assumed to be correct.
+The same check is then run with the part's reference solution. If it raises there too, the error is a bug in distlab.
+Without that reference, the test earns no points, because a wrong program must not pass by confusing a judge. The report
+then says that the cause is unknown.
 """
 
 from __future__ import annotations
@@ -20,10 +21,11 @@ from tempfile import gettempdir
 from types import CodeType, FrameType, GeneratorType
 from typing import Any, NamedTuple
 
-from distlab.core.errors import plain
+from distlab.core.errors import headline, plain
 from distlab.core.node import Node
+from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.withholding import withholding
-from distlab.grade.problems import Problem
+from distlab.grade.problems import UNKNOWN_CAUSE, Problem, State
 from distlab.grade.project.layout import NoSuchThing
 from distlab.grade.solution import Solution, load_solution
 
@@ -37,34 +39,53 @@ _SHOWN = 60
 """The maximum length of a value in a message, in characters."""
 
 
-def blamed(error: BaseException, solution: Solution, again: Again) -> Problem | None:
-    """Return the problem to report to the student, or None if the error is a bug in distlab."""
+_PASSES, _RAISES, _UNAVAILABLE = range(3)
+"""The exit statuses of the fork that repeats a call with the reference."""
+
+
+def blamed(
+    error: BaseException, solution: Solution, again: Again, part: Part | None = None
+) -> Problem | None:
+    """Return the problem to report to the student, or None if the error is a bug in distlab.
+
+    ``part`` is the part whose test raised. Without it, the call may need the reference of the whole lab.
+    """
     problem = solution.blame(error)
-    frames = traceback.extract_tb(error.__traceback__)
-    place = (frames[-1].filename, frames[-1].lineno or 0) if frames else ("", 0)
-    if problem is None or place in solution.blamed_lines:
+    # The last line alone may be in a helper that a faulty test shares with a correct one.
+    lines = {(f.f_code.co_filename, line) for f, line in traceback.walk_tb(error.__traceback__)}
+    if problem is None or (lines and lines <= solution.blamed_lines):
         return problem
-    if _raises_with_ours(solution, again):
-        return None
-    solution.blamed_lines.add(place)
-    return problem
+    status = _repeat_with_reference(solution.lab, part, again)
+    if status == _PASSES:
+        solution.blamed_lines |= lines
+        return problem
+    if status == _UNAVAILABLE:
+        text = (
+            f"The cause is unknown: the grader raised {headline(error).removesuffix('.')}. Either it could not "
+            "interpret a value from your code (is a return statement missing?), or it has a bug. Only the "
+            "reference solution can decide that, and it cannot run here. If your code is correct, tell your instructor."
+        )
+        return Problem(State.CRASHED, text, kind=UNKNOWN_CAUSE)
+    return None
 
 
-def _raises_with_ours(solution: Solution, again: Again) -> bool:
-    """Return whether the call also raises with the reference. It runs in a fork, so this process is not affected."""
-    if withholding(solution.lab).withheld:
-        return False
+def _repeat_with_reference(lab: Lab, part: Part | None, again: Again) -> int:
+    """Repeat the call in a fork, so that this process is not affected, and return the fork's exit status."""
+    if sys.platform == "emscripten":  # a browser cannot fork
+        return _UNAVAILABLE
+    if part is None and withholding(lab).withheld:
+        return _UNAVAILABLE
     child = os.fork()
     if child:
-        return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) != 0
-    code = 1
+        return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+    status = _RAISES
     try:
-        again(load_solution(solution.lab, solution.lab.parts[0], "reference"))
-        code = 0
+        again(load_solution(lab, part or lab.parts[0], "reference"))
+        status = _PASSES
     except NoSuchThing:
-        code = 0
+        status = _UNAVAILABLE
     finally:
-        os._exit(code)
+        os._exit(status)
 
 
 class LastCall(NamedTuple):

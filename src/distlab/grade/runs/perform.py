@@ -27,7 +27,7 @@ from distlab.faults import AnyAction, Fault
 from distlab.grade.lab import EVENT_LIMIT, Part, Promise, Run, Stage
 from distlab.grade.limits.cpu_limit import RUN_LIMIT, Stuck
 from distlab.grade.limits.garbage import uncollected
-from distlab.grade.problems import Frame, Problem, State
+from distlab.grade.problems import UNKNOWN_CAUSE, Frame, Problem, State
 from distlab.grade.project.layout import lab_names, root, solutions_folder
 from distlab.grade.runs.blame import Again, blamed, last_returned, start_of_unset
 from distlab.grade.runs.sandbox_errors import Crossed, IsolationBroken
@@ -111,7 +111,11 @@ def perform(
         raise
     except (Exception, SystemExit, Stuck) as error:
         problem = problem_of(
-            error, solution, simulation, again=lambda other: perform(part, other, scenario)
+            error,
+            solution,
+            simulation,
+            again=lambda other: perform(part, other, scenario),
+            part=part,
         )
         if problem is None:
             raise
@@ -228,11 +232,12 @@ def problem_of(
     simulation: Simulation | None = None,
     *,
     again: Again | None = None,
+    part: Part | None = None,
 ) -> Problem | None:
     """Convert an exception to a problem for the student's report, or return None if it is a bug in distlab.
 
     ``again`` repeats the failed call with another solution. Without it, an exception from other code is never
-    attributed to the student.
+    attributed to the student. ``part`` is the part whose test made the call.
     """
     inner = error
     node, handling, event = "", "", 0
@@ -282,10 +287,10 @@ def problem_of(
                     "self.stop(reason)."
                 )
         case _:
-            problem = None if again is None else blamed(inner, solution, again)
+            problem = None if again is None else blamed(inner, solution, again, part)
             if problem is None:
                 return None
-            state, text, kind = problem.state, problem.text, "invalid result"
+            state, text, kind = problem.state, problem.text, problem.kind or "invalid result"
     if (unset := start_of_unset(inner, solution)) is not None:
         start, why = unset
         text = f"{text.removesuffix('.')}. {why}."
@@ -307,7 +312,8 @@ def with_last_answer(problem: Problem, solution: Solution, again: Again) -> Prob
         f"{problem.text.removesuffix('.')}. The last call into your code was {function.co_name}(), which "
         f"returned {answer}."
     )
-    frames = definition(function, solution)
+    # A report presents a frame as the place of the error.
+    frames = () if problem.kind == UNKNOWN_CAUSE else definition(function, solution)
     return msgspec.structs.replace(problem, text=text, frames=frames)
 
 

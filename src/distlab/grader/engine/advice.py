@@ -31,7 +31,7 @@ def with_advice(lab: Lab, part: Part, result: PartResult) -> PartResult:
         )
         result = replace(result, warnings=(*result.warnings, warning))
     missing = held.to_write_first(part)
-    if not missing or all(promise.state is State.PASSED for promise in result.promises):
+    if not missing or result.is_passed:
         return result
     is_earlier = lab.parts.index(missing[0]) < lab.parts.index(part)
     advice = (

@@ -30,11 +30,13 @@ from distlab.core.errors import HarnessBug
 from distlab.faults import Delay
 from distlab.grade.lab import Lab, Part, Promise, Run
 from distlab.grade.limits.garbage import uncollected
+from distlab.grade.rules.own_invariants import invariants_promise
 from distlab.grade.runs.allowed import outlasts_healing, why_not
 from distlab.grade.runs.blame import blamed
 from distlab.grade.runs.perform import Performance, judge, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
+from distlab.grader.engine.invariant_runs import InvariantRuns
 from distlab.grader.failures.explain import Explainer, Found, as_break
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.reports.result import Break, PartResult, Problem, PromiseResult, State
@@ -54,6 +56,9 @@ MAX_CORPUS = 2_000
 
 ATTACK_SHARE = 0.75
 """The share of the simulated events that goes to the adversary, if the part has one."""
+
+INVARIANT_BATCH = 5
+"""The number of runs that share a fork, in which the student's own invariants are checked."""
 
 MAX_FINDINGS = 5
 """The search of a part ends after this many different findings."""
@@ -108,6 +113,11 @@ class DeepSearch:
         self._attacks = 0
         self._events = Counter[bool]()
         """The number of events so far in attacks (True), and in other runs (False)."""
+        self._invariants: InvariantRuns | None = None
+        promise = invariants_promise(part.promises)
+        if promise is not None and not solution.is_sandboxed:
+            samples = len(part.promises) > 1
+            self._invariants = InvariantRuns(part, solution, promise, samples=samples)
 
     def run(self, seconds: float) -> SearchResult:
         """Search for this much CPU time, then minimize and save the findings."""
@@ -172,6 +182,13 @@ class DeepSearch:
         )
         (self._attack if is_attack else self._extend)(before_run)
         self._events[is_attack] += Simulation.total_processed - before + 1
+        invariants = self._invariants
+        if invariants is not None and len(invariants.pending) >= INVARIANT_BATCH:
+            found = invariants.check(self._report_progress)
+            # A failure without a scenario is a mistake in an invariant, and the search is for bugs of the program.
+            if found is not None and found.scenario is not None:
+                key = invariants.promise.code, _without_numbers(found.shown.reason)
+                self._found.setdefault(key, found)
 
     @uncollected()
     def _attack(self, before_run: Callable[[Scenario], bool]) -> None:
@@ -181,7 +198,10 @@ class DeepSearch:
         trial = self._adversary.attack(self._attack_seed, self._attacks, recipe)
         self._runs += 1
         self._report_progress()
-        if not trial.passes(self._part.promises) and before_run(trial.scenario):
+        if trial.passes(self._part.promises):
+            if self._invariants is not None:
+                self._invariants.offer(trial.label, trial.scenario, None)
+        elif before_run(trial.scenario):
             performance = perform(self._part, self._solution, trial.scenario)
             self._judge(trial.label, trial.scenario, performance)
 
@@ -269,7 +289,9 @@ class DeepSearch:
                 verdict = judge(promise, performance)
             except HarnessBug as error:  # the program may have given the judge invalid data
                 again = partial(self._judge_again, promise, scenario)
-                if (problem := blamed(error.__cause__ or error, self._solution, again)) is None:
+                if (
+                    problem := blamed(error.__cause__ or error, self._solution, again, self._part)
+                ) is None:
                     raise
                 record_crash(problem)
                 return False
@@ -277,6 +299,8 @@ class DeepSearch:
                 found = Found(as_break(verdict, name), scenario, promise)
                 self._found.setdefault((promise.code, _without_numbers(verdict.reason)), found)
                 return False
+        if self._invariants is not None:
+            self._invariants.offer(name, scenario, performance.digest)
         return True
 
     def _judge_again(self, promise: Promise, scenario: Scenario, solution: Solution) -> None:

@@ -19,13 +19,15 @@ class Findings:
     """The state of the promises that are graded. The dictionaries are keyed by promise code."""
 
     def __init__(self, part: Part, promises: Sequence[Promise]) -> None:
-        self._part = part
+        self.part = part
         self.promises = promises
         self.broken: dict[str, Found] = {}
         self.judged: Counter[str] = Counter()
         """The number of tests that have judged the promise."""
         self.unseen = {p.code: {situation.name for situation in p.needs} for p in promises}
         """The situations that the promise needs and that no test has reached."""
+        self.skipped: set[str] = set()
+        """The promises that this grading cannot check."""
         self.sources: dict[str, Source] = {}
         """The kind of each test, by its label."""
 
@@ -72,6 +74,8 @@ class Findings:
             found = replace(found, found_in=self.sources.get(found.found))
             state = found.problem.state if found.problem is not None else State.FAILED
             unseen = ()
+        elif promise.code in self.skipped:
+            state = State.SKIPPED
         elif unseen or not self.judged[promise.code]:
             state = State.UNKNOWN
         else:
@@ -81,10 +85,10 @@ class Findings:
             promise.title,
             promise.points,
             state,
-            self.judged[promise.code],
+            0 if promise.code in self.skipped else self.judged[promise.code],
             found,
             unseen,
-            self._part.page_of(promise),
+            self.part.page_of(promise),
             like,
         )
 

@@ -7,6 +7,7 @@ changed code. A replay has one of four outcomes:
 - *Void*: the trigger of a fault never occurred, so the run proves nothing.
 - *Moved*: the scenario passes, but one of its *neighbors* fails. A neighbor is the same scenario with different
   message delays and slightly shifted times. Many changes only alter the timing that exposes a bug.
+  A neighbor does not count if it exceeds the failure model, or if the reference fails it too (:mod:`.similar_runs`).
 - *Fixed*: every fault took effect, and the scenario and all its neighbors pass.
 
 This module runs student code, so call it only in a child process of the grader.
@@ -19,18 +20,21 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
 from enum import StrEnum
-from random import Random
 
 import msgspec
 from msgspec import Struct
 
-from distlab.core.values import MS
-from distlab.faults import At, Doing, Fault, Noise, Nth
-from distlab.grade.lab import Lab, Part
+from distlab.core.errors import HarnessBug
+from distlab.faults import At, Doing, Fault, Nth
+from distlab.grade.lab import Lab, Part, Promise, Run
+from distlab.grade.rules.own_invariants import watching
 from distlab.grade.runs.perform import Performance, judge, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.grader.engine.grading import Grading
+from distlab.grader.engine.grading import GUARD_RUNS, Grading
+from distlab.grader.engine.similar_runs import SHIFT as SHIFT
+from distlab.grader.engine.similar_runs import is_as_fair
+from distlab.grader.engine.similar_runs import neighbour as neighbour
 from distlab.grader.failures.cause.locator import Locator
 from distlab.grader.failures.counterexample import Counterexample, folder, save
 from distlab.grader.failures.explain import Explainer, Found
@@ -44,14 +48,13 @@ from distlab.grader.failures.failure_location import (
 from distlab.grader.failures.own_errors import collected_errors
 from distlab.grader.failures.prints import printed_in_run
 from distlab.grader.failures.recording import record
+from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.failures.story import with_story
 from distlab.grader.reports.result import Break
 from distlab.sim import stream
 from distlab.trace import Kind
 
 NEIGHBOURS = 200
-SHIFT = 10 * MS
-"""The maximum time by which a neighbor's calls and faults are shifted, in microseconds."""
 
 
 class Outcome(StrEnum):
@@ -92,10 +95,11 @@ def replay(
     progress: Callable[[int, int], None] = lambda done, of: None,
 ) -> Replayed:
     """Run a counterexample again, and record it. If it still fails, minimize it for ``minimize`` seconds."""
-    if minimize and (smaller := _minimized(lab, part, solution, saved, minimize, progress)):
+    watched = watching(part, saved.promise)
+    if minimize and (smaller := _minimized(lab, watched, solution, saved, minimize, progress)):
         return Replayed(Outcome.BROKEN, smaller)
     with collected_errors() as errors:
-        recording = record(part, solution, saved.scenario)
+        recording = record(watched, solution, saved.scenario)
         performance = recording.performance
         broken, evidence = _judged(part, solution, saved, performance)
         promise = next((p for p in part.promises if p.code == saved.promise), None)
@@ -105,7 +109,7 @@ def replay(
             cause = locator.cause(promise, saved.scenario, broken.decisive, recording)
             broken = msgspec.structs.replace(broken, cause=cause)
             also = [cause.event] if cause else []
-        recording = with_story(lab, part, solution, recording, promise, also)
+        recording = with_story(lab, watched, solution, recording, promise, also)
     trace = ""
     if performance.run is not None:
         whose = "today" if solution.name == saved.solution else solution.name.replace(":", "-")
@@ -120,6 +124,23 @@ def replay(
         return Replayed(Outcome.BROKEN, broken, trace=trace, digest=performance.digest)
     if missed := _missed(saved.scenario, performance):
         return Replayed(Outcome.VOID, missed=tuple(map(trigger_words, missed)), trace=trace)
+    assert performance.run is not None
+    result = _run_neighbors(lab, part, solution, saved, performance.run, neighbours, progress)
+    return msgspec.structs.replace(result, trace=trace)
+
+
+def _run_neighbors(
+    lab: Lab,
+    part: Part,
+    solution: Solution,
+    saved: Counterexample,
+    original: Run,
+    count: int,
+    progress: Callable[[int, int], None],
+) -> Replayed:
+    """Run up to ``count`` neighbors of a scenario that passes, until one fails through the program's fault."""
+    watched = watching(part, saved.promise)
+    promises = [p for p in part.promises if p.judge and saved.promise in ("", p.code)]
     grading = Grading(
         lab,
         part,
@@ -129,13 +150,39 @@ def replay(
         runs=0,
         only=saved.promise or None,
     )
-    for number in range(1, neighbours + 1):
-        scenario = neighbour(saved.scenario, stream(saved.seed, "neighbour", saved.id, number))
-        found = grading.look(f"neighbour {number} of {saved.id}", scenario)
-        if found is not None:
-            return Replayed(Outcome.MOVED, found, number, trace=trace)
-        progress(number, neighbours)
-    return Replayed(Outcome.FIXED, neighbours=neighbours, trace=trace)
+    counted = 0
+    with closing(SecondOpinion(lab, part)) as reference:
+        for number in range(1, count + 1):
+            progress(number - 1, count)
+            random = stream(saved.seed, "neighbour", saved.id, number)
+            scenario = neighbour(saved.scenario, random, part)
+            performance = perform(watched, solution, scenario)
+            fails = _fails(promises, performance)
+            if fails:
+                if performance.run is not None and not is_as_fair(part, performance.run, original):
+                    continue
+                # A student's test may assert something that is true only of their own design.
+                if saved.test is None and not all(
+                    reference.keeps(p, scenario)[0] for p in promises
+                ):
+                    continue
+            counted += 1
+            if (
+                fails or counted <= GUARD_RUNS
+            ):  # the grading also checks the first runs for determinism
+                found = grading.look(f"neighbour {number} of {saved.id}", scenario)
+                if found is not None:
+                    return Replayed(Outcome.MOVED, found, number)
+    return Replayed(Outcome.FIXED, neighbours=counted)
+
+
+def _fails(promises: list[Promise], performance: Performance) -> bool:
+    if performance.problem is not None:
+        return True
+    try:
+        return any(judge(promise, performance).is_broken for promise in promises)
+    except HarnessBug:  # the grading finds out whose error it is
+        return True
 
 
 def _minimized(
@@ -194,24 +241,6 @@ def _judged(
             )
             return shown, shown_by(performance, verdict)
     return None, ()
-
-
-def neighbour(scenario: Scenario, random: Random) -> Scenario:
-    """Return the scenario with different delays, and with each call and timed fault slightly earlier or later."""
-
-    def moved(time: int) -> int:
-        return max(0, time + random.randint(-SHIFT, SHIFT))
-
-    noise = scenario.noise
-    least, most = noise.delay
-    replace = msgspec.structs.replace
-    calls = tuple(replace(call, at=moved(call.at)) for call in scenario.calls)
-    faults = tuple(
-        Fault(At(moved(fault.when.time)), fault.do) if isinstance(fault.when, At) else fault
-        for fault in scenario.plan.faults
-    )
-    wider: Noise = replace(noise, seed=random.getrandbits(30), delay=(least, max(most, 5 * least)))
-    return replace(scenario, calls=calls, plan=replace(scenario.plan, faults=faults), noise=wider)
 
 
 def _missed(scenario: Scenario, performance: Performance) -> list[Fault]:

@@ -18,6 +18,7 @@ from msgspec import Struct
 from distlab.grade.lab import Part
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.project.layout import NoSuchThing
+from distlab.grade.rules.own_invariants import watching
 from distlab.grade.runs.perform import Performance, judge, perform, set_up
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
@@ -133,7 +134,9 @@ def find_stop(part: Part, solution: Solution, test: FailedTest, number: int | No
 
     events = steps(rerun.simulation.trace)
     if number is None:
-        performance = perform(part, solution, test.scenario, record=EVERYTHING)
+        performance = perform(
+            watching(part, test.promise), solution, test.scenario, record=EVERYTHING
+        )
         wanted = _decisive(part, solution, test, performance)
         if wanted is None:
             return Stop(

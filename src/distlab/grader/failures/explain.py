@@ -7,6 +7,7 @@ here, the report shows the original and says that the fault is ours. The points 
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from itertools import islice
@@ -22,6 +23,7 @@ from distlab.grade.failure_model.expectations import SIGNATURE, is_unchanged, si
 from distlab.grade.lab import RECORD_MESSAGES, Lab, Part, Promise, UnitTest
 from distlab.grade.limits.cpu_limit import BUSY_LIMIT, RETRY_LIMIT, RUN_LIMIT, Stuck
 from distlab.grade.limits.garbage import uncollected
+from distlab.grade.rules.own_invariants import watching
 from distlab.grade.runs.allowed import why_not
 from distlab.grade.runs.perform import Performance, judge, perform, with_last_answer
 from distlab.grade.scenario import Scenario
@@ -167,7 +169,9 @@ class Explainer:
         if found.promise is None:
             small = self._smaller_problem(found, found.scenario)
         else:
-            small = self._smaller_break(found, found.promise, found.scenario)
+            explainer = copy.copy(self)
+            explainer.part = watching(self.part, found.promise.code)
+            small = explainer._smaller_break(found, found.promise, found.scenario)
         if small.counterexample != plain.counterexample:
             forget(plain.counterexample)
         return small

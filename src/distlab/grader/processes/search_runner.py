@@ -50,8 +50,7 @@ class Search:
             for graded in report.labs
             for lab in [request.lab(graded.name)]
             for result in graded.parts
-            if all(promise.state is State.PASSED for promise in result.promises)
-            and lab.part(result.code).cluster is not None
+            if result.is_passed and lab.part(result.code).cluster is not None
         ]
         self._jobs = request.jobs or os.cpu_count() or 1
         self._runs = [0] * (ceil(len(self.parts) / self._jobs) * self._jobs)

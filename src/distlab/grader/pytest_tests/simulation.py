@@ -12,6 +12,7 @@ from distlab.core.errors import ScenarioError
 from distlab.grade.lab import RECORD_MESSAGES, Lab, Part, Run
 from distlab.grade.limits.cpu_limit import processor_time
 from distlab.grade.project.layout import NoSuchThing, lab_names
+from distlab.grade.rules.own_invariants import watching
 from distlab.grade.runs.perform import judge, perform, set_up
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution, load_definition
@@ -86,7 +87,7 @@ def simulate(part: str, scenario: Scenario, *, check_promises: bool = True) -> R
 def _run(part: Part, solution: Solution, scenario: Scenario, check_promises: bool) -> Run:
     __tracebackhide__ = True
     with _outside_the_limit():
-        performance = perform(part, solution, scenario, record=_recorded(part))
+        performance = perform(watching(part), solution, scenario, record=_recorded(part))
     if (problem := performance.problem) is not None:
         if problem.state is State.NOT_STARTED:
             raise NotImplementedError(problem.text)

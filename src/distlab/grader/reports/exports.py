@@ -17,6 +17,7 @@ from xml.etree import ElementTree
 
 import msgspec
 
+from distlab.grade.problems import ACCEPTED, WHY_SKIPPED
 from distlab.grade.project.commands import adapt_commands
 from distlab.grader.reports.charts import chart_as_text
 from distlab.grader.reports.result import (
@@ -28,6 +29,7 @@ from distlab.grader.reports.result import (
     State,
     failing_together,
     last_steps,
+    unknown_causes,
 )
 from distlab.grader.reports.sources import found_by
 
@@ -55,13 +57,19 @@ def to_gradescope(
     With ``is_hidden``, the seed is omitted, and students see the results only after they are published.
     """
     seed = "hidden seed" if is_hidden else f"seed {report.seed}"
+    notes = [f"distlab {report.release}, {seed}, prior {report.prior}, {report.isolation}"]
+    if not is_hidden:  # students see this text immediately
+        notes += unknown_causes(report)
+        notes += [
+            f"{p.code} {in_words(p)}" for _, _, p in _rows(report) if p.state is State.SKIPPED
+        ]
     tests = []
-    for lab, part, promise in _rows(report):
+    for lab, part, promise in _scored_rows(report):
         test: dict[str, Any] = {
             "score": promise.earned,
             "max_score": promise.points,
-            "status": "passed" if promise.state is State.PASSED else "failed",
-            "name": f"{promise.code}: {promise.title}",
+            "status": "passed" if promise.state in ACCEPTED else "failed",
+            "name": _test_name(promise),
             "number": f"{lab.number}.{part.code}",
             "tags": [lab.name, f"{lab.number}{part.code}", promise.state.value],
             "visibility": "after_published" if is_hidden else "visible",
@@ -75,7 +83,7 @@ def to_gradescope(
         tests.append(test)
     return _json(
         {
-            "output": f"distlab {report.release}, {seed}, prior {report.prior}, {report.isolation}",
+            "output": "\n".join(notes),
             "output_format": "text",
             "execution_time": round(report.seconds, 1),
             "tests": tests,
@@ -124,7 +132,7 @@ def _suite(top: ElementTree.Element, lab: LabResult, part: PartResult) -> None:
             "failure"
             if promise.state in _FAILED
             else "skipped"
-            if promise.state is State.UNKNOWN
+            if promise.state in (State.UNKNOWN, State.SKIPPED)
             else "error"
         )
         count[{"failure": "failures", "error": "errors", "skipped": "skipped"}[tag]] += 1
@@ -181,6 +189,8 @@ def in_words(promise: PromiseResult) -> str:
     if promise.state is State.UNKNOWN:
         never = "; ".join(promise.unseen) or "no run got far enough"
         return f"unknown: not broken in {promise.runs} runs, but not tested either: {never}"
+    if promise.state is State.SKIPPED:
+        return f"skipped: {WHY_SKIPPED}"
     if broken is None:
         return promise.state.value
     lines = [f"{promise.state.value}: {broken.reason}"]
@@ -229,6 +239,21 @@ def _rows(report: Report) -> Iterator[tuple[LabResult, PartResult, PromiseResult
                 yield lab, part, promise
 
 
+def _scored_rows(report: Report) -> Iterator[tuple[LabResult, PartResult, PromiseResult]]:
+    """Omit skipped promises without points, because an autograder shows each test as either passed or failed."""
+    for lab, part, promise in _rows(report):
+        if promise.state is not State.SKIPPED or promise.points:
+            yield lab, part, promise
+
+
+def _test_name(promise: PromiseResult) -> str:
+    """Return the name for an autograder's list of tests, which may be all that an instructor reads."""
+    name = f"{promise.code}: {promise.title}"
+    if promise.has_unknown_cause:
+        return f"{name} (the cause is unknown and may be a bug in the grader)"
+    return f"{name} (not checked)" if promise.state is State.SKIPPED else name
+
+
 def _xml_safe(text: str) -> str:
     """Replace the characters that XML 1.0 forbids, which a program's exception message may contain."""
     return re.sub(r"[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]", "?", text)
@@ -241,14 +266,14 @@ def to_classroom50(report: Report) -> str:
     """
     tests = [
         {
-            "test-name": f"{promise.code}: {promise.title}",
-            "passed": promise.state is State.PASSED,
+            "test-name": _test_name(promise),
+            "passed": promise.state in ACCEPTED,
             "score": promise.earned,
             "max-score": promise.points,
             "state": promise.state.value,
             "part": f"{lab.number}{part.code}",
         }
-        for lab, part, promise in _rows(report)
+        for lab, part, promise in _scored_rows(report)
     ]
     return _json(
         {

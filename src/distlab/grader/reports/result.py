@@ -12,6 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from distlab.core.plot import Plot
+from distlab.grade.problems import ACCEPTED, UNKNOWN_CAUSE
 from distlab.grade.problems import NO_ANSWER as NO_ANSWER
 from distlab.grade.problems import STEPS_TOLD as STEPS_TOLD
 from distlab.grade.problems import Frame as Frame
@@ -157,7 +158,13 @@ class PromiseResult(Struct, frozen=True):
 
     @property
     def earned(self) -> int:
-        return self.points if self.state is State.PASSED else 0
+        return self.points if self.state in ACCEPTED else 0
+
+    @property
+    def has_unknown_cause(self) -> bool:
+        """Whether the promise failed with an exception that may be the grader's fault."""
+        problem = self.broken.problem if self.broken else None
+        return problem is not None and problem.kind == UNKNOWN_CAUSE
 
 
 class PartResult(Struct, frozen=True):
@@ -201,8 +208,8 @@ class PartResult(Struct, frozen=True):
 
     @property
     def is_passed(self) -> bool:
-        """Whether every promise passed. Full points do not imply this, because a promise may have no points."""
-        return all(promise.state is State.PASSED for promise in self.promises)
+        """Whether every checked promise passed. Full points do not imply this, because some have no points."""
+        return all(promise.state in ACCEPTED for promise in self.promises)
 
     @property
     def is_not_started(self) -> bool:
@@ -271,7 +278,21 @@ class Report(Struct, frozen=True):
         return "\n".join(faults)
 
 
-_NOT_BROKEN = (State.PASSED, State.UNKNOWN)
+def unknown_causes(report: Report | None) -> list[str]:
+    """Return a note for each part that may have lost points through the grader's fault."""
+    notes = []
+    for lab in report.labs if report else ():
+        for part in lab.parts:
+            codes = [promise.code for promise in part.promises if promise.has_unknown_cause]
+            if codes:
+                notes.append(
+                    f"{lab.name_of(part)}: no points for {', '.join(codes)}, but the cause is unknown and may be "
+                    "a bug in the grader (the instructor should regrade with this part's reference solution)"
+                )
+    return notes
+
+
+_NOT_BROKEN = (*ACCEPTED, State.UNKNOWN)
 """The reduced set of tests may leave a promise untested, which is not a failure."""
 
 

@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from msgspec import Struct
 
 from distlab.grade.lab import Lab, Part
+from distlab.grade.problems import ACCEPTED
 from distlab.grade.project.layout import NoSuchThing, solutions_folder
 from distlab.grade.solution import find_mutant, load_definition, load_solution
 from distlab.grader.planted.verify_mutant import Kill
@@ -44,7 +45,7 @@ class SolutionResult(Struct, frozen=True):
         """The promises that did not pass. A variant may leave promises untested, because it gets fewer runs."""
         has_fewer_runs = self.is_brief or self.solution.startswith("variant:")
         untested = (State.UNKNOWN,) if has_fewer_runs else ()
-        return [p for p in self.result.promises if p.state not in (State.PASSED, *untested)]
+        return [p for p in self.result.promises if p.state not in (*ACCEPTED, *untested)]
 
     @property
     def is_clean(self) -> bool:
