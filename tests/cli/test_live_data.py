@@ -104,7 +104,9 @@ def test_lab_2_keeps_its_records_and_committed_offsets(tmp_path):
             assert [line for line in seen if line.startswith(("killed", "stopped"))] == lines
 
 
-since_data_directories = pytest.mark.parametrize("commit", COMMITS[3:])
+# Each case starts a cluster, so CI opens only the oldest directory and the newest.
+BETWEEN = [pytest.param(commit, marks=pytest.mark.nightly) for commit in COMMITS[4:-1]]
+since_data_directories = pytest.mark.parametrize("commit", [COMMITS[3], *BETWEEN, COMMITS[-1]])
 
 
 def with_stored_data(kind, folder, commit):

@@ -34,6 +34,7 @@ ROOT = Path(__file__).resolve().parents[2]
 every_commit = pytest.mark.parametrize("commit", COMMITS)
 since_course_files = pytest.mark.parametrize("commit", COMMITS[2:])
 since_settings = pytest.mark.parametrize("commit", COMMITS[3:])
+since_play = pytest.mark.parametrize("commit", COMMITS[4:])
 needs_sandbox = pytest.mark.skipif(bool(hindrance()), reason="this machine has no sandbox")
 
 
@@ -88,7 +89,7 @@ def test_a_releases_manifest_tells_edited_files_from_unedited_ones(tmp_path, com
     tree = dict.fromkeys(("labs/lab0_rpc/echo.py", "labs/lab0_rpc/framing.py"), b"# new\n")
     with (unpack(commit, "release/", tmp_path) / "labs/lab0_rpc/echo.py").open("a") as file:
         file.write("# mine\n")
-    assert [change.kind for change in changes(tmp_path, tree, manifest=MANIFEST)] == [
+    assert [change.kind for change in changes(tmp_path, tree, lab="labs", manifest=MANIFEST)] == [
         "keep",
         "update",
     ]
@@ -105,7 +106,8 @@ def test_a_course_file_opens(commit):
 
 @needs_sandbox
 @pytest.mark.parametrize(
-    ("commit", "points"), [("64a83ddd", "12"), ("abee0590", "15"), ("18049dd1", "15")]
+    ("commit", "points"),
+    [("64a83ddd", "12"), ("abee0590", "15"), ("18049dd1", "15"), ("c48411b7", "15")],
 )
 def test_class_results_open_and_get_another_student(project, commit, points):
     students = unpack(commit, "class/", project / "out") / "students"
@@ -115,7 +117,7 @@ def test_class_results_open_and_get_another_student(project, commit, points):
     assert run(["class", "in", "--out", "out", "--runs", "1", "--part", "0a"]) == PASSED
     rows = csv.DictReader((project / "out/class.csv").read_text().splitlines())
     expected = {"ada": points, "bob": "0", "eve": "0"}
-    expected |= {"cyd": "15"} if commit == "18049dd1" else {}
+    expected |= {"cyd": "15"} if commit in COMMITS[4:] else {}
     assert {row["student"]: row["points"] for row in rows} == expected
     after = json.loads((students / "ada/report.json").read_text())
     assert after["labs"][0]["parts"][0]["promises"] == before["labs"][0]["parts"][0]["promises"]
@@ -124,7 +126,11 @@ def test_class_results_open_and_get_another_student(project, commit, points):
 @needs_sandbox
 @pytest.mark.parametrize(
     ("commit", "late"),
-    [("abee0590", {"ada": "11.25"}), ("18049dd1", {"ada": "11.25", "cyd": "12"})],
+    [
+        ("abee0590", {"ada": "11.25"}),
+        pytest.param("18049dd1", {"ada": "11.25", "cyd": "12"}, marks=pytest.mark.nightly),
+        ("c48411b7", {"ada": "11.25", "cyd": "12"}),
+    ],
 )
 def test_a_class_keeps_its_stored_seed_and_penalties(project, commit, late):
     out = unpack(commit, "class/", project / "out")
@@ -160,9 +166,18 @@ def test_a_counterexample_of_a_consensus_protocol_still_fails(
     assert f"still broken: {name} breaks {promise}" in capsys.readouterr().out
 
 
-@pytest.mark.parametrize(("name", "promise"), [("e9d0ad", "DP-S1"), ("305ad3", "TX2-C1")])
-def test_a_counterexample_of_a_mutant_fails_as_before(project, name, promise, capsys):
-    unpack("18049dd1", "search/", project)
+@pytest.mark.parametrize(
+    ("commit", "name", "promise"),
+    [
+        ("18049dd1", "e9d0ad", "DP-S1"),
+        ("18049dd1", "305ad3", "TX2-C1"),
+        ("c48411b7", "899be4", "DP-S1"),
+        ("c48411b7", "222a0b", "TX2-C1"),
+        ("c48411b7", "3ff60b", "EO-S5"),
+    ],
+)
+def test_a_counterexample_of_a_mutant_fails_as_before(project, commit, name, promise, capsys):
+    unpack(commit, "search/", project)
     assert run(["replay", "--id", name]) == FAILED
     assert f"still broken: {name} breaks {promise}, as before" in capsys.readouterr().out
 
@@ -183,18 +198,20 @@ def test_a_history_of_maelstrom_can_be_checked_again(project, commit):
     assert run(["check", str(history), "--model", "cas"]) == PASSED
 
 
-def test_a_link_of_play_shows_the_same_run(project):
-    link = files_of("18049dd1", "play/")["link.txt"].decode().strip().partition("=")[2]
+@since_play
+def test_a_link_of_play_shows_the_same_run(project, commit):
+    link = files_of(commit, "play/")["link.txt"].decode().strip().partition("=")[2]
     start = play._of_link(link)
     with PlayServer(start) as server:
         shown = json.loads(server.ask(start))
-    unpack("18049dd1", "play/", project)
+    unpack(commit, "play/", project)
     assert (shown["time"], shown["digest"]) == (start.time, load("887004").digest)
     assert "RPC-S3" in [row["code"] for row in shown["promises"] if row["status"] == "broken"]
 
 
-def test_a_run_and_a_test_that_play_saved_still_judge_a_program(project, capsys):
-    unpack("18049dd1", "play/", project)
+@since_play
+def test_a_run_and_a_test_that_play_saved_still_judge_a_program(project, commit, capsys):
+    unpack(commit, "play/", project)
     assert run(["replay", "--id", "887004"]) == FAILED
     assert "still broken: 887004 breaks RPC-S3, as before" in capsys.readouterr().out
     assert pytest_in(project, "labs/lab0_rpc/test_played.py").returncode == 1
@@ -204,15 +221,24 @@ def test_a_run_and_a_test_that_play_saved_still_judge_a_program(project, capsys)
     assert "1 passed" in pytest_in(project, "labs/lab0_rpc/test_played.py").stdout
 
 
-def test_a_run_of_check_protocol_is_replayed_and_tried_first(project, capsys):
-    unpack("18049dd1", "protocol/", project)
+@since_play
+def test_a_run_of_check_protocol_is_replayed_and_tried_first(project, commit, capsys):
+    unpack(commit, "protocol/", project)
     assert run(["replay", "--id", "75e2eb"]) == FAILED
     assert "still broken: 75e2eb" in capsys.readouterr().out
     assert "saved as 75e2eb" in " ".join(pytest_in(project, "test_counter.py").stdout.split())
 
 
-def test_a_file_of_hosts_opens(project):
-    file = unpack("18049dd1", "", project / "stored") / "hosts.toml"
+@pytest.mark.parametrize(("stage", "name"), [("walk", "ed0c4e"), ("attack", "20cfe5")])
+def test_a_walk_and_an_attack_of_check_protocol_still_fail(project, stage, name, capsys):
+    unpack("c48411b7", f"{stage}/", project)
+    assert run(["replay", "--id", name]) == FAILED
+    assert f"still broken: {name}" in capsys.readouterr().out
+
+
+@since_play
+def test_a_file_of_hosts_opens(project, commit):
+    file = unpack(commit, "", project / "stored") / "hosts.toml"
     plain, full = read_hosts(str(file))
     assert (plain.name, plain.python) == ("ada@pc1", "~/distlab/.venv/bin/python")
     written = tomllib.loads(file.read_text())["host"][1]

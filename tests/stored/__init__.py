@@ -1,6 +1,6 @@
 """Files that earlier releases really wrote, in one archive for each commit. Never regenerate them.
 
-0ed4a92 and c111e9d9 are release 0.1.0, 64a83ddd is release 0.2.0, and abee0590 and 18049dd1 are later versions of it.
+0ed4a92 and c111e9d9 are release 0.1.0, 64a83ddd is release 0.2.0, and abee0590, 18049dd1 and c48411b7 kept that number.
 An archive contains what its commit could write:
 
 - ``student/.distlab``: after grading part 0C's mutant ``span-is-the-request``, grading part 0A, and one hint for OP-S1.
@@ -9,27 +9,34 @@ An archive contains what its commit could write:
 - ``class`` and ``course.toml`` (0.2.0): the results of part 0A for ada and bob, and the manual's course file.
 - ``lab2`` and ``lab6`` (c111e9d9 and 64a83ddd): the nodes' disks after ``live --keep``. The tests list their data.
 
-The archives of abee0590 and 18049dd1 also have:
+The archives since abee0590 also have:
 
-- ``class/settings``: seed 7, a penalty of 25%, and a table in which ada is one day late. The table's absolute path was
-  replaced with ``/course/late.csv``, which is the only edit in any archive.
+- ``class/settings``: seed 7, a penalty of 25%, and a table in which ada is one day late. The project's absolute path in
+  ``class`` was replaced with ``/course``, which is the only edit in any archive.
 - ``search/.distlab``: a counterexample that the adversary found in part 13A, and one of part 2D2 or 4A.
 - ``quiz``: a practice sheet about the reference solution of part 0B.
 - ``maelstrom``: the results of a valid run of ``lin-kv``.
 - ``data/LAB``: the directories of ``live --data`` for labs 2, 6 and 9.
 
-The archive of 18049dd1 also has:
+The archives since 18049dd1 also have:
 
 - a third student in ``class``: cyd is two days late, and has an individual penalty of 10% per day.
 - ``play``: a link, a saved run and a test from ``play``, in which part 0B's mutant ``no-table`` gets a duplicate.
 - ``protocol``: the manual's test of a counter, and the run that ``check_protocol`` saved for it.
 - ``hosts.toml``: the manual's host, and one with every optional key.
+
+The archive of c48411b7 also has:
+
+- in ``search``: a one-node run of part 12C.
+- ``walk`` and ``attack``: a test of a register, and the run that this stage of ``check_protocol`` saved for it. The
+  adversary had a larger budget than usual, because other stages find this bug first.
+- in ``release``: the file by which ``distlab doctor`` recognizes the release.
 """
 
 import tarfile
 from pathlib import Path
 
-COMMITS = ("0ed4a92", "c111e9d9", "64a83ddd", "abee0590", "18049dd1")
+COMMITS = ("0ed4a92", "c111e9d9", "64a83ddd", "abee0590", "18049dd1", "c48411b7")
 
 
 def files_of(commit, directory=""):
