@@ -7,6 +7,6 @@ PYTEST_DONT_REWRITE: without this marker, pytest warns if a plugin's package was
 
 from distlab.old_names import install
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 
 install()

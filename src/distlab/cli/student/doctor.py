@@ -26,6 +26,7 @@ from distlab.cli.state_folder import own_folder
 from distlab.cli.terminal.screen import Screen, joined, styled, wrapped
 from distlab.core.errors import DistlabError, HarnessBug
 from distlab.course.publish.course import NoCourse, read_settings
+from distlab.course.publish.earlier_release import upgrade_advice
 from distlab.grade.playground import free_ports
 from distlab.grade.project.commands import adapt_commands, install_command, is_course_directory
 from distlab.grade.project.layout import is_in_project, lab_names, root
@@ -160,6 +161,11 @@ def _environment() -> tuple[str, str, str]:
             "use make, which sets up and uses .venv",
         )
     return "ok", ".venv of this project", ""
+
+
+def _upgrade() -> tuple[str, str, str]:
+    # Never a warning, because the evidence remains after the user has read the notes.
+    return "ok", f"distlab {__version__}; {upgrade_advice(root())}", ""
 
 
 def _hypothesis() -> tuple[str, str, str]:
@@ -299,6 +305,7 @@ _FOLDER = "is the project on a network disk that is not responding? Move it to a
 CHECKS: dict[str, tuple[Callable[[], tuple[str, str, str]], str]] = {
     "python": (_python, _REINSTALL),
     "environment": (_environment, _REINSTALL),
+    "upgrade": (_upgrade, _FOLDER),
     "hypothesis": (_hypothesis, _REINSTALL),
     "labs": (_labs, _FOLDER),
     "files": (_writable, _FOLDER),

@@ -23,7 +23,7 @@ import distlab
 from distlab.core.errors import DistlabError
 from distlab.course.publish.install import DamagedManifest
 from distlab.course.publish.release import MANIFEST, release_tree
-from distlab.course.publish.release_pages import Tree, lab_number
+from distlab.course.publish.release_pages import UPGRADE_NOTES, Tree, lab_number
 from distlab.course.publish.skeleton import Style
 from distlab.grade.project.commands import COURSE_FILE, without_make
 from distlab.grade.project.layout import lab_names
@@ -128,7 +128,7 @@ def _built_tree(project: Path, style: Style) -> Tree:
     release = release_tree(project, max(map(lab_number, lab_names())), style)
     tree = {path: content for path, content in release.items() if not path.startswith(_LEFT_OUT)}
     for path, content in tree.items():
-        if path.startswith("docs/") and path.endswith(".md"):
+        if path.startswith(("docs/", "labs/", UPGRADE_NOTES)) and path.endswith(".md"):
             tree[path] = without_make(_MAKE_ONLY.sub("", content.decode())).encode()
     settings = msgspec.json.encode(Settings(style, distlab.__version__)) + b"\n"
     return tree | {"README.md": _README, "pytest.ini": _PYTEST_INI, COURSE_FILE: settings}

@@ -23,6 +23,12 @@ from distlab.grade.project.layout import lab_number as lab_number
 Tree = dict[str, bytes]
 """File contents by path."""
 
+UPGRADE_NOTES = "CHANGELOG.md"
+
+_NOTES_FOR_STAFF = re.compile(
+    r"(?ms)^\*\*(?:Instructors|Lab authors)\*\*$.*?(?=^\*\*Students|^#|\Z)"
+)
+"""Upgrade notes that a release omits, because some of them say where an earlier release reveals a solution."""
 _NOT_FOR_STUDENTS = (
     "docs/instructors/",
     "docs/labs/kill-matrix.md",
@@ -42,7 +48,7 @@ _UNRELEASED = re.compile(
 
 
 def documentation(project: Path, through: int) -> Tree:
-    """Return the README and the docs, without the pages of later labs, of drafts and for instructors."""
+    """Return the README, the upgrade notes and the docs, without later labs, drafts and text for instructors."""
     is_of_draft = draft_filter(project)
     tree = {
         path: content
@@ -56,6 +62,8 @@ def documentation(project: Path, through: int) -> Tree:
     }
     readme = (project / "README.md").read_text()
     tree["README.md"] = re.sub(r"(?m)^make test .*\n", "", readme).encode()
+    if (notes := project / UPGRADE_NOTES).is_file():
+        tree[UPGRADE_NOTES] = _NOTES_FOR_STAFF.sub("", notes.read_text()).encode()
     for path in [path for path in tree if path.endswith(".md")]:
         text = released(tree[path].decode(), through, path)
         rows = (line for line in text.splitlines(keepends=True) if not _is_of_later(line, through))
