@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from distlab.course.publish.install import apply, changes
+from distlab.course.publish.lab_readme import with_readmes
 from distlab.course.publish.skeleton import Style, derive, derived_tree
 from distlab.grade.project.markers import MarkerError, blocks
 from distlab.grade.solution import root
@@ -161,8 +162,14 @@ def test_a_file_that_was_there_before_any_skeleton_is_kept(grading: Path, tmp_pa
 
 
 def test_the_skeletons_in_this_repository_are_up_to_date() -> None:
-    stale = changes(ROOT / "labs", derived_tree(ROOT / "grading"))
+    stale = changes(ROOT / "labs", with_readmes(ROOT, derived_tree(ROOT / "grading")))
     assert stale == [], "run: make skeleton"
+
+
+def test_no_docstring_of_a_lab_has_a_line_break_in_place_of_an_escape() -> None:
+    """The formatter never continues a line with a backslash, so such a line is in a damaged string."""
+    files = ROOT.glob("labs/**/*.py")
+    assert [file.name for file in files if "\\\n" in file.read_text().replace('"""\\', "")] == []
 
 
 IMPORT_ALL = """

@@ -66,6 +66,11 @@ def test_an_edited_new_or_missing_file_invalidates_the_results(project, path):
     assert bool(read_results(project, LAB)) != existed
 
 
+def test_the_results_do_not_depend_on_the_readme(project):
+    (project / f"labs/{LAB}/README.md").write_text("My notes\n")
+    assert read_results(project, LAB)
+
+
 def test_another_version_of_distlab_invalidates_the_results(project, monkeypatch):
     monkeypatch.setattr(skeleton_results, "__version__", "99")
     assert not read_results(project, LAB)

@@ -11,6 +11,7 @@ from distlab.cli.targets import single_option
 from distlab.course.assignments.loading import load_lab
 from distlab.course.publish.handout_points import write_points
 from distlab.course.publish.install import apply, changes
+from distlab.course.publish.lab_readme import with_readmes
 from distlab.course.publish.skeleton import Style, derived_tree
 from distlab.grade.costs import write_costs
 from distlab.grade.project.layout import (
@@ -45,7 +46,7 @@ def skeleton(lab: str, style: str, check: bool, force: bool) -> int:
     grading, labs = root() / "grading", root() / "labs"
     if not has_readable_solutions(root()):
         raise NotReady("there are no reference solutions here: a student's release has none")
-    tree = derived_tree(grading, Style(style))
+    tree = with_readmes(root(), derived_tree(grading, Style(style)))
     todo = changes(labs, tree, lab=_folder(lab) if lab else "")
     before = _derived_files()
     if not check:

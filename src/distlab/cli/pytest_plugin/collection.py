@@ -146,7 +146,7 @@ class PromiseTest(GraderTest):
         self.config.stash[Debugger.KEY].run_to_breakpoint(self.lab, self.part, self.promise)
         if promise.state is State.NOT_STARTED:
             self.stash[NOT_STARTED] = True
-            where, what = first_step(promise)
+            where, what = first_step(promise, result)
             advice = what if what.startswith(ADVICE) else f"begin in {where or self.path.name}"
             self._skip(f"not started: {advice}")
 

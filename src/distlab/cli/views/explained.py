@@ -11,6 +11,7 @@ from distlab.cli.views.failure import is_program_error
 from distlab.cli.views.lab_page import unit_tests_passed
 from distlab.course.pages.states import BROKEN, WORDS, with_state
 from distlab.course.prose import prose_as_html
+from distlab.course.publish.first_task import first_task
 from distlab.course.teaching.steps import Stub
 from distlab.grader.engine.advice import ADVICE
 from distlab.grader.lints.lint import Finding
@@ -55,12 +56,13 @@ def replay_verdict(word: str, style: str, text: str, missed: tuple[str, ...]) ->
 
 
 def _next_step(part: PartResult) -> str:
-    """Return HTML that points to the first unwritten function that grading reached, if any."""
+    """Return HTML that points to the part's first task, or to the first unwritten function that grading reached."""
     for promise in with_state(part, State.NOT_STARTED):
         problem = promise.broken.problem if promise.broken is not None else None
         if problem is not None and problem.text.startswith(ADVICE):
             return f"<h3>Write this next</h3>\n<p>{escape(problem.text)}</p>\n"
         if problem is not None and problem.frames:
+            problem = first_task(part) or problem
             passed = unit_tests_passed(part)
             so_far = f'<p class="good">{passed} unit tests pass so far.</p>\n' if passed else ""
             return f"{so_far}<h3>Write this next</h3>\n{_frame(problem.frames[-1])}"

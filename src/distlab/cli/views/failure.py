@@ -370,7 +370,7 @@ class FailureScreen:
 
     def _not_started(self, width: int) -> list[Text]:
         promise = self.promise
-        where, what = first_step(promise)
+        where, what = first_step(promise, self.part)
         lines = self._heading("TO DO", width, "head")
         lines += [
             Text(),

@@ -6,6 +6,7 @@ from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, plural, seconds, styled, wrapped
 from distlab.course.pages.states import WORDS, broken, how_looked, short_name, why_unknown
+from distlab.course.publish.first_task import first_task
 from distlab.course.teaching.steps import stubs_of
 from distlab.grade.project.commands import adapt_commands
 from distlab.grader.reports.result import (
@@ -85,7 +86,7 @@ class PartPage:
         return lines
 
     def _not_started(self, width: int) -> list[Text]:
-        start = first_step(self.part.promises[0])
+        start = first_step(self.part.promises[0], self.part)
         where = start[0] or ", ".join(self.part.modules)
         text = f"{plural(len(self.part.promises), 'promise')} to keep. "
         passed = unit_tests_passed(self.part)
@@ -198,9 +199,14 @@ def steps_command(lab: LabResult, part: PartResult) -> str:
     return adapt_commands(f"make hint LAB={lab.argument} PART={part.code.lower()}")
 
 
-def first_step(promise: PromiseResult) -> tuple[str, str]:
-    """Return the file and line where the student should begin, and the skeleton's comment there."""
-    problem = promise.broken.problem if promise.broken is not None else None
+def first_step(promise: PromiseResult, part: PartResult | None = None) -> tuple[str, str]:
+    """Return the file and line where the student should begin, and the skeleton's comment there.
+
+    That is the first task of an untouched ``part``, or else the stub at which the promise's grading stopped.
+    """
+    problem = first_task(part) if part is not None else None
+    if problem is None and promise.broken is not None:
+        problem = promise.broken.problem
     if problem is None:
         return "", ""
     frame = problem.frames[-1] if problem.frames else None

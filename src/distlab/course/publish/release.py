@@ -26,6 +26,7 @@ from distlab.core.overlay import packed_texts
 from distlab.course.publish.answers import recorded_answers
 from distlab.course.publish.course_pages import with_course
 from distlab.course.publish.edition import PUBLISHED, Edition
+from distlab.course.publish.lab_readme import with_readmes
 from distlab.course.publish.obscure import obscured
 from distlab.course.publish.release_pages import (
     Tree,
@@ -95,9 +96,8 @@ def release_tree(
     grading = project / "grading"
     labs = [name for name in released_lab_names(project) if lab_number(name) <= through]
     labs += [TUTORIAL] * (grading / TUTORIAL / "__init__.py").exists()
-    tree: Tree = {
-        f"labs/{path}": content for path, content in derived_tree(grading, style, labs).items()
-    }
+    skeletons = with_readmes(project, derived_tree(grading, style, labs))
+    tree: Tree = {f"labs/{path}": content for path, content in skeletons.items()}
     for name in FILES:
         tree[name] = (project / name).read_bytes()
     if (grading / COURSE_PACKAGES).is_file():

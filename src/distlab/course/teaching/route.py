@@ -26,6 +26,8 @@ class Effort(Struct, frozen=True, forbid_unknown_fields=True):
     designs_messages: bool = False
     builds: str = ""
     """What the student builds. With it, the handout's generated table also has this text and the points."""
+    begin: str = ""
+    """The function to write first, such as ``wal.Wal.append``. The lab's README and the grader name it."""
 
 
 class Stage(Struct, frozen=True):
@@ -66,13 +68,17 @@ def efforts() -> dict[str, Effort]:
     """Return the declared efforts by part name. A lab without a valid listing is merely not on the route."""
     found: dict[str, Effort] = {}
     for name in (name for name in lab_names() if not is_displaced(name)):
-        try:
-            text = (root() / "grading" / name / "listing.toml").read_bytes()
-            listing = msgspec.toml.decode(text, type=_Listing)
-        except (OSError, UnicodeDecodeError, msgspec.DecodeError):
-            continue
-        found |= {f"{lab_number(name)}{code}": each for code, each in listing.parts.items()}
+        found |= {f"{lab_number(name)}{code}": each for code, each in efforts_of(name).items()}
     return found
+
+
+def efforts_of(lab: str) -> dict[str, Effort]:
+    """Return the efforts of one lab by part code, or nothing if it has no valid listing."""
+    try:
+        text = (root() / "grading" / lab / "listing.toml").read_bytes()
+        return msgspec.toml.decode(text, type=_Listing).parts
+    except (OSError, UnicodeDecodeError, msgspec.DecodeError):
+        return {}
 
 
 def next_parts(done: Collection[str], known: Mapping[str, Effort]) -> list[tuple[Track, str]]:

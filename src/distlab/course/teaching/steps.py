@@ -15,7 +15,7 @@ import tomllib
 import warnings
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, TypeGuard
 
 import msgspec
 from msgspec import Meta, Struct
@@ -79,24 +79,30 @@ def stubs_of(lab: str) -> list[Stub]:
 def unwritten_functions(file: Path) -> set[str]:
     """Return the full names of the functions that raise ``NotImplementedError``. Raises ``SyntaxError``."""
     try:
-        with warnings.catch_warnings(action="ignore"):
-            module = ast.parse(file.read_bytes(), str(file))
+        return set(placeholders(file.read_bytes(), file))
     except OSError:
         return set()
+
+
+def placeholders(source: str | bytes, file: Path) -> dict[str, ast.Raise]:
+    """Return each unwritten function's ``raise`` statement, by the function's full name. Raises ``SyntaxError``."""
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            module = ast.parse(source, str(file))
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
         raise SyntaxError(f"{file.name} is not valid Python: {error}") from None
     classes = (node for node in module.body if isinstance(node, ast.ClassDef))
     scopes = {file.stem: module.body} | {f"{file.stem}.{node.name}": node.body for node in classes}
-    return {
-        f"{scope}.{node.name}"
-        for scope, body in scopes.items()
-        for node in body
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
-        and any(map(_is_placeholder, ast.walk(node)))
-    }
+    found: dict[str, ast.Raise] = {}
+    for scope, body in scopes.items():
+        for node in body:
+            if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+                for statement in filter(_is_placeholder, ast.walk(node)):
+                    found.setdefault(f"{scope}.{node.name}", statement)
+    return found
 
 
-def _is_placeholder(node: ast.AST) -> bool:
+def _is_placeholder(node: ast.AST) -> TypeGuard[ast.Raise]:
     return isinstance(node, ast.Raise) and ast.unparse(node).startswith("raise NotImplementedError")
 
 

@@ -65,7 +65,8 @@ def with_skeleton_results(
 
 
 def _skeletons(lab: str, files: Mapping[str, bytes]) -> dict[str, bytes]:
-    return {path: content for path, content in files.items() if path.startswith(f"labs/{lab}/")}
+    paths = [path for path in files if path.startswith("labs/") and _is_input(lab, path)]
+    return {path: files[path] for path in paths}
 
 
 def _encoded(lab: str, files: Mapping[str, bytes], results: Iterable[PartResult]) -> bytes:
@@ -103,6 +104,7 @@ def _is_input(lab: str, path: str) -> bool:
     if below[:1] != [lab] or any(name.startswith(".") for name in below):
         return False
     if top == "labs":
-        return True
+        # No grading reads the README, and `distlab init` rewrites its commands.
+        return below[1:] != ["README.md"]
     is_code = path.endswith((".py", ".pack"))
     return is_code and _NEVER_RUN.isdisjoint(name.partition(".")[0] for name in below)
