@@ -536,7 +536,7 @@ def test_doctor_runs_all_checks(toy: Toy) -> None:
     lines = [
         line for line in done.stdout.splitlines() if line[2:6].strip() in ("ok", "warn", "fail")
     ]
-    assert len(lines) == 12
+    assert len(lines) == 13
     assert "fsync takes" in done.stdout
     assert "crc32c, in" in done.stdout
 

@@ -44,6 +44,9 @@ def test_a_written_function_is_shown_only_by_name(said):
 
 
 def test_the_steps_continue_where_the_grading_stopped(said):
+    # The part is begun, but not with its first function.
+    echo = FRAMING.with_name("echo.py")
+    shutil.copy(ROOT / "solutions/lab0_rpc/reference/echo.py", echo)
     report = said("grade --part 0a")
     assert "(crc32c)" in report
     assert "make hint LAB=0 PART=a" in report
@@ -88,7 +91,7 @@ def test_the_only_unfinished_lab_needs_no_name(said):
     shutil.copytree(ROOT / "grading/lab1_mapreduce", "grading/lab1_mapreduce")
     assert "which lab?" in said("hint")
     said("grade --part 0a")
-    assert said("hint").startswith("0A: crc32c")
+    assert said("hint").startswith("0A: remainders")
 
 
 def test_a_passed_part_has_steps_again_when_its_stub_is_restored(said):

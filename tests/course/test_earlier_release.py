@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 from distlab import __version__
+from distlab.cli.program import run
 from distlab.cli.student.doctor import CHECKS
 from distlab.course.publish.earlier_release import FINGERPRINTED, RELEASES, upgrade_advice
 from distlab.course.publish.release_pages import documentation
@@ -26,6 +27,12 @@ def test_each_stored_release_is_known_and_has_a_lower_version(commit):
     assert numbers(release.version) < numbers(__version__)
     manifest = json.loads(files["release/.release.json"])
     assert manifest.get(FINGERPRINTED, "").startswith(release.fingerprint)
+
+
+def test_the_command_prints_the_version_of_the_code_and_not_of_old_metadata(monkeypatch, capsys):
+    monkeypatch.setattr("importlib.metadata.version", lambda name: "0.2.0")
+    run(["--version"])
+    assert capsys.readouterr().out == f"distlab {__version__}\n"
 
 
 def test_a_release_has_every_section_but_only_the_students_notes():

@@ -22,6 +22,7 @@ from typing import Any, NoReturn
 
 import click
 
+from distlab import __version__
 from distlab.cli.terminal import stdio
 from distlab.cli.terminal.suggestions import did_you_mean
 from distlab.core.errors import DistlabError, HarnessBug
@@ -144,7 +145,8 @@ class _Commands(click.Group):
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
     epilog="Each command has its own --help. With a Makefile, the same words work: make grade LAB=2 PART=c.",
 )
-@click.version_option(package_name="distlab", message="distlab %(version)s")
+# The metadata of an editable installation keeps its version after `git pull`.
+@click.version_option(__version__, message="distlab %(version)s")
 def program() -> None:
     """Write distributed programs, test them under faults, and see why they fail."""
 
