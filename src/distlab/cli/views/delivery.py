@@ -33,7 +33,8 @@ def _say_edited(screen: Screen, file: EditedFile) -> None:
         screen.say(f"  merged    {file.path}")
         _detail(screen, f"backup: {shown(file.backup)}")
         return
-    screen.say(f"  kept      {file.path}: you have changed it", "odd")
+    reason = "you have changed it" if file.is_edited else "your other files need this version"
+    screen.say(f"  kept      {file.path}: {reason}", "odd")
     if file.new is None:
         _detail(screen, "The new release no longer has this file.")
         return

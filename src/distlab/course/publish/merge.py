@@ -6,13 +6,16 @@ update corrects the docstring directly above the student's code. Here, only over
 
 from __future__ import annotations
 
+import ast
 import codecs
 import difflib
 import re
+from collections.abc import Collection
 from typing import NamedTuple
 
 from distlab.course.publish.install import normalized
 from distlab.course.publish.merge_check import damage
+from distlab.course.publish.names import Import, Names, names_in
 
 MOST_LINES = 5_000
 """Longer files are neither merged nor compared, because a comparison can take quadratic time."""
@@ -43,7 +46,7 @@ class _Edit(NamedTuple):
 def merged(path: str, original: bytes, edited: bytes, new: bytes) -> bytes:
     """Return ``edited`` with the changes from ``original`` to ``new``. Raises :class:`Conflict`.
 
-    The result has the line endings and the byte order mark of ``edited``.
+    The result has the line endings and the byte order mark of ``edited``, and still defines the global names it uses.
     """
     texts = [_text(content, "strict") or "" for content in (original, edited, new)]
     if not all(texts):
@@ -61,6 +64,61 @@ def merged(path: str, original: bytes, edited: bytes, new: bytes) -> bytes:
     text = "".join(base)
     if path.endswith(".py") and (reason := damage(texts[0], texts[1], texts[2], text)):
         raise Conflict(reason)
+    content = _encoded_like(edited, text)
+    return with_names(edited, content) if path.endswith(".py") else content
+
+
+def with_names(old: bytes, new: bytes | None, wanted: Collection[str] = ()) -> bytes:
+    """Return the module ``new`` with those imports of ``old`` that it still uses, or that provide a ``wanted`` name.
+
+    Raises :class:`Conflict` if any other kind of definition is missing. The update may have renamed that class or
+    constant, and a restored copy would silently differ from the one that the rest of the code uses.
+    """
+    text = None if new is None else _text(new, "strict")
+    if text is None:
+        raise Conflict("the new version is missing or is not text")
+    try:
+        before = names_in(old.decode("utf-8-sig", "replace"))
+        after = names_in(text)
+    except SyntaxError:
+        raise Conflict("the file has a syntax error") from None
+    removed = before.defined.keys() - after.defined.keys()
+    # An import that has moved under ``if TYPE_CHECKING`` no longer runs.
+    for name, place in after.defined.items():
+        if (
+            place in after.imports
+            and place not in after.tree.body
+            and before.defined.get(name) in before.tree.body
+        ):
+            removed.add(name)
+    lost = (removed & after.used).union(wanted)
+    if after.unbound & before.unbound:
+        lost |= {name for name in removed if name.endswith("*")}
+    imports = set()
+    for name in sorted(lost):
+        # An import under ``if`` or ``try`` may fail outside of that statement.
+        is_unconditional = before.defined.get(name) in before.tree.body
+        if not (is_unconditional and (statement := before.import_of(name))):
+            raise Conflict(f"it would remove {name}, which your code uses")
+        imports.add(statement)
+    lines = text.split("\n")
+    end = _end_of_imports(after)
+    lines[end:end] = sorted(imports)
+    return _encoded_like(old, "\n".join(lines))
+
+
+def _end_of_imports(module: Names) -> int:
+    """Return the last line of the docstring and imports with which the module begins."""
+    end = 0
+    for statement in module.tree.body:
+        is_text = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+        if not (is_text or isinstance(statement, Import)):
+            break
+        end = statement.end_lineno or end
+    return end
+
+
+def _encoded_like(edited: bytes, text: str) -> bytes:
     content = (text.replace("\n", "\r\n") if b"\r\n" in edited else text).encode()
     return codecs.BOM_UTF8 + content if edited.startswith(codecs.BOM_UTF8) else content
 

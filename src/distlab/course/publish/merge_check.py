@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import ast
-import warnings
 from collections import Counter, defaultdict
+
+from distlab.course.publish.names import names_in
 
 _Function = ast.FunctionDef | ast.AsyncFunctionDef
 
@@ -18,11 +19,19 @@ class _Outline:
         self.behaviors = defaultdict[str, list[str]](list)
         """The parameter names and the body of each definition, without its docstring and annotations."""
         self.fields = Counter[tuple[str, str]]()
+        self.globals: dict[str, str] = {}
+        """The last definition of each global name."""
         try:
-            with warnings.catch_warnings():
-                warnings.simplefilter("ignore")
-                self._add(ast.parse(source), "")
-        except (ValueError, RecursionError, MemoryError) as error:
+            names = names_in(source)
+            self._add(names.tree, "")
+            for name, statement in names.defined.items():
+                if isinstance(statement, _Function | ast.ClassDef):
+                    # Their contents are compared separately, so only count the definitions.
+                    same = [each for each in names.tree.body if getattr(each, "name", "") == name]
+                    self.globals[name] = f"definition {len(same)}"
+                else:
+                    self.globals[name] = names.import_of(name) or ast.dump(statement)
+        except RecursionError as error:
             raise SyntaxError(str(error)) from None
 
     def _add(self, parent: ast.AST, scope: str) -> None:
@@ -44,7 +53,7 @@ def damage(original: str, edited: str, new: str, merged: str) -> str | None:
     """Return how ``merged`` harms the changes from ``original`` to ``edited``, or None if it keeps them all.
 
     A function that the user changed or added must keep its name, class, parameters and body. Every other function must
-    be the one in ``new``. A field that the user added must stay in its class.
+    be the one in ``new``. A field that the user added must stay in its class, and a global name must keep its meaning.
     """
     try:
         base, mine, theirs = _Outline(original), _Outline(edited), _Outline(new)
@@ -64,4 +73,7 @@ def damage(original: str, edited: str, new: str, merged: str) -> str | None:
             return f"it would put your code into the function {name}"
     for scope, _ in mine.fields - base.fields - result.fields:
         return f"it would change or move a field of your class {scope}"
+    for name in sorted(mine.globals.keys() - base.globals.keys()):
+        if result.globals.get(name) != mine.globals[name]:
+            return f"it would replace your definition of {name}"
     return None

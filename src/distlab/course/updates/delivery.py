@@ -11,6 +11,7 @@ from msgspec import Struct
 from distlab.course.publish.install import apply, changes, read_manifest
 from distlab.course.publish.release import MANIFEST
 from distlab.course.updates.edited_files import EditedFile
+from distlab.course.updates.used_names import keep_used_names
 
 _OURS = ("__pycache__", ".distlab", ".venv")
 """Folders that commands create; they are ignored."""
@@ -46,11 +47,22 @@ def deliver(tree: Mapping[str, bytes], folder: Path, *, source: Path | None = No
     todo = changes(folder, tree, manifest=MANIFEST)
     digests = read_manifest(folder / MANIFEST)
     kept = [change for change in todo if change.kind == "keep"]
-    edited = [
-        EditedFile(folder, change.path, tree.get(change.path), digests.get(change.path, ""))
+    files = {
+        change.path: EditedFile(
+            folder, change.path, tree.get(change.path), digests.get(change.path, "")
+        )
         for change in kept
         if not change.is_old_news
-    ]
+    }
+    modules = _lab_modules(folder)
+    own = {change.path for change in kept} | (modules.keys() - digests.keys() - tree.keys())
+    # A file that differs only in its line endings is not replaced.
+    untouched = (modules.keys() & tree.keys()) - {change.path for change in todo}
+    keep_used_names(folder, modules, {**tree, **{p: modules[p] for p in untouched}}, own, files)
+    edited = list(files.values())
+    # An unedited file that must stay keeps its old hash in the manifest, so the next update tries it again.
+    postponed = {file.path for file in edited if file.merged is None} - own
+    todo = [change for change in todo if change.path not in postponed]
     merged = {file.path: file.merged for file in edited if file.merged is not None}
     for file in edited:
         file.save_backup_and_diff()
@@ -58,8 +70,13 @@ def deliver(tree: Mapping[str, bytes], folder: Path, *, source: Path | None = No
     for file in edited:
         file.save_new_version()
     same = [change.path for change in kept if change.is_old_news]
-    updated = len(todo) - len(kept) + len(merged)
-    return Delivery(updated, len(kept) - len(merged), same, edited, len(backups))
+    unchanged = sum(change.path not in merged for change in kept)
+    return Delivery(len(todo) - unchanged, unchanged + len(postponed), same, edited, len(backups))
+
+
+def _lab_modules(folder: Path) -> dict[str, bytes]:
+    files = filter(Path.is_file, folder.glob("labs/*/**/*.py"))
+    return {file.relative_to(folder).as_posix(): file.read_bytes() for file in files}
 
 
 def foreign(tree: Mapping[str, bytes], folder: Path) -> Iterator[str]:

@@ -12,21 +12,37 @@ from distlab.course.publish.originals import original
 
 
 class EditedFile:
-    """An edited file of the release in ``folder``. ``new`` is None if the update removes the file."""
+    """An edited file of the release in ``folder``. ``new`` is None if the update removes the file.
 
-    def __init__(self, folder: Path, path: str, new: bytes | None, digest: str) -> None:
+    ``versions`` has the original and the edited content, if they are not to be looked up in ``folder``.
+    """
+
+    def __init__(
+        self,
+        folder: Path,
+        path: str,
+        new: bytes | None,
+        digest: str,
+        *,
+        versions: tuple[bytes | None, bytes] | None = None,
+    ) -> None:
         self._folder, self.path, self.new = folder, path, new
         self.copy = folder / UPDATES / path
         file = folder / path
-        self._edited = file.read_bytes() if file.is_file() else b""
-        self.original = original(folder, path, digest) if new is not None else None
+        if versions:
+            self.original, self._edited = versions
+        else:
+            self._edited = file.read_bytes() if file.is_file() else b""
+            self.original = original(folder, path, digest) if new is not None else None
+        self.is_edited = self._edited != self.original
+        """False for a file that is merged or kept only for the sake of another file."""
         self.merged: bytes | None = None
         """The file's content with the update's changes, or None if they cannot be merged."""
         self.conflict = "the file is missing or is a link"
         self.diff: list[str] = []
         if new is not None and self.original is not None:
             self.diff = difference(self.original, new, f"old/{path}", f"new/{path}")
-            if file.is_file() and not file.is_symlink():
+            if versions or (file.is_file() and not file.is_symlink()):
                 try:
                     self.merged = merged(path, self.original, self._edited, new)
                 except Conflict as conflict:
@@ -35,6 +51,11 @@ class EditedFile:
             self.diff = difference(self._edited, new, f"yours/{path}", f"new/{path}")
         self.backup = self._unused_name("yours")
         self.diff_file = self._unused_name("diff")
+
+    def keep(self, reason: str) -> None:
+        """Discard the merge, so that the file stays as it is. ``reason`` is a clause."""
+        self.merged = None
+        self.conflict = reason
 
     def save_backup_and_diff(self) -> None:
         """Save the difference, and the user's version if it will be changed. Call this before the update."""
