@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import click
@@ -15,8 +16,12 @@ from distlab.cli.views.delivery import say_delivery
 from distlab.course.publish.course import course_tree, read_settings
 from distlab.course.publish.release import MANIFEST
 from distlab.course.updates.arrivals import arrivals, installed
+from distlab.course.updates.clone import fetch_upstream, update_clone
 from distlab.course.updates.completeness import defect
-from distlab.course.updates.delivery import deliver, read_release
+from distlab.course.updates.delivery import Delivery, deliver, read_release
+from distlab.course.updates.handover import LOCK, VARIABLE, MissingDependencies, hand_over
+from distlab.course.updates.repository import Repository
+from distlab.course.updates.stopped_pull import complete_pull
 from distlab.grade.project.commands import is_course_directory
 from distlab.grade.project.layout import has_readable_solutions, root
 
@@ -26,15 +31,17 @@ from distlab.grade.project.layout import has_readable_solutions, root
     "--input",
     "source",
     type=Typed(exists=True, file_okay=False, path_type=Path),
-    help="the folder of the new release; default after `distlab init`: the installed course",
+    help="the folder of the new release; default: a clone's upstream branch, or the installed course",
 )
 @click.option("--edited", is_flag=True, help="accept files that were edited in the new release")
 def update(source: Path | None, edited: bool = False) -> int:
     """Install a new release and keep your work."""
     if has_readable_solutions(require_project()):
+        if source is None and (root() / ".git").exists():
+            return _update_from_upstream(Repository(root()))
         raise NotReady(
-            "this is the whole project and not a student's release, so there is nothing to update: use git. "
-            "In a release, update replaces everything but what you changed"
+            "this is the whole project and not a student's release, so it can only be updated from Git: "
+            "run `make update` in a clone, without INPUT"
         )
     if source is None and is_course_directory():
         screen = Screen()
@@ -56,10 +63,54 @@ def update(source: Path | None, edited: bool = False) -> int:
         raise NotReady(
             f"nothing was changed, because {shown(source)} is not a complete release: {reason}"
         )
-    screen, before = Screen(), installed()
-    done = deliver(read_release(source)[0], root(), source=source)
-    say_delivery(screen, done)
-    screen.say(f"{plural(done.updated, 'file')} brought up to date, {done.kept} kept")
+    screen = Screen()
+    release = read_release(source)[0]
+    options = ["--input", str(source.absolute())]
+    if edited:
+        options.append("--edited")
+    if (code := _run_new_code(screen, release, options)) is not None:
+        return code
+    before = installed()
+    _report(screen, deliver(release, root(), source=source))
     for text in arrivals(before, installed()):
         screen.say(text)
     return PASSED
+
+
+def _update_from_upstream(git: Repository) -> int:
+    screen = Screen()
+    was_stopped = False
+    for done in complete_pull(git):
+        _report(screen, done)
+        was_stopped = True
+    if was_stopped:
+        screen.say("The conflicts are resolved, and the pull is complete.")
+        return PASSED
+    target = os.environ.get(VARIABLE) or fetch_upstream(git)
+    if target is None:
+        screen.say(
+            f"Already up to date with {git.run('rev-parse', '--abbrev-ref', '@{upstream}')}."
+        )
+        return PASSED
+    release = git.read(git.entries(target, "src", LOCK))
+    if (code := _run_new_code(screen, release, [], target)) is not None:
+        return code
+    _report(screen, update_clone(git, target))
+    return PASSED
+
+
+def _run_new_code(
+    screen: Screen, release: dict[str, bytes], options: list[str], commit: str = ""
+) -> int | None:
+    try:
+        return hand_over(release, root(), options, commit)
+    except MissingDependencies:
+        screen.say(
+            "The new release needs other packages, so the installed release does the update."
+        )
+        return None
+
+
+def _report(screen: Screen, done: Delivery) -> None:
+    say_delivery(screen, done)
+    screen.say(f"{plural(done.updated, 'file')} brought up to date, {done.kept} kept")

@@ -1,0 +1,186 @@
+"""``distlab update`` brings a Git clone up to its upstream branch, and keeps the student's work."""
+
+import os
+import subprocess
+
+import pytest
+
+from distlab.cli.program import PASSED, SETUP, run
+from distlab.course.files import write
+from distlab.course.publish.install import apply, changes
+from tests.cli.test_update_merges import PATH, SKELETON, WORK, improved
+from tests.course.test_update_handover import code
+
+GUIDE = "labs/lab0_rpc/README.md"
+MORE_WORK = WORK.replace(b'raise NotImplementedError("0A: negate the number")', b"return -a")
+
+
+def git(folder, command, check=True):
+    done = subprocess.run(["git", *command.split()], cwd=folder, capture_output=True, text=True)
+    assert (done.returncode == 0) == check, done.stderr
+    return done.stdout
+
+
+def commit(folder, files):
+    for path, content in files.items():
+        write(folder / path, content)
+    git(folder, "add --all")
+    git(folder, "commit -m work")
+
+
+def publish(folder, skeletons, others):
+    tree = {path.removeprefix("labs/"): content for path, content in skeletons.items()}
+    apply(folder / "labs", tree, changes(folder / "labs", tree))
+    commit(folder, others)
+
+
+@pytest.fixture
+def upstream(tmp_path, monkeypatch):
+    write(tmp_path / "config", "[user]\nname = Ada\nemail = ada@example.org\n")
+    monkeypatch.setenv("GIT_CONFIG_GLOBAL", str(tmp_path / "config"))
+    monkeypatch.setenv("GIT_CONFIG_SYSTEM", os.devnull)
+    git(tmp_path, "init -b main upstream")
+    files = {".gitignore": b".distlab/\n", "solutions/lab0_rpc/reference/sums.py": WORK}
+    publish(tmp_path / "upstream", {PATH: SKELETON}, files | {"page": b"a\nb\nc\n", "gone": b""})
+    return tmp_path / "upstream"
+
+
+@pytest.fixture
+def clone(tmp_path, upstream, monkeypatch):
+    """A clone with uncommitted work that is one release behind."""
+    git(tmp_path, "clone upstream clone")
+    write(tmp_path / "clone" / PATH, WORK)
+    (upstream / "gone").unlink()
+    publish(upstream, {PATH: improved(SKELETON), GUIDE: b"# Lab 0\n"}, {"page": b"a\nb\nC\n"})
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path / "clone"))
+    return tmp_path / "clone"
+
+
+def assert_updates(clone, work):
+    assert run(["update"]) == PASSED
+    assert (clone / PATH).read_bytes() == work
+    assert not (clone / "gone").exists()
+    assert git(clone, "branch --show-current") == "main\n"
+    git(clone, "merge-base --is-ancestor origin/main HEAD")
+
+
+def assert_refuses(clone, capsys, reason):
+    commands = ("rev-parse HEAD", "status --short", "diff HEAD")
+    before = [git(clone, command) for command in commands]
+    assert run(["update"]) == SETUP
+    assert reason in capsys.readouterr().err
+    assert [git(clone, command) for command in commands] == before
+
+
+def test_uncommitted_work_stays_uncommitted(clone, upstream, capsys):
+    write(clone / "page", b"A\nb\nc\n")
+    write(clone / "labs/lab0_rpc/mine.py", b"")
+    assert_updates(clone, improved(WORK))
+    assert (clone / "page").read_bytes() == b"A\nb\nC\n"
+    assert (clone / f".distlab/update/{PATH}.1.yours").read_bytes() == WORK
+    assert git(clone, "status --short") == f" M {PATH}\n M page\n?? labs/lab0_rpc/mine.py\n"
+    assert git(clone, "rev-parse HEAD") == git(upstream, "rev-parse HEAD")
+    assert_updates(clone, improved(WORK))
+    assert "Already up to date with origin/main" in capsys.readouterr().out
+
+
+def test_committed_staged_and_unstaged_work_stay_apart(clone):
+    commit(clone, {})
+    head = git(clone, "rev-parse HEAD")
+    write(clone / PATH, MORE_WORK)
+    git(clone, "add labs")
+    write(clone / PATH, MORE_WORK + b"# note\n")
+    assert_updates(clone, improved(MORE_WORK) + b"# note\n")
+    assert git(clone, f"show :{PATH}").encode() == improved(MORE_WORK)
+    assert git(clone, f"show HEAD:{PATH}").encode() == improved(WORK)
+    assert git(clone, "rev-parse HEAD^") == head
+
+
+def test_generated_files_that_cannot_be_merged_are_kept(clone, capsys):
+    write(clone / PATH, WORK.replace(b"10", b"11"))
+    write(clone / GUIDE, b"my notes\n")
+    assert_updates(clone, WORK.replace(b"10", b"11"))
+    assert (clone / GUIDE).read_bytes() == b"my notes\n"
+    assert "+LIMIT = 20" in capsys.readouterr().out
+
+
+def test_a_name_that_an_untracked_file_uses_stays(clone, upstream):
+    write(clone / "labs/lab0_rpc/mine.py", b"from .sums import LIMIT\n")
+    publish(upstream, {PATH: SKELETON.replace(b"LIMIT", b"MOST")}, {})
+    assert_updates(clone, WORK)
+
+
+@pytest.mark.parametrize(
+    ("command", "reason"),
+    [
+        ("branch --unset-upstream", "has no upstream branch"),
+        ("switch --detach", "not on a branch"),
+        ("remote set-url origin ../missing", "git fetch failed"),
+        ("rm page", "your changes to page conflict"),
+    ],
+)
+def test_a_clone_that_cannot_be_updated_is_unchanged(clone, capsys, command, reason):
+    git(clone, command)
+    assert_refuses(clone, capsys, reason)
+
+
+def test_a_partners_work_is_not_discarded(clone, upstream, capsys):
+    commit(upstream, {PATH: WORK.replace(b"a + b", b"b + a")})
+    assert_refuses(clone, capsys, PATH)
+
+
+@pytest.mark.parametrize("is_committed", [True, False])
+def test_a_file_is_not_replaced_by_a_directory(clone, upstream, capsys, is_committed):
+    write(clone / "notes", b"mine\n")
+    if is_committed:
+        commit(clone, {})
+    commit(upstream, {"notes/new": b""})
+    assert_refuses(clone, capsys, "notes")
+
+
+def test_the_fetched_code_does_the_update(clone, upstream, capfd):
+    commit(upstream, code("import os\nprint(os.environ['DISTLAB_HANDOVER'])"))
+    assert run(["update"]) == PASSED
+    assert capfd.readouterr().out == git(upstream, "rev-parse HEAD")
+
+
+@pytest.mark.parametrize("option", ["--no-rebase", "--rebase"])
+def test_a_stopped_pull_is_completed(clone, option):
+    commit(clone, {})
+    commit(clone, {PATH: MORE_WORK})
+    git(clone, f"pull {option}", check=False)
+    assert_updates(clone, improved(MORE_WORK))
+    assert git(clone, "status --short") == ""
+
+
+def test_conflicts_with_stashed_work_are_resolved(clone):
+    git(clone, "pull --autostash")
+    assert b"<<<<<<<" in (clone / PATH).read_bytes()
+    assert_updates(clone, improved(WORK))
+    assert git(clone, "status --short") == f" M {PATH}\n"
+
+
+def test_a_conflict_that_was_resolved_by_hand_stays_resolved(clone):
+    commit(clone, {})
+    git(clone, "pull --no-rebase", check=False)
+    write(clone / PATH, MORE_WORK)
+    assert_updates(clone, MORE_WORK)
+
+
+def test_a_conflict_outside_the_labs_is_left_to_the_user(clone, capsys):
+    commit(clone, {"page": b"mine\n"})
+    assert_refuses(clone, capsys, "git pull --no-rebase")
+    git(clone, "pull --no-rebase", check=False)
+    assert run(["update"]) == SETUP
+    assert "the conflicts in page cannot" in capsys.readouterr().err
+    write(clone / "page", b"both\n")
+    git(clone, "add page")
+    assert_updates(clone, improved(WORK))
+
+
+def test_a_merge_of_the_students_own_branch_is_left_alone(clone, capsys):
+    git(clone, "switch -c experiment")
+    commit(clone, {})
+    git(clone, "switch main")
+    git(clone, "merge --no-ff --no-commit experiment")
+    assert_refuses(clone, capsys, "not a pull")
