@@ -69,7 +69,7 @@ class Names:
         self.members.update((node.name, name) for name, _ in _bindings(node))
         augmented = set[
             ast.AST
-        ]()  # ``self.count += 1`` needs the attribute, and does not define it
+        ]()  # ``self.count += 1`` needs the attribute, but does not define it
         for inner in ast.walk(node):
             match inner:
                 case ast.AugAssign():

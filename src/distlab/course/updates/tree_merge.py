@@ -78,7 +78,7 @@ def changed_skeletons(git: Repository, base: str, new: str) -> set[str]:
 
 
 def _generated(git: Repository, commit: str) -> dict[str, bytes]:
-    """Return the commit's files in ``labs/`` that contain nobody's work."""
+    """Return the commit's files in ``labs/`` that are exactly as they were generated."""
     files = git.read(git.entries(commit, "labs"))
     try:
         digests = msgspec.json.decode(files[f"labs/{MANIFEST}"], type=dict[str, str])
