@@ -9,8 +9,8 @@ import pytest
 from distlab import __version__
 from distlab.cli.program import run
 from distlab.cli.student.doctor import CHECKS
-from distlab.course.publish.earlier_release import FINGERPRINTED, RELEASES, upgrade_advice
 from distlab.course.publish.release_pages import documentation
+from distlab.course.updates.earlier_release import FINGERPRINTED, RELEASES, upgrade_advice
 from distlab.grade.project.layout import root
 from tests.stored import COMMITS, files_of, unpack
 

@@ -26,7 +26,7 @@ from distlab.cli.state_folder import own_folder
 from distlab.cli.terminal.screen import Screen, joined, styled, wrapped
 from distlab.core.errors import DistlabError, HarnessBug
 from distlab.course.publish.course import NoCourse, read_settings
-from distlab.course.publish.earlier_release import upgrade_advice
+from distlab.course.updates.earlier_release import upgrade_advice
 from distlab.grade.playground import free_ports
 from distlab.grade.project.commands import adapt_commands, install_command, is_course_directory
 from distlab.grade.project.layout import is_in_project, lab_names, root

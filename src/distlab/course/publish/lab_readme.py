@@ -47,6 +47,7 @@ def _readme(project: Path, name: str, files: Mapping[str, bytes]) -> str:
         "",
         "Read a part's handout, and then replace its stubs (`raise NotImplementedError` and `# TODO`)",
         "with your code. Run the commands in the directory that contains `labs/`.",
+        "Put helpers that several parts share into a new module, such as `helpers.py`.",
         "",
     ]
     rest = set(files)

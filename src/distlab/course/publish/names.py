@@ -67,9 +67,8 @@ class Names:
     def _add_class(self, node: ast.ClassDef) -> None:
         self.bases[node.name].update(_dotted(base).rpartition(".")[2] for base in node.bases)
         self.members.update((node.name, name) for name, _ in _bindings(node))
-        augmented = set[
-            ast.AST
-        ]()  # ``self.count += 1`` needs the attribute, but does not define it
+        # ``self.count += 1`` needs the attribute, but does not define it.
+        augmented = set[ast.AST]()
         for inner in ast.walk(node):
             match inner:
                 case ast.AugAssign():

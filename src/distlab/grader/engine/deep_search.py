@@ -289,9 +289,8 @@ class DeepSearch:
                 verdict = judge(promise, performance)
             except HarnessBug as error:  # the program may have given the judge invalid data
                 again = partial(self._judge_again, promise, scenario)
-                if (
-                    problem := blamed(error.__cause__ or error, self._solution, again, self._part)
-                ) is None:
+                problem = blamed(error.__cause__ or error, self._solution, again, self._part)
+                if problem is None:
                     raise
                 record_crash(problem)
                 return False
