@@ -24,6 +24,7 @@ import msgspec
 print("imported")
 LIMIT = 3
 class Timeout: ...
+TIMERS = (Timeout,)
 class Vote(msgspec.Struct):
     term: int
 class Server:
@@ -85,7 +86,8 @@ def test_a_missing_name_comes_from_the_students_file(load, source, found, capsys
 
 
 def test_a_helper_uses_our_versions_of_the_skeletons_names(load):
-    module = load("from .election import Timeout, resign")
+    module = load("from .election import TIMERS, Timeout, resign")
+    assert module.Timeout in module.TIMERS
     assert module.resign() == (module.Timeout, "our step", True)
 
 

@@ -29,3 +29,19 @@ def all_parts():
 def test_a_part_gets_full_points_without_the_later_ones(tmp_path, name, points):
     project = project_with(tmp_path, with_prerequisites(name))
     assert f" {points}/{points} points" in output_of(project, "grade", "--part", name)
+
+
+def test_the_sandbox_grades_1b_beside_the_stubs_of_1c(tmp_path):
+    project = project_with(tmp_path, ["1B"])
+    assert " 25/25 points" in output_of(project, "grade", "--part=1B", "--runs=1", "--sandbox")
+
+
+def test_a_part_that_extends_a_finished_one_is_not_broken_before_it_is_begun(tmp_path):
+    project = project_with(tmp_path, ["3A"])
+    command = "grade", "--part=3E1", "--runs=1"
+    shown = output_of(project, *command, code=1)
+    assert "to do" in shown
+    assert "AttributeError" not in shown
+    solution = solutions_folder("lab3_scheduler") / "reference/leadership.py"
+    (project / "labs/lab3_scheduler/leadership.py").write_text(solution.read_text())
+    assert "AttributeError" in output_of(project, *command, code=1)

@@ -26,10 +26,10 @@ from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.sim import Simulation
+from labs.lab1_mapreduce import without_recovery
 from labs.lab1_mapreduce.client import Client
 from labs.lab1_mapreduce.protocol import (
     ClientConfig,
-    Gone,
     JobSpec,
     MasterConfig,
     RunJob,
@@ -149,19 +149,10 @@ def _nodes(solution: Solution, shape: dict[str, Any]) -> Cluster:
 
 @lru_cache(maxsize=4)
 def _worker_of_part_b(solution: Solution, program: type[Node]) -> type[Node]:
-    """Return the worker, changed to ignore ``Gone`` while its file still has stubs.
-
-    That handler belongs to part 1C. In 1B no output is lost, but a late duplicate of a ``Fetch`` gets this reply
-    after its job has finished.
-    """
+    """Return the worker, changed to ignore ``Gone`` while its file still has stubs."""
     if solution.has_written("worker"):
         return program
-
-    def on_gone(self: Node, gone: Gone) -> None:
-        pass
-
-    members = {"on_gone": on_gone, "__module__": program.__module__}
-    return type(program.__name__, (program,), members)
+    return solution.extended(program, without_recovery.Worker)
 
 
 def cluster(solution: Solution, scenario: Scenario) -> Stage:

@@ -13,7 +13,9 @@ Three properties keep this from changing any other result:
 """
 
 from __future__ import annotations
+import __future__
 
+import ast
 import contextlib
 import importlib
 import io
@@ -157,11 +159,17 @@ class _CopyLoader(Loader):
 
     def exec_module(self, module: ModuleType) -> None:
         module.__file__ = str(self._file)
-        code = compile(self._file.read_bytes(), self._file, "exec", dont_inherit=True)
+        ours = importlib.import_module(module.__name__.removesuffix(_COPY))
+        tree = ast.parse(self._file.read_bytes(), self._file)
+        whole = compile(tree, self._file, "exec", dont_inherit=True)
+        flags = whole.co_flags & __future__.annotations.compiler_flag
         # This happens once, possibly inside a handler. A print would make that run differ from its repetition.
         with contextlib.redirect_stdout(io.StringIO()):
-            exec(code, vars(module))
-        _link_copy(importlib.import_module(module.__name__.removesuffix(_COPY)))
+            # Linking after each statement also reaches constants and subclasses, such as ``NO_OP = Entry()``.
+            for statement in tree.body:
+                step = ast.Module([statement], [])
+                exec(compile(step, self._file, "exec", flags, dont_inherit=True), vars(module))
+                _link_copy(ours)
 
 
 def _link_copy(ours: ModuleType) -> None:
@@ -175,7 +183,9 @@ def _link_copy(ours: ModuleType) -> None:
     names = vars(copy)
     replaced = names.setdefault("__replaced__", {})
     for name, value in vars(ours).items():
-        theirs = names.get(name)
+        theirs = names.get(name, value)
+        if theirs is value:
+            continue
         is_same_class = isinstance(value, type) and _is_class_of(copy, theirs)
         if not name.startswith("_") and (is_same_class or _have_same_parameters(value, theirs)):
             replaced[name] = theirs

@@ -31,6 +31,7 @@ from distlab.core import source
 from distlab.core.errors import DistlabError
 from distlab.course.assignments.loading import load_course
 from distlab.course.pages.states import BROKEN
+from distlab.course.publish.first_task import with_untouched_parts
 from distlab.grade.project.layout import root
 from distlab.grader.engine.replay import Outcome, Replayed
 from distlab.grader.failures.counterexample import Counterexample, known, load
@@ -165,7 +166,7 @@ class _Watch:
     def _grade_in(self, children: Children, request: Request, began: float) -> None:
         try:
             with self.screen.working("running the tests"):
-                report = grade(request, children=children)
+                report = with_untouched_parts(grade(request, children=children))
         except DistlabError as error:
             self.screen.say(f"  not graded: {str(error).splitlines()[0]}", "bad")
             return

@@ -9,16 +9,20 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Mapping
+from itertools import takewhile
 from pathlib import Path
+
+from msgspec.structs import replace
 
 from distlab.core.overlay import is_there
 from distlab.course.publish.skeleton import Style, skeleton_of
 from distlab.course.teaching.route import efforts_of
 from distlab.course.teaching.steps import placeholders
-from distlab.grade.problems import Frame, Problem, State
+from distlab.grade.problems import ACCEPTED, Frame, Problem, State
 from distlab.grade.project.layout import lab_number, root, solutions_folder
+from distlab.grade.solution import load_definition
 from distlab.grader.engine.advice import ADVICE
-from distlab.grader.reports.result import PartResult
+from distlab.grader.reports.result import Break, PartResult, Report
 
 
 def first_function(lab: str, part: str) -> str:
@@ -36,29 +40,76 @@ def first_task(part: PartResult) -> Problem | None:
     name = first_function(lab, part.code)
     if not name:
         return None
-    unwritten: dict[str, ast.Raise] = {}
-    try:
-        for file in map(root().joinpath, part.modules):
-            unwritten |= placeholders(file.read_bytes(), file)
-    except (OSError, SyntaxError):  # the grading reports these
-        return None
+    unwritten = _stubs_in(part)
     if name not in unwritten or _is_begun(lab, part, unwritten):
         return None
-    stub = unwritten[name]
+    return _as_problem(lab, name, unwritten[name])
+
+
+def with_untouched_parts(report: Report) -> Report:
+    """Return the report in which an untouched part that extends another's files is not started, instead of broken.
+
+    The tests of 3E1 run on a finished 3A, and many of them fail before they reach a stub. No points change.
+    """
+    if report.solution != "own":
+        return report
+    labs = []
+    for lab in report.labs:
+        parts = tuple(_not_started_if_untouched(lab.name, part) for part in lab.parts)
+        labs.append(replace(lab, parts=parts))
+    return replace(report, labs=tuple(labs))
+
+
+def _not_started_if_untouched(lab: str, part: PartResult) -> PartResult:
+    if part.is_not_started or not any(promise.broken for promise in part.promises):
+        return part
+    unwritten = _stubs_in(part)
+    own = [name for name, stub in unwritten.items() if _belongs_to(lab, part, stub)]
+    earlier_modules: set[str] = set()
+    for earlier in takewhile(lambda each: each.code != part.code, load_definition(lab).parts):
+        earlier_modules.update(earlier.modules)
+    # In other parts, a student may leave all stubs alone and write the program in another file.
+    extends_a_file = any(name.partition(".")[0] in earlier_modules for name in own)
+    if not extends_a_file or _is_begun(lab, part, unwritten):
+        return part
+    problem = _as_problem(lab, own[0], unwritten[own[0]])
+    stopped = Break(problem.text, "", problem=problem)
+    promises = []
+    for promise in part.promises:
+        if promise.state not in (*ACCEPTED, State.NOT_STARTED):
+            promise = replace(promise, state=State.NOT_STARTED, broken=stopped, like="")
+        promises.append(promise)
+    return replace(part, promises=tuple(promises), troubles={})
+
+
+def _stubs_in(part: PartResult) -> dict[str, ast.Raise]:
+    found: dict[str, ast.Raise] = {}
+    try:
+        for file in map(root().joinpath, part.modules):
+            found |= placeholders(file.read_bytes(), file)
+    except (OSError, SyntaxError):  # the grading reports these
+        return {}
+    return found
+
+
+def _as_problem(lab: str, name: str, stub: ast.Raise) -> Problem:
     module, *_, function = name.split(".")
     frame = Frame(f"labs/{lab}/{module}.py", stub.lineno, function, ast.unparse(stub))
     return Problem(State.NOT_STARTED, _message(stub), frames=(frame,))
 
 
+def _belongs_to(lab: str, part: PartResult, stub: ast.Raise) -> bool:
+    return _message(stub).partition(":")[0] in (part.code, f"{lab_number(lab)}{part.code}")
+
+
 def _is_begun(lab: str, part: PartResult, unwritten: Mapping[str, ast.Raise]) -> bool:
-    labels = (part.code, f"{lab_number(lab)}{part.code}")
     for module in part.modules:
         reference = solutions_folder(lab) / "reference" / Path(module).name
         if not is_there(reference):
             continue
         # The student may have either style, and every stub of a bare skeleton is also in the guided one.
         for name, stub in placeholders(skeleton_of(reference, Style.BARE), reference).items():
-            if _message(stub).partition(":")[0] in labels and name not in unwritten:
+            if _belongs_to(lab, part, stub) and name not in unwritten:
                 return True
     return False
 

@@ -152,8 +152,9 @@ class PromiseResult(Struct, frozen=True):
         return (
             f"{self.code} passes with your own {', '.join(self.passes_with)}, but each part is graded with our "
             "versions of the other parts' files. If this part relies on something that only yours do, such as "
-            "setting a timer or a field, move that code into this part's files. Otherwise, our versions have "
-            "exposed a bug that yours hide. See docs/labs/index.md#structure."
+            "setting a timer or a field, move that code into this part's files. If one of your helpers has the name "
+            "of one of ours, rename it. Otherwise, our versions have exposed a bug that yours hide. "
+            "See docs/labs/index.md#structure."
         )
 
     @property
