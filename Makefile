@@ -69,8 +69,9 @@ update: ## install a new release and keep your work  [INPUT= EDITED=1]
 docs: .venv/stamp-docs ## serve this documentation at http://127.0.0.1:8000  [PORT= WORKBENCH=1]
 	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(run)
 
-site: .venv/stamp-docs ## build this documentation as static pages in site/  [WORKBENCH=1]
-	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(BIN)/python -m tools.build_site build && du -sh site
+site: .venv/stamp-docs ## build this documentation as static pages in site/  [WORKBENCH=1 EXHIBITS=all]
+	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) \
+	 $(if $(value EXHIBITS),DISTLAB_EXHIBITS=$(call quoted,$(value EXHIBITS))) $(BIN)/python -m tools.build_site build && du -sh site
 
 clean: ## remove .venv, caches and the built site, but keep your labs and saved runs
 	rm -rf .venv $(if $(wildcard site/.built site/sitemap.xml),site) .cache .mypy_cache .ruff_cache .pytest_cache .hypothesis .import_linter_cache
@@ -100,7 +101,7 @@ dev: .venv/stamp-dev
 check: .venv/stamp-dev ## run the checks that your changes can affect, for about 90 seconds  [SINCE=commit]
 	@$(BIN)/python -m tools.check --touched $(if $(value SINCE),--since $(call quoted,$(value SINCE)))
 
-test: .venv/stamp-dev ## run the quick checks: lint, types, import layers and the default tests
+test: .venv/stamp-dev ## run the quick checks: lint, import layers and the fast tests
 	@$(BIN)/python -m tools.check --quick
 
 test-all: .venv/stamp-dev ## run all tests: every grader, live runs, the sandbox, real clients, the site, and each Python version

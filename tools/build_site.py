@@ -52,6 +52,8 @@ def build(site_dir: Path | None, config_file: str) -> None:
     with _reporting_errors():
         require_replaceable(site)
     with _temporary_pages() as generated:
+        click.echo("Building the site ...")
+        generated.report = lambda step: click.echo(f"  {step}")
         generated.write()
         options = ("--strict", "--quiet", "--config-file", config_file, "--site-dir", str(site))
         sys.exit(subprocess.call([*MKDOCS, "build", *options], env=_environment(generated)))

@@ -14,8 +14,8 @@ These placeholders in a page are replaced:
 - ``<!-- task lab0_rpc A B -->``: links to those parts, for a lecture (:mod:`tools.lectures`).
 
 With a ``course.toml``, the pages also show its assignments and points (:mod:`distlab.course.publish.course_pages`).
-:mod:`tools.home` describes the placeholders of the home page. Generating all bug pages takes minutes, so they are
-cached; ``DISTLAB_EXHIBITS=2`` limits them to two per lab. The pages of draft labs, and links to them, are omitted
+:mod:`tools.home` describes the placeholders of the home page. ``DISTLAB_EXHIBITS`` is the number of each lab's bugs
+that are drawn besides the classics, or ``all``. The pages of draft labs, and links to them, are omitted
 unless ``DISTLAB_DRAFTS=1`` is set.
 """
 
@@ -25,6 +25,7 @@ import re
 import shutil
 import sys
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from pkgutil import resolve_name
 from textwrap import dedent, indent
@@ -66,6 +67,9 @@ _TITLE = re.compile(r"^# .*", re.MULTILINE)
 PENDING = (
     "This page is not built yet. It appears here when it is ready; the terminal shows the progress."
 )
+EXHIBITS = 3
+"""The default of ``DISTLAB_EXHIBITS``."""
+BUGS_PER_REPORT = 20
 ROWS = 24
 """The maximum number of rows in a warm-up's diagram."""
 
@@ -82,6 +86,8 @@ class Pages:
         self.target = target
         self.report: Callable[[str], None] = lambda step: None
         """Called after each slow step of :meth:`write`."""
+        self.changes = 0
+        """Increases whenever a page of ``target`` is written or deleted."""
         self.course: Course | None = None
         self._course_text: str | None = None
         self._has_workbench = False
@@ -99,6 +105,7 @@ class Pages:
         With ``with_own_work``, the workbench starts with the files in ``labs/`` instead of the skeletons.
         ``only`` selects the pages of a preview, which has a notice on every other page, and no workbench or bug pages.
         """
+        most = _most()
         shutil.rmtree(self.target, ignore_errors=True)
         self._versions.clear()
         self.read_course()
@@ -124,12 +131,18 @@ class Pages:
         lists = (path for path in self._versions if path.match("museum/*.md"))
         pages = ((self.source / path).read_text("utf-8-sig") for path in lists)
         labs = [lab for page in pages for lab in _BUG_LIST.findall(page)]
-        if (most := _most()) is None:
+        if most is None:
             for lab in labs:
-                _add_exhibits(self.target / "museum", lab)
+                _add_exhibits(self.target / "museum", lab, partial(self._drew, f"bugs of {lab}"))
         elif labs and most:
-            museum.build(self.target / "museum", labs, most)
-        self.report("recorded the bugs; rendering the pages")
+            museum.build(
+                self.target / "museum", labs, most, on_progress=partial(self._drew, "bugs")
+            )
+        self.report("rendering the pages")
+
+    def _drew(self, what: str, done: int, total: int) -> None:
+        if done % BUGS_PER_REPORT == 0 or done == total:
+            self.report(f"drew {done} of {total} {what}")
 
     def refresh(self) -> None:
         """Update the files whose source was added, changed or deleted.
@@ -142,6 +155,7 @@ class Pages:
         for path in self._versions.keys() - versions.keys():
             (self.target / path).unlink(missing_ok=True)
             del self._versions[path]
+            self.changes += 1
         for path, version in versions.items():
             if self._versions.get(path) != version:
                 self._versions[path] = version
@@ -184,6 +198,7 @@ class Pages:
     def _store(self, path: Path, content: bytes) -> None:
         (self.target / path).parent.mkdir(parents=True, exist_ok=True)
         (self.target / path).write_bytes(content)
+        self.changes += 1
 
 
 def require_replaceable(site: Path) -> None:
@@ -305,14 +320,14 @@ def _link(top: str, part: str, text: str) -> str:
     return f'<p class="workbench"><a target="_top" href="{top}workbench/index.html?part={part}">{text}</a></p>'
 
 
-def _add_exhibits(folder: Path, lab: str) -> None:
+def _add_exhibits(folder: Path, lab: str, on_progress: Callable[[int, int], None]) -> None:
     """Copy the pages of all of a lab's bugs to ``folder``. They are cached until one of their inputs changes."""
     from tools.cache import folder_for, inputs_of
 
     inputs = inputs_of(lab)
     made = folder_for(f"museum/{lab}", inputs)
     if not (made / "whole").exists():
-        museum.build(made, [lab])
+        museum.build(made, [lab], on_progress=on_progress)
         if inputs_of(lab) == inputs:  # the lab was not edited during the build
             (made / "whole").touch()
     for part in (lab, museum.ASSETS):
@@ -320,9 +335,13 @@ def _add_exhibits(folder: Path, lab: str) -> None:
 
 
 def _most() -> int | None:
-    """Return the number of bug pages per lab, or None for all of them."""
-    asked = os.environ.get("DISTLAB_EXHIBITS", "")
-    return int(asked) if asked else None
+    """Return how many bugs of each lab are drawn besides the classics, or None for all of them."""
+    asked = os.environ.get("DISTLAB_EXHIBITS") or str(EXHIBITS)
+    if asked.lower() == "all":
+        return None
+    if not asked.isdecimal():
+        raise SiteError(f"EXHIBITS must be a number of bugs for each lab, or all, not {asked!r}")
+    return int(asked)
 
 
 def _bug_list(lab_name: str) -> str:

@@ -21,10 +21,12 @@ from tools.site_pages import PENDING, Pages, SiteError, file_versions
 
 POLL_SECONDS = 0.5
 FIRST = ("index.md", "start.md", "tutorial.md", "labs/index.md", "labs/lab0.md")
-SLOW = ("museum/", "lectures/lab", "benchmarks/", "-warmup.md", "kill-matrix.md", "reference/")
+MUSEUM = ("museum/", "kill-matrix.md")
+SLOW = (*MUSEUM, "benchmarks/", "-warmup.md", "reference/")
 PREVIEWS: dict[str, Callable[[str], bool]] = {
     "the tutorial and lab 0": lambda page: page in FIRST,
-    "the other handouts": lambda page: not any(each in page for each in SLOW),
+    "the other handouts and the lectures": lambda page: not any(each in page for each in SLOW),
+    "the reference and the warm-ups": lambda page: not any(each in page for each in MUSEUM),
 }
 """The stages before the complete site: what each adds, and a test for the pages that it contains."""
 WAITING = (
@@ -62,7 +64,7 @@ class SiteServer:
         self._config.plugins.on_startup(command="serve", dirty=False)
         serving = threading.Thread(target=self._server.serve, daemon=True)
         serving.start()
-        stages = [*PREVIEWS.items(), ("the reference, lectures, warm-ups and bug museum", None)]
+        stages = [*PREVIEWS.items(), ("the bug museum", None)]
         try:
             for number, (name, only) in enumerate(stages, start=1):
                 click.echo(f"[{number}/{len(stages)}] Building {name} ...")
@@ -88,8 +90,9 @@ class SiteServer:
             click.echo(f"Error: {error}", err=True)
 
     def _inputs(self) -> object:
-        watched = (str(self._pages.target), self._config.config_file_path, *self._config.watch)
-        return [file_versions(Path(each)) for each in watched]
+        # The generated pages are not listed, because the museum has thousands of files.
+        watched = (self._config.config_file_path, *self._config.watch)
+        return self._pages.changes, [file_versions(Path(each)) for each in watched]
 
     def _render(self) -> None:
         self._rendered = self._inputs()

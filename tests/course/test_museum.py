@@ -97,7 +97,7 @@ def test_an_ineffective_witness_is_an_internal_error(monkeypatch: pytest.MonkeyP
         page_of("lab0_rpc", "answer-before-sync")
 
 
-def test_pages_share_style_and_script(tmp_path: Path) -> None:
+def test_every_bug_has_a_page_and_the_classics_are_drawn(tmp_path: Path) -> None:
     (tmp_path / "css").symlink_to(root() / "docs/css")
     assert museum.build(tmp_path / "museum", ["lab0_rpc"], most=1) == 1 + len(
         classics()["lab0_rpc"]
@@ -107,6 +107,10 @@ def test_pages_share_style_and_script(tmp_path: Path) -> None:
     assert '<section class="story">' in page.read_text()
     for address in re.findall(r'(?:<link[^>]* href|src)="([^"]+)"', page.read_text()):
         assert (page.parent / address).resolve().is_file()
+    pages = {file.stem: file.read_text() for file in page.parent.iterdir()}
+    assert pages.keys() == {bug.name for bug in known_bugs("lab0_rpc")}
+    assert "does not draw this bug" in pages["zlibs-crc"]
+    assert "make grade LAB=0 PART=a SOLUTION=mutant:zlibs-crc" in pages["zlibs-crc"]
 
 
 def test_every_classic_bug_is_a_mutant_with_a_source() -> None:

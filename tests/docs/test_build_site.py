@@ -12,6 +12,7 @@ import pytest
 from tests.docs.conftest import ROOT
 from tests.docs.site import outside_requests
 from tools.site_pages import PENDING, Pages, SiteError
+from tools.site_server import PREVIEWS
 
 COMMON = (
     "site_name: course\ntheme: {name: material, font: false}\nplugins: [search, material/offline]\n"
@@ -58,7 +59,7 @@ def test_mkdocs_builds_with_the_configuration_of_an_earlier_release(course: Path
 @pytest.mark.parametrize("config", [CURRENT, RELEASED], ids=["current", "released"])
 def test_a_served_page_is_updated_when_it_is_edited(course: Path, config: str) -> None:
     (course / "mkdocs.yml").write_text(config)
-    (course / "docs/lab0-warmup.md").write_text("A page of the last stage.")
+    (course / "docs/kill-matrix.md").write_text("A page of the last stage.")
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
@@ -80,7 +81,7 @@ def test_a_served_page_is_updated_when_it_is_edited(course: Path, config: str) -
     with subprocess.Popen([sys.executable, "-m", "distlab", "docs", "--port", str(port)]) as server:
         try:
             wait_for(GENERATED)
-            wait_for("the last stage", "lab0-warmup.html")
+            wait_for("the last stage", "kill-matrix.html")
             (course / "docs/index.md").write_text(f"{PAGE}\nA new sentence.\n")
             wait_for("A new sentence.")
             assert GENERATED in served()
@@ -109,3 +110,16 @@ def test_a_refresh_follows_the_source_and_continues_after_an_invalid_page(tmp_pa
         pages.refresh()
     pages.refresh()
     assert [file.name for file in target.iterdir()] == ["renamed.md"]
+
+
+def test_lectures_and_the_reference_are_served_before_the_museum() -> None:
+    *_, last_preview = PREVIEWS.values()
+    assert all(map(last_preview, ["lectures/lab0-rpc.md", "reference/node.md"]))
+    assert not last_preview("museum/index.md")
+
+
+@pytest.mark.parametrize("value", ["many", "-1"])
+def test_an_invalid_number_of_exhibits_is_refused(course: Path, monkeypatch, value: str) -> None:
+    monkeypatch.setenv("DISTLAB_EXHIBITS", value)
+    with pytest.raises(SiteError, match="EXHIBITS must be a number"):
+        Pages(course / "docs", course / "pages").write()

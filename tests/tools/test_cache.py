@@ -82,7 +82,7 @@ def test_the_museum_is_made_again_when_something_changes(
 ) -> None:
     made = []
 
-    def build(folder: Path, labs: list[str]) -> None:
+    def build(folder: Path, labs: list[str], on_progress) -> None:
         made.append(labs)
         for name in ("lab0_rpc/bug.html", "run/run.js"):
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
@@ -93,12 +93,12 @@ def test_the_museum_is_made_again_when_something_changes(
     monkeypatch.setattr(museum, "build", build)
     page = tmp_path / "site" / "lab0_rpc" / "bug.html"
     for _ in range(2):
-        site_pages._add_exhibits(tmp_path / "site", "lab0_rpc")
+        site_pages._add_exhibits(tmp_path / "site", "lab0_rpc", print)
         assert page.read_text() == "1"
     change()
     with pytest.raises(KeyboardInterrupt):
-        site_pages._add_exhibits(tmp_path / "site", "lab0_rpc")
-    site_pages._add_exhibits(tmp_path / "site", "lab0_rpc")
+        site_pages._add_exhibits(tmp_path / "site", "lab0_rpc", print)
+    site_pages._add_exhibits(tmp_path / "site", "lab0_rpc", print)
     assert page.read_text() == "3"
 
 

@@ -19,7 +19,7 @@ DEFAULT_PORT = 8000
 PORTS_TRIED = 20
 
 EXHIBITS = "2"
-"""Bug museum pages per lab. With all of them, every rebuild would take minutes."""
+"""The bugs of each lab that the museum draws besides the classics. Drawing all would take many minutes."""
 
 REQUIREMENTS = {
     "mkdocs": "mkdocs>=1.6,<2",

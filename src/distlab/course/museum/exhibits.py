@@ -2,13 +2,16 @@
 
 If a unit test catches the mutant, the page shows that test's steps and result. The failing runs come from the
 recorded counterexamples (witnesses).
+
+Drawing every bug takes many minutes, so a site usually draws a few. The others get a brief page at the same address,
+with the commands that produce the report and the picture.
 """
 
 from __future__ import annotations
 
 import os
 import tomllib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from functools import cache, partial
 from html import escape
@@ -26,7 +29,8 @@ from distlab.course.prose import prose_as_html
 from distlab.grade.lab import Lab, Mutant, Part, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.loading.withholding import withholding
-from distlab.grade.project.layout import root
+from distlab.grade.project.commands import adapt_commands
+from distlab.grade.project.layout import lab_argument, root
 from distlab.grade.runs.perform import judge
 from distlab.grade.solution import Solution, load_mutant, load_solution
 from distlab.grader.failures.counterexample import Counterexample
@@ -67,10 +71,14 @@ def classics() -> dict[str, dict[str, dict[str, str]]]:
 
 
 def exhibited(lab_name: str, most: int | None) -> list[Mutant]:
-    """Return the mutants of a lab that get a page: the first ``most`` (all if None), and the featured bugs."""
+    """Return the mutants of a lab that are drawn: ``most`` from all over the lab (all if None), and the classics."""
     bugs = known_bugs(lab_name)
+    if most is None:
+        return list(bugs)
+    count = min(most, len(bugs))
+    positions = {number * len(bugs) // count for number in range(count)}
     famous = classics().get(lab_name, {}) if most else {}
-    return [bug for n, bug in enumerate(bugs) if most is None or n < most or bug.name in famous]
+    return [bug for n, bug in enumerate(bugs) if n in positions or bug.name in famous]
 
 
 def address(lab: Lab, mutant: Mutant) -> str:
@@ -78,8 +86,14 @@ def address(lab: Lab, mutant: Mutant) -> str:
     return f"{lab.name}/{mutant.name}.html"
 
 
-def build(folder: Path, lab_names: Iterable[str], most: int | None = None) -> int:
-    """Write the pages of these labs (at most ``most`` of each) and the shared files; returns the number of pages."""
+def build(
+    folder: Path,
+    lab_names: Iterable[str],
+    most: int | None = None,
+    *,
+    on_progress: Callable[[int, int], None] = lambda done, total: None,
+) -> int:
+    """Write a page for each bug of these labs, and the shared files. Return the number of :func:`exhibited` bugs."""
     (folder / ASSETS).mkdir(parents=True, exist_ok=True)
     own = {name: files(__package__).joinpath(name).read_text("utf-8") for name in OWN_ASSETS}
     for name, text in {**assets(), **own}.items():
@@ -88,10 +102,26 @@ def build(folder: Path, lab_names: Iterable[str], most: int | None = None) -> in
     for lab in lab_names:
         names = [mutant.name for mutant in exhibited(lab, most)]
         wanted += [(lab, *pair) for pair in zip(names, [*names[1:], *names[:1]], strict=True)]
+        _write_brief_pages(folder, load_lab(lab), names)
     # Spawn, since ``mkdocs serve`` has threads, and a process with threads must not fork.
     with ProcessPoolExecutor(os.cpu_count(), get_context("spawn")) as pool:
-        written = pool.map(partial(_write, folder), wanted, chunksize=8)
-        return sum(1 for _ in written)
+        for done, _ in enumerate(pool.map(partial(_write, folder), wanted, chunksize=8), start=1):
+            on_progress(done, len(wanted))
+    return len(wanted)
+
+
+def _write_brief_pages(folder: Path, lab: Lab, drawn: Sequence[str]) -> None:
+    (folder / lab.name).mkdir(exist_ok=True)
+    bugs = known_bugs(lab.name)
+    for mutant, following in zip(bugs, [*bugs[1:], *bugs[:1]], strict=True):
+        if mutant.name in drawn:
+            continue
+        command = adapt_commands("make show BESIDE=reference")
+        header = _introduction(lab, mutant, [], following.name) + (
+            "<p>This site does not draw this bug. Grade it to see its report. If the report shows a run, "
+            f"<code>{command}</code> then draws that run next to the correct one.</p>\n"
+        )
+        (folder / address(lab, mutant)).write_text(_page(lab, mutant, header, []), encoding="utf-8")
 
 
 def _write(folder: Path, wanted: tuple[str, str, str]) -> None:
@@ -109,7 +139,6 @@ def _write_one(
     lab = load_lab(lab_name)
     (mutant,) = (one for one in known_bugs(lab_name) if one.name == name)
     file = folder / address(lab, mutant)
-    file.parent.mkdir(exist_ok=True)
     page = page_of(lab, mutant, load_mutant(lab, mutant), changes, following)
     file.write_text(page, encoding="utf-8")
 
@@ -127,16 +156,27 @@ def page_of(
         runs, details = list(_runs(lab, part, solution, witness)), ""
         reason = runs[0].head.about["reason"] if runs else witness.reason
         said = [("The grader reports", reason), ("Found by", found_by(witness.found))]
-    classic = classics().get(lab.name, {}).get(mutant.name, {})
     header = (
-        _way(lab, part, following)
-        + f"<h1>{escape(classic.get('title', mutant.name))}</h1>\n"
-        + f"<p>{prose_as_html(classic.get('story', mutant.story))}</p>\n"
-        + _facts(lab, part, mutant, said)
+        _introduction(lab, mutant, said, following)
         + details
         + _code(f"{lab.number}{part.code}", changes)
         + ("<h2>A small run that shows it</h2>\n" if runs else "")
     )
+    return _page(lab, mutant, header, runs)
+
+
+def _introduction(lab: Lab, mutant: Mutant, said: Iterable[tuple[str, str]], following: str) -> str:
+    part = lab.part(mutant.part)
+    classic = classics().get(lab.name, {}).get(mutant.name, {})
+    return (
+        _way(lab, part, following)
+        + f"<h1>{escape(classic.get('title', mutant.name))}</h1>\n"
+        + f"<p>{prose_as_html(classic.get('story', mutant.story))}</p>\n"
+        + _facts(lab, part, mutant, said)
+    )
+
+
+def _page(lab: Lab, mutant: Mutant, header: str, runs: Sequence[Run]) -> str:
     title = f"{mutant.name}: a bug of lab {lab.number}"
     return to_page(runs, title=title, header=header, beside=f"../{ASSETS}")
 
@@ -160,11 +200,14 @@ def _facts(lab: Lab, part: Part, mutant: Mutant, said: Iterable[tuple[str, str]]
     def link(page: str, text: str) -> str:
         return f'<a href="../../{escape(page.replace(".md", ".html"))}">{prose_as_html(text)}</a>'
 
+    command = adapt_commands(
+        f"make grade LAB={lab_argument(lab.name)} PART={part.code.lower()} SOLUTION=mutant:{mutant.name}"
+    )
     facts = [
         ("Breaks the promise", link(part.page_of(promise), f"{promise.code}: {promise.title}")),
         ("Part", link(part.page, f"{lab.number}{part.code}, {part.title}")),
         ("Source", prose_as_html(mutant.source)),
-        ("Grade it", f"<code>SOLUTION=mutant:{escape(mutant.name)}</code>"),
+        ("Grade it", f"<code>{escape(command)}</code>"),
         *((name, prose_as_html(text)) for name, text in said if text),
     ]
     return f"<dl>{''.join(f'<dt>{name}<dd>{text}' for name, text in facts)}</dl>\n"

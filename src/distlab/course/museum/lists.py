@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from html import escape
 
-from distlab.course.museum.exhibits import address, classics, exhibited, known_bugs
+from distlab.course.museum.exhibits import address, classics, known_bugs
 from distlab.course.museum.origins import papers_in, systems_in
 from distlab.course.prose import prose_as_html
 from distlab.grade.lab import Lab, Mutant, Part
@@ -19,7 +19,7 @@ LEADING = 3
 
 
 def lab_list(lab: Lab, most: int | None = None) -> str:
-    """Return Markdown that lists a lab's bugs by part. ``most`` of them have a page, or all if it is None."""
+    """Return Markdown that lists a lab's bugs by part. They link to their pages, unless ``most`` is 0."""
     sections = (
         f"## {lab.number}{part.code} {part.title} {{ #{lab.number}{part.code} }}\n\n"
         + _folded_list(lab, most, part)
@@ -116,8 +116,7 @@ def _folded_list(lab: Lab, most: int | None, part: Part) -> str:
 
 
 def _list(lab: Lab, most: int | None, bugs: Iterable[Mutant]) -> str:
-    shown = {bug.name for bug in exhibited(lab.name, most)}
-    entries = (_entry(lab, bug, bug.name in shown) for bug in bugs)
+    entries = (_entry(lab, bug, has_page=most != 0) for bug in bugs)
     return f'<ul class="bugs">{"".join(entries)}</ul>'
 
 
