@@ -13,7 +13,7 @@ from playwright.sync_api import Browser, sync_playwright
 
 from tools.lectures.pdf import find_chromium
 
-pytest_plugins = ["tools.selection", "tools.skips"]
+pytest_plugins = ["tools.cpu_times", "tools.selection", "tools.skips"]
 
 # A shell may start background jobs with SIGINT ignored, and child processes would inherit that setting.
 signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -34,6 +34,8 @@ def pytest_collection_finish() -> None:
     """Exclude the collected tests and their imports from garbage collection, because they live until exit."""
     gc.collect()
     gc.freeze()
+    # Releases and leak checks build millions of syntax nodes, which the default threshold would scan repeatedly.
+    gc.set_threshold(50_000)
 
 
 @pytest.fixture(scope="module")

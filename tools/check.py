@@ -13,7 +13,7 @@ import tomllib
 from collections.abc import Sequence
 
 from tools.pythons import VERSIONS
-from tools.steps import ROOT, Step, pass_all
+from tools.steps import PROGRESS, ROOT, Step, Totals, pass_all
 
 Row = tuple[Step, ...]
 
@@ -23,6 +23,8 @@ QUICK = 80
 """The seconds after which `make check` interrupts the steps that are still running."""
 JUDGING = 45
 """The seconds of that limit that ``tools.judge`` may use. It runs first, on all cores."""
+QUICK_PROGRESS = 10
+"""The seconds between two lines of progress in `make test`."""
 SEED_MINUTES = 120
 """The CPU minutes for new seeds in the nightly run."""
 
@@ -35,7 +37,7 @@ PYTEST = ("pytest", "--quiet", f"--timeout={TIMEOUT}", "--timeout-method=signal"
 DURATIONS = ("--durations=10", "--durations-min=1")
 UNTIL_CHANGED = (*PYTEST, "-p", "tools.passed")
 ALGORITHMS = ("tests/check", "tests/explore")
-"""Slow tests of the quick tier, whose code depends little on the version of Python."""
+"""Tests of the quick tier whose code depends little on the version of Python."""
 GRADING = ("tests/course", "tests/grade", "tests/grader")
 LONG = ("tests/docs", "tests/labs", *GRADING, "tests/live", "tests/tools", "tests/cli")
 """The directories of the long tier. The quick tier runs all other tests, and a few files of these."""
@@ -64,12 +66,19 @@ def quick_rows() -> list[Row]:
     """Return the checks of `make test`. Three pytest processes share the tests."""
     grader = [path for path in quick_paths() if path.startswith(LONG)]
     engine = [path for path in quick_paths() if path not in (*grader, *ALGORITHMS)]
+    command = (*PYTEST, "-rfE", "-m", "not slow")
     tests = (
-        Step("algorithms", (*PYTEST, *DURATIONS, *ALGORITHMS), sums_up=True),
-        Step("engine tests", (*PYTEST, *DURATIONS, *engine), sums_up=True),
-        Step("grader tests", (*PYTEST, *DURATIONS, *grader), sums_up=True),
+        Step("algorithms", (*command, *ALGORITHMS), sums_up=True),
+        Step("engine tests", (*command, *engine), sums_up=True),
+        Step("grader tests", (*command, *grader), sums_up=True),
     )
-    return [*first_rows(), (TYPES, LAYERS, *tests)]
+    return [*first_rows(), (LAYERS, *tests)]
+
+
+def slow_steps() -> Row:
+    """Return the checks that would make a newcomer wait for `make test`."""
+    command = (*PYTEST, *DURATIONS, "-m", "slow", *quick_paths())
+    return TYPES, Step("slow tests", command, sums_up=True)
 
 
 def long_steps(*options: str) -> Row:
@@ -116,14 +125,15 @@ def soak() -> Step:
 
 def all_rows() -> list[Row]:
     """Return every check but the new seeds."""
-    long = (JAVASCRIPT, *long_steps(), *pythons(*_other_versions()), soak(), graders())
+    others = pythons(*_other_versions())
+    long = (JAVASCRIPT, *slow_steps(), *long_steps(), *others, soak(), graders())
     return [*quick_rows(), long]
 
 
 def ci_rows() -> list[Row]:
     """Return what CI runs after `make test`."""
     newest = pythons(VERSIONS[-1], options=["--brief"])
-    return [(JAVASCRIPT, *long_steps("-m", "not nightly"), *newest, graders())]
+    return [(JAVASCRIPT, *slow_steps(), *long_steps("-m", "not nightly"), *newest, graders())]
 
 
 def nightly_rows(minutes: float) -> list[Row]:
@@ -182,6 +192,15 @@ def check_touched(since: str) -> bool:
     return is_good
 
 
+def check_rows(rows: Sequence[Row], is_quick: bool) -> bool:
+    """Run the rows until one fails, and end with the numbers of tests."""
+    totals = Totals()
+    interval = QUICK_PROGRESS if is_quick else PROGRESS
+    is_good = all(pass_all(row, totals=totals, progress_seconds=interval) for row in rows)
+    print(totals, flush=True)
+    return is_good
+
+
 def main(arguments: Sequence[str] = ()) -> int:
     """Return 0 if every step passes, 1 if a step fails, and 130 after Ctrl-C."""
     for number in (signal.SIGTERM, signal.SIGHUP):  # also stop the steps when terminated
@@ -214,7 +233,7 @@ def main(arguments: Sequence[str] = ()) -> int:
             parser.error(f"--step takes one of these: {', '.join(names)}")
         rows = [tuple(step for step in row if step.name in asked.step) for row in rows]
     try:
-        is_good = check_touched(asked.since) if asked.touched else all(map(pass_all, rows))
+        is_good = check_touched(asked.since) if asked.touched else check_rows(rows, asked.quick)
         return 0 if is_good else 1
     except KeyboardInterrupt:
         print("\nstopped: no check is running any more", flush=True)

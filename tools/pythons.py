@@ -53,12 +53,15 @@ def main() -> int:
     """Return 0 if all checks pass with the version, and 1 otherwise."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("version", choices=VERSIONS)
-    parser.add_argument("--brief", action="store_true", help="omit static checks and algorithms")
+    parser.add_argument(
+        "--brief", action="store_true", help="omit static checks, algorithms and slow tests"
+    )
     asked = parser.parse_args()
     python = interpreter(asked.version)
     # An outer make passes its own PYTHON in MAKEFLAGS.
     environment = os.environ | {"PYTHON": python, "MAKEFLAGS": ""}
-    tests = [["make", "test"]]
+    slow = [".venv/bin/python", "-m", "tools.check", "--step=types", "--step=slow tests"]
+    tests = [["make", "test"], slow]
     if asked.brief:
         steps = (f"--step={name}" for name in ("bytecode", "engine tests", "grader tests"))
         tests = [["make", "dev"], [".venv/bin/python", "-m", "tools.check", "--quick", *steps]]

@@ -10,8 +10,15 @@ from typing import Any
 
 import pytest
 
+from distlab.grade.project.layout import SHIPPED, lab_number
+
 STEP = 7
 """CI runs every seventh case. A prime number does not always pick the same value of a second parameter."""
+
+
+def has_variants_in_ci(lab: str) -> bool:
+    """Return whether CI grades this lab's variants. Those of our labs after the core path are graded at night."""
+    return lab not in SHIPPED or lab_number(lab) <= 5
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -1,6 +1,6 @@
 """Runs the steps of tools/check.py.
 
-It prints one line per step, followed by its slowest and its skipped tests, and shows a tool's output if it fails.
+It prints one line per step, followed by any slow or skipped tests that it lists, and shows a tool's output if it fails.
 """
 
 import contextlib
@@ -13,8 +13,9 @@ import signal
 import subprocess
 import tempfile
 import time
+from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -22,10 +23,12 @@ BIN = ROOT / ".venv" / "bin"
 PATIENCE = 20
 """The seconds that a tool gets to clean up after Ctrl-C."""
 PROGRESS = 120
-"""The seconds between two lines that name the running steps."""
+"""The default for the seconds between two lines that name the running steps."""
 PARTLY = 75
 """The exit code of a tool that found no failure but ran out of time."""
 _NOTABLE = re.compile(r"^(?:\d+\.\d+s (?:setup|call|teardown)|SKIPPED) .*", re.MULTILINE)
+_PERCENTAGE = re.compile(r"\[ *(\d+%)\]$", re.MULTILINE)
+_PYTEST_SUMMARY = re.compile(r"^\d+ \w+.* in \d+\.\d+s.*", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -50,12 +53,44 @@ class _Running:
     started: float
 
 
-def pass_all(row: Sequence[Step], end: float = float("inf")) -> bool:
+@dataclass
+class Totals:
+    """The outcomes of the tests of several steps."""
+
+    tests: Counter[str] = field(default_factory=Counter)
+    other_failures: list[str] = field(default_factory=list)
+    """The steps that failed without a failed test, such as the linter or a pytest that was killed."""
+
+    def add(self, step: Step, output: str, has_passed: bool) -> None:
+        """Count the tests of a finished step."""
+        counts = Counter[str]()
+        # A failed test may have printed the summary of an inner pytest.
+        summaries = _PYTEST_SUMMARY.findall(output) if step.command[0] == "pytest" else []
+        for number, outcome in re.findall(r"(\d+) (\w+)", "".join(summaries[-1:])):
+            counts["failed" if outcome.startswith("error") else outcome] += int(number)
+        self.tests += counts
+        if not has_passed and not counts["failed"]:
+            self.other_failures.append(step.name)
+
+    def __str__(self) -> str:
+        line = ", ".join(f"{self.tests[each]} {each}" for each in ("passed", "failed", "skipped"))
+        if self.other_failures:
+            line += f"; these checks failed: {', '.join(self.other_failures)}"
+        return line
+
+
+def pass_all(
+    row: Sequence[Step],
+    end: float = float("inf"),
+    *,
+    totals: Totals | None = None,
+    progress_seconds: float = PROGRESS,
+) -> bool:
     """Run a row's lanes concurrently, print the results, and return whether all steps passed. Stop them at ``end``."""
     waiting = list(row)
     running: list[_Running] = []
     passed = True
-    next_progress = time.monotonic() + PROGRESS
+    next_progress = time.monotonic() + progress_seconds
     with tempfile.TemporaryDirectory() as folder:
         try:
             while waiting or running:
@@ -70,15 +105,23 @@ def pass_all(row: Sequence[Step], end: float = float("inf")) -> bool:
                     before = cpu_seconds_of_children()
                     if each.process.poll() is not None:
                         running.remove(each)
-                        passed &= _report(each, cpu_seconds_of_children() - before, is_late)
+                        is_good = _report(each, cpu_seconds_of_children() - before, is_late)
+                        passed &= is_good
+                        if totals is not None:
+                            totals.add(each.step, each.output.read_text(errors="replace"), is_good)
                 if running and time.monotonic() > next_progress:
-                    print("      running:", ", ".join(r.step.name for r in running), flush=True)
-                    next_progress += PROGRESS
+                    print("      running:", ", ".join(map(_progress, running)), flush=True)
+                    next_progress += progress_seconds
                 time.sleep(0.05)
         except KeyboardInterrupt:
             _end([each.process for each in running])
             raise
     return passed
+
+
+def _progress(running: _Running) -> str:
+    percentages = _PERCENTAGE.findall(running.output.read_text(errors="replace"))
+    return " ".join([running.step.name, *percentages[-1:]])
 
 
 def cpu_seconds_of_children() -> float:

@@ -9,20 +9,51 @@ permissions:
   contents: read
 
 jobs:
-  test:
+  linux:
+    name: ${{ matrix.step }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # A test compares this list with the steps in tools/check.py.
+        step:
+          - make test
+          - javascript
+          - types
+          - slow tests
+          - clusters
+          - real processes
+          - commands
+          - documentation
+          - labs
+          - grading
+          - Python 3.15
+          - graders
     runs-on: ubuntu-24.04
     # The tests of the sandbox and of several hosts create namespaces.
     container:
       image: debian:bookworm
       options: --privileged --init
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
       - name: Install what the actions need
         run: apt-get update && apt-get install -y bzip2 ca-certificates git
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Let Git use the checkout, which another user owns
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run "$STEP"
+        env:
+          STEP: ${{ matrix.step }}
+
+  macos:
+    name: make test on macOS
+    runs-on: macos-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.14"
+      - run: make test

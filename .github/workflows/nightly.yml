@@ -19,8 +19,8 @@ jobs:
     steps:
       - name: Install what the actions need
         run: apt-get update && apt-get install -y bzip2 ca-certificates git
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Let Git use the checkout, which another user owns
@@ -28,7 +28,7 @@ jobs:
       - run: .ci/nightly
       - name: Save the seeds that failed
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: false-alarms
           path: tests/labs/false_alarms.txt

@@ -1,7 +1,8 @@
 """Test the graders: correct solutions pass, every mutant is caught, and skeletons are reported as not started.
 
-Every program is graded. The references and the mutants get the students' budget. The variants and the alternative
-solutions get no random runs; tests/labs/test_alternatives.py grades the alternatives in full.
+The references and the mutants get the students' budget. The variants and the alternative
+solutions get no random runs; tests/labs/test_alternatives.py grades the alternatives in full, and the variants of
+the labs after the core path.
 """
 
 from collections import Counter
@@ -21,6 +22,7 @@ from distlab.grader.selfcheck.verify import SolutionResult, correct_solutions, v
 from distlab.grader.stages.adversary import attack_budget
 from distlab.grader.stages.known_failures import listed
 from tools.cache import folder_for, inputs_of
+from tools.selection import has_variants_in_ci
 
 LABS = lab_names(with_drafts=True)
 
@@ -35,7 +37,8 @@ def results(lab: str) -> list[SolutionResult | Kill]:
             file.read_bytes(), type=tuple[list[SolutionResult], list[Kill]]
         )
         return [*solutions, *kills]
-    found = list(verify([lab], runs=None, quick=True, brief=["alternative"]))
+    most = None if has_variants_in_ci(lab) else 0
+    found = list(verify([lab], runs=None, quick=True, brief=["alternative"], most_variants=most))
     solutions = [result for result in found if isinstance(result, SolutionResult)]
     kills = [result for result in found if isinstance(result, Kill)]
     is_good = all(a.is_clean for a in solutions) and all(kill.is_as_expected for kill in kills)
@@ -50,7 +53,8 @@ def test_solutions_and_variants_pass_every_part(lab: str) -> None:
     definition = load_lab(lab)
     load_solution(definition, definition.parts[0], "reference")
     programs = {(name, p.code) for name in correct_solutions(definition) for p in definition.parts}
-    programs |= {(f"variant:{variant.name}", variant.part) for variant in definition.variants()}
+    if has_variants_in_ci(lab):
+        programs |= {(f"variant:{variant.name}", variant.part) for variant in definition.variants()}
     assert {(a.solution, a.part) for a in solutions} == programs
     wrong = [
         (a.solution, a.part, p.code, p.state, p.unseen or p.broken)

@@ -9,6 +9,8 @@ import pytest
 from distlab.grader.reports.result import PromiseResult, State
 from tests.grade.toygrader import HANDLER, grade, promise, reference, tree, with_line
 
+pytestmark = pytest.mark.slow
+
 SHORT_LIMIT = (
     "from distlab.grade.limits.cpu_limit import processor_time\nprocessor_time.share = 0.2"
 )

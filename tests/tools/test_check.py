@@ -1,6 +1,7 @@
 """An interrupted ``make test`` reports the interruption and stops its children. ``make check`` meets its time limit."""
 
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -8,6 +9,7 @@ import time
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tools import check, steps
 from tools.pythons import VERSIONS
@@ -114,11 +116,46 @@ def test_every_test_runs_exactly_once_in_ci_or_at_night_and_once_in_test_all() -
     found = files_of(check.quick_rows(), check.ci_rows(), check.nightly_rows(1))
     for name in names:
         markers = [marker for file, marker in found if file == name]
-        assert markers in ([""], ["not nightly", "nightly"]), name
-    assert sorted(files_of(check.all_rows())) == [(name, "") for name in names]
+        assert markers in ([""], ["not nightly", "nightly"], ["not slow", "slow"]), name
+    found = files_of(check.all_rows())
+    for name in names:
+        assert [marker for file, marker in found if file == name] in ([""], ["not slow", "slow"])
+
+
+def test_github_has_a_job_for_each_step_of_ci() -> None:
+    jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text())["jobs"]
+    names = [step.name for row in check.ci_rows() for step in row]
+    assert sorted(jobs["linux"]["strategy"]["matrix"]["step"]) == sorted(["make test", *names])
+
+
+def test_the_last_line_counts_the_tests_of_all_steps(tmp_path, capsys) -> None:
+    (tmp_path / "test_one.py").write_text(
+        "import pytest\n"
+        "def test_good(): pass\n"
+        "def test_skipped(): pytest.skip()\n"
+        "def test_bad(): print('7 passed in 0.1s'); assert False\n"
+        "def test_error(no_such_fixture): pass\n"
+    )
+    row = [check.Step(name, (*check.PYTEST, str(tmp_path))) for name in ("one", "two")]
+    assert not check.check_rows([(*row, check.Step("lint", ("false",)))], is_quick=True)
+    last = capsys.readouterr().out.splitlines()[-1]
+    assert last == "2 passed, 4 failed, 2 skipped; these checks failed: lint"
+
+
+def test_a_running_step_shows_its_progress(capsys) -> None:
+    step = check.Step("tests", ("sh", "-c", "echo '.. [  5%]'; echo '.. [ 40%]'; sleep 2"))
+    assert check.pass_all((step,), progress_seconds=0)
+    assert "running: tests 40%" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("rows", [check.all_rows(), check.nightly_rows(1)], ids=["all", "nightly"])
 def test_every_python_version_is_tested(rows) -> None:
     tested = {step.command[-1] for row in rows for step in row if "tools.pythons" in step.command}
     assert tested | {f"{sys.version_info.major}.{sys.version_info.minor}"} >= set(VERSIONS)
+
+
+@pytest.mark.skipif(not shutil.which("actionlint"), reason="there is no actionlint here")
+def test_the_workflows_are_valid() -> None:
+    files = list(ROOT.glob(".github/workflows/*.yml"))
+    assert files
+    subprocess.run(["actionlint", *files], check=True)

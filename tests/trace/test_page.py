@@ -18,6 +18,8 @@ from distlab.trace.page.model import as_plain
 from tests.cli.samples import message, stale_read, trace_of
 from tests.trace.test_text import CRASHES, storm
 
+pytestmark = pytest.mark.slow
+
 DECISIVE = ".halo"
 
 

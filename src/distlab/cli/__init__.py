@@ -8,6 +8,8 @@ import sys
 
 def main() -> int:
     """Run the ``distlab`` program and return its exit code."""
+    # Importing a command creates no garbage, but with the default threshold it triggers dozens of collections.
+    gc.set_threshold(20_000)
     try:
         from distlab.cli.program import run
     except ModuleNotFoundError as error:
