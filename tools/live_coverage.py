@@ -20,7 +20,7 @@ import click
 import msgspec
 
 from distlab.grade.lab import Lab
-from distlab.grade.live_coverage import FILE, Coverage, LiveRuns
+from distlab.grade.loading.live_coverage import FILE, Coverage, LiveRuns
 from distlab.grade.project.layout import grading_folder, lab_names, root, solutions_folder
 from distlab.grade.project.markers import blocks
 from distlab.grade.solution import load_definition, load_whole

@@ -133,8 +133,8 @@ def test_a_part_that_needs_the_students_own_modules_keeps_its_points(project):
     put(project / "course.toml", HEAD + FRAMES.replace("0A", "0B"))
     folder = shutil.copytree(REFERENCE, project / "in/ada/lab0_rpc")
     with (folder / "framing.py").open("a") as framing, (folder / "client.py").open("a") as client:
-        framing.write("\nHELPER = 1\n")
-        client.write("\nfrom labs.lab0_rpc.framing import HELPER\n")
+        framing.write("\nseal.is_mine = True\n")
+        client.write("\nfrom labs.lab0_rpc.framing import seal\nassert seal.is_mine\n")
     run(project, "class in --out out --runs 1")
     assert column(project / "out/class.csv", "points") == ["20"]
     note = "own modules for the other parts; with ours it earns 0 of 20 points"

@@ -221,7 +221,7 @@ def test_spread_points_add_up_and_leave_no_promise_empty() -> None:
 def test_a_part_with_a_broken_promise_of_no_points_has_not_passed(monkeypatch) -> None:
     lab = load_lab("0")
     borrowed = tuple(lab.part("A").modules)
-    monkeypatch.setattr("distlab.grader.engine.together.written", lambda lab: set(borrowed))
+    monkeypatch.setattr("distlab.grader.engine.together.written_for", lambda *_: set(borrowed))
 
     def results(state: State) -> list[PartResult]:
         promises = (PromiseResult("X-S1", "", 0, state),)

@@ -15,7 +15,7 @@ ROOT = Path(__file__).resolve().parents[2]
 expect.set_options(timeout=60_000)  # a large page needs more than the default on a busy machine
 
 
-def build(folder: Path, *options: str, exhibits: int = 1, workbench: bool = False) -> Path:
+def build(folder: Path, *options: str, exhibits: int = 2, workbench: bool = False) -> Path:
     """Build the site in strict mode into a directory, with a limited number of museum exhibits per lab."""
     told = {"DISTLAB_EXHIBITS": str(exhibits), "DISTLAB_WORKBENCH": str(int(workbench))}
     subprocess.run(

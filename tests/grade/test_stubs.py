@@ -3,7 +3,7 @@
 import pytest
 
 from distlab.cli.views.live_parts import whose_code
-from distlab.grade.live_coverage import LiveRuns
+from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.project.stubs import ANY_PART, parts_with_stubs
 from distlab.grade.solution import lab_names, layers_of, load_definition, load_whole, unwritten
 from tests.half_finished import project_with

@@ -3,7 +3,7 @@
 import pytest
 
 from distlab.course.teaching.route import tracks
-from distlab.grade.live_coverage import LiveRuns
+from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.solution import load_definition
 from tests.command_line import output_of
 from tests.half_finished import project_with

@@ -2,7 +2,7 @@
 
 Each lab is such a package. The provided files, such as the protocol, come first, so a student's modified copy of
 them is never graded. The selected solution comes next: the student's own, the reference or another one.
-A student's own helpers in a replaced file remain available (:mod:`distlab.core.own_helpers`).
+A student's own helpers in a replaced file remain available (:mod:`distlab.own_helpers`).
 
 A directory may be replaced by a *pack*, a compressed file named ``folder.pack``. Student releases store solutions
 this way so that they do not show up in editors or searches.
@@ -24,8 +24,8 @@ from typing import Any
 
 import msgspec
 
-from distlab.core.own_helpers import OwnHelpers, add_fallback
 from distlab.old_names import OldNames
+from distlab.own_helpers import OwnHelpers, add_fallback
 
 inherited: set[str] = set()
 """In a live node's process: the packages whose overlays come from the supervisor."""

@@ -47,7 +47,7 @@ from distlab.grade.live import (
     perform,
     staged,
 )
-from distlab.grade.live_coverage import LiveRuns
+from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.playground import HOST, serve, with_host_ports
 from distlab.grade.playground.metrics import prometheus
 from distlab.grade.playground.status_page import StatusPage

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from distlab.grade.lab import Lab, Part
-from distlab.grade.live_coverage import LiveRuns
+from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.loading.withholding import withholding
 from distlab.grade.project.layout import lab_argument
 from distlab.grade.solution import unwritten

@@ -209,7 +209,7 @@ def in_words(promise: PromiseResult) -> str:
     lines += cause_as_text(broken.cause)
     if broken.apology:
         lines.append(broken.apology)
-    if promise.passes_with:
+    if promise.replacement_advice:
         lines.append(promise.replacement_advice)
     if broken.counterexample:
         lines.append(adapt_commands(f"steer: make play ID={broken.counterexample}"))

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
 from distlab.core.plot import Plot
@@ -141,13 +141,16 @@ class PromiseResult(Struct, frozen=True):
     page: str = ""
     like: str = ""
     """The description and name of a known bug that violates the promise in the same way, if there is one."""
-    passes_with: tuple[str, ...] = ()
-    """The student's files that ours replaced, if the promise fails with ours but passes with theirs."""
+    passes_with: tuple[str, ...] | UnsetType = UNSET
+    """The student's files that ours replaced, if the promise fails with ours but passes with theirs.
+
+    Otherwise it is unset, so that a stored result is written again as it was.
+    """
 
     @property
     def replacement_advice(self) -> str:
         """Return what to do about a failure that occurs only with our modules, or "" for any other result."""
-        if not self.passes_with:
+        if self.passes_with is UNSET:
             return ""
         return (
             f"{self.code} passes with your own {', '.join(self.passes_with)}, but each part is graded with our "
