@@ -55,6 +55,7 @@ def column(file, heading):
     return [row[heading] for row in csv.DictReader(file.read_text("utf-8-sig").splitlines())]
 
 
+@pytest.mark.nightly
 @needs_sandbox
 def test_two_assignments_keep_their_own_lateness_and_totals(project):
     for name in ("framing.py", "echo.py"):

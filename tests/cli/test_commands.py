@@ -142,11 +142,13 @@ def test_not_started_is_exit_code_1_and_names_what_to_write(toy: Toy) -> None:
     assert "FAIL" not in done.stdout
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("name", ["9", "lab9", "lab9_toy", "LAB9"])
 def test_a_lab_has_three_names(toy: Toy, name: str) -> None:
     assert toy.run("grade", "--lab", name, "--runs", "3").returncode in (0, 1)
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     "part", [["--part", "9a"], ["--lab", "9", "--part", "A"], ["--promise", "toy-s1"]]
 )
@@ -417,6 +419,7 @@ def test_stepping_without_a_keyboard_prints_every_change(
     assert "  - kept = []\n  + kept = [7]" in done.stdout
 
 
+@pytest.mark.nightly
 def test_one_schedule_alone_is_run_and_changes_nothing_else(toy: Toy) -> None:
     toy.write(reference().replace('        self.disk.sync("wal", "/")\n', ""))
     whole = toy.run("grade", "--lab", "9")
@@ -448,6 +451,7 @@ PARTS = (replace(PARTS[0], promises=(PROMISE,)),)
     part.write_text(part.read_text() + unit_test)
 
 
+@pytest.mark.nightly
 def test_every_command_sees_a_failed_unit_test(toy: Toy) -> None:
     with_a_unit_test(toy)
     toy.write("ANSWER = 54\n" + reference())

@@ -138,6 +138,7 @@ def test_submit_packs_the_labs_and_warns_after_the_deadline(
     assert sorted({name[5:9] for name in names}) == packed
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("arguments", "parts"),
     [([], "0A 0B 1A"), (["--assignment", "hw1"], "0A"), (["labs/lab0_rpc"], "0A 0B 0C 0D")],

@@ -184,6 +184,7 @@ def test_a_crash_stops_in_the_handler_that_raises(work):
     assert "AssertionError" in output
 
 
+@pytest.mark.nightly
 def test_the_launch_configuration_runs_the_failure_in_the_debugged_process(failed_run):
     (launch,) = json.loads((PROJECT / ".vscode/launch.json").read_text())["configurations"]
     failed_run.insert("echo.py", LOOKUP, "import sys; print('editor:', 'pydevd' in sys.modules)")

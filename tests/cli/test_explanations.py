@@ -33,6 +33,7 @@ def failures(part):
     return {promise.code: promise.broken for promise in part.promises if promise.broken}
 
 
+@pytest.mark.nightly
 def test_only_the_first_failure_is_explained_and_the_report_is_the_same(project):
     report, part = grade(project)
     first, *others = failures(part).values()
@@ -53,6 +54,7 @@ def test_only_the_first_failure_is_explained_and_the_report_is_the_same(project)
     )
 
 
+@pytest.mark.nightly
 def test_a_run_that_is_not_minimized_says_so_and_can_be_minimized_later(project):
     name = next(b.counterexample for b in failures(grade(project)[1]).values() if b.may_shrink)
     done = project.run("replay", "--id", name)
@@ -130,6 +132,7 @@ def said(toy, *words):
     return " ".join(done.stdout.split())
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("narrator", "field", "missing"),
     [

@@ -49,6 +49,7 @@ def batch():
     return bytes(builder.build())
 
 
+@pytest.mark.nightly
 def test_supported_configs_are_described_and_others_are_refused(log):
     new_topic(log, "configured", {"retention.ms": "86400000", "max.message.bytes": "100"})
     (described,) = log.admin.describe_configs([ConfigResource("topic", "configured")]).values()

@@ -69,6 +69,7 @@ def test_nothing_acknowledged_is_lost_when_the_leader_is_killed(project: Project
     assert re.search(r"\d from 0, \d from 1", described)
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("victim", ["leader", "c1"])
 def test_a_producer_writes_each_record_once_and_in_order_despite_kills(
     project: Project, victim: str
@@ -114,6 +115,7 @@ def test_keyless_records_are_spread_and_their_offsets_are_printed(project: Proje
     assert {line.split()[0] for line in said[:-1]} == {"spread-0", "spread-1", "spread-2"}
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("words", "code", "said"),
     [

@@ -63,6 +63,7 @@ def is_in_sync(project: Project, topic: str) -> bool:
     return row[4:7] == ["b1", "b2", "b3"]
 
 
+@pytest.mark.nightly
 def test_a_missing_index_is_rebuilt_and_a_torn_tail_is_truncated(damaged: Project) -> None:
     made(damaged, "hurt")
     damaged.log("crash", "b1", "--for", "2")
@@ -77,6 +78,7 @@ def test_a_missing_index_is_rebuilt_and_a_torn_tail_is_truncated(damaged: Projec
     assert read(damaged, "hurt") == VALUES
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("damage", ["flipped", "truncated"])
 def test_a_broker_with_a_corrupt_segment_stops_and_restarts_without_it(
     damaged: Project, damage: str

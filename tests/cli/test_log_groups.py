@@ -37,6 +37,7 @@ def lags(project: Project, group: str) -> dict[str, str]:
     return {row[0]: row[3] for row in rows}
 
 
+@pytest.mark.nightly
 def test_a_group_resumes_from_its_committed_offsets(project: Project) -> None:
     made(project, "again", range(10))
     words = ("consume", "again", "--group", "resumed", "--from-beginning")
@@ -84,6 +85,7 @@ def test_ctrl_c_commits_the_printed_records(
     assert lags(project, "manners") == {"polite-0": "0"}
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("victim", ["g1", "g2", "offsets", "m1"])
 def test_committed_offsets_survive_a_kill(project: Project, victim: str) -> None:
     topic, group = f"durable-{victim}", f"durable.{victim}"

@@ -50,6 +50,7 @@ def test_unencodable_characters_do_not_change_the_verdict(
     assert not done.stderr
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("closed", [">&-", "2>&-", "<&-", "<&- >&- 2>&-"])
 def test_a_closed_stream_changes_no_exit_code(toy: Toy, closed: str) -> None:
     done = subprocess.run(

@@ -135,6 +135,7 @@ def test_every_register_is_read_at_the_end(run, tmp_path):
     assert keys == {event["value"][0] for event in events if event.get("final?")}
 
 
+@pytest.mark.nightly
 @needs_node
 def test_a_failure_in_virtual_time_repeats_and_is_minimized(run, tmp_path):
     words = server("broadcast", "sends-once", "--nemesis", "partition")
@@ -168,6 +169,7 @@ def test_a_program_in_real_time_is_valid_with_maelstroms_own_command_line(run, t
     until(lambda: have_ended(tmp_path))
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("mode", "expected"),
     [

@@ -46,6 +46,7 @@ def node(request, language, mode, tmp_path):
     ]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("language", "mode"),
     [("python", "threads"), ("python", "asyncio"), ("python", "polling"), ("go", "threads")],

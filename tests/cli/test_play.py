@@ -72,6 +72,7 @@ def settled(page, selector="none", share=0):
     return page.evaluate(script, [selector, share])
 
 
+@pytest.mark.nightly
 @pytest.mark.timeout(3600)
 def test_a_run_of_random_actions_is_legible_and_replays_to_the_same_digest(play, share, tmp_path):
     labs = map(load_definition, tutorial_and_lab_names())

@@ -165,6 +165,7 @@ def test_a_request_cannot_choose_the_code():
     assert not Path("ran").exists()
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("options", "message"),
     [

@@ -66,6 +66,7 @@ def test_a_failure_is_minimized_drawn_and_replayed(tmp_path, tests):
     assert f"fixed: {name}" in output
 
 
+@pytest.mark.nightly
 def test_pdb_stops_in_the_handler_that_breaks_a_promise(tmp_path):
     _, output = run(toy(tmp_path, PROMISES, KEEPS_TWICE), "pytest", FILE, "--pdb", typed="q\n")
     assert "on_put()\n-> self.send(" in output

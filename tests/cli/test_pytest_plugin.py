@@ -77,6 +77,7 @@ def test_a_failure_has_the_report_of_grade(tmp_path):
     assert report[report.index("BROKEN") :] in output
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("arguments", "first", "count"),
     [
@@ -118,6 +119,7 @@ def test_parts_that_fail_together_fail_a_test_that_last_failed_repeats(project):
     assert " passed" not in output.splitlines()[-1]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("keeper", "line"),
     [
@@ -139,6 +141,7 @@ def test_pdb_shows_the_function_that_fails_a_unit_test(project):
     assert "labs/lab0_rpc/framing.py(" in run(project, *arguments, typed="q\n")[1]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("options", [(), ("-s",)])
 def test_a_breakpoint_gives_a_prompt_and_does_not_change_the_verdict(tmp_path, options):
     tree(tmp_path, reference().replace(REPLY, f"breakpoint()\n        {REPLY}"))
@@ -156,6 +159,7 @@ def test_a_breakpoint_stops_in_the_failing_run_and_quit_ends_the_session(tmp_pat
     assert status == pytest.ExitCode.INTERRUPTED
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("option", ["--solution=best", "--solution=mutant:none", "--prior=best"])
 def test_an_unknown_name_is_a_usage_error(tmp_path, option):
     status, output = run(tree(tmp_path), "pytest", option)
@@ -170,6 +174,7 @@ def test_plain_pytest_runs_the_labs_with_the_settings_of_an_older_release(tmp_pa
     assert outcomes(tmp_path) == (0, {"9A::TOY-S1": "passed"})
 
 
+@pytest.mark.nightly
 def test_a_lab_can_be_tested_from_another_directory(tmp_path):
     tree(tmp_path / "course")
     assert outcomes(tmp_path, "course/labs") == (0, {"9A::TOY-S1": "passed"})

@@ -270,6 +270,7 @@ def size_of(folder):
         return size_of(folder)
 
 
+@pytest.mark.nightly
 def test_a_machine_that_missed_released_entries_copies_tables_and_data_survives_a_restart(
     store, filled
 ):

@@ -74,7 +74,7 @@ def test_an_edit_regrades_exactly_the_parts_that_use_the_file(tmp_path):
     assert graded(toy)[:3] == ["B", "C", "D"], "server.py no longer counts as substituted"
 
 
-@pytest.mark.repetitive
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("code", "file"),
     [
@@ -105,6 +105,7 @@ def test_an_edit_that_keeps_size_and_time_is_graded(tmp_path):
     assert toy.run("grade").returncode == 1
 
 
+@pytest.mark.nightly
 def test_options_graders_solutions_and_packages_are_inputs(tmp_path):
     toy = planted(tmp_path)
     toy.environment["PYTHONPATH"] = str(tmp_path / "site")
@@ -118,6 +119,7 @@ def test_options_graders_solutions_and_packages_are_inputs(tmp_path):
     assert (quick(toy), quick(toy)) == (["A"], [])
 
 
+@pytest.mark.nightly
 def test_a_reused_failure_has_its_counterexample_and_trace(tmp_path):
     toy = planted(tmp_path, FORGETFUL)
     first, second = (toy.run("grade", "--lab", "9") for _ in range(2))
@@ -131,6 +133,7 @@ def test_a_reused_failure_has_its_counterexample_and_trace(tmp_path):
         assert file.exists()
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     "code",
     [
@@ -182,6 +185,7 @@ def test_warnings_follow_the_code(tmp_path):
         assert "cannot import" in shown
 
 
+@pytest.mark.nightly
 def test_a_damaged_foreign_or_unwritable_cache_is_ignored(tmp_path):
     toy = planted(tmp_path)
     quick(toy)

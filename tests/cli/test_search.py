@@ -64,6 +64,7 @@ def test_a_bug_that_keeps_full_points_is_found(tmp_path, bug, expected):
         assert "still broken" in words(replayed).lower()
 
 
+@pytest.mark.nightly
 def test_without_a_finding_the_runs_are_counted(tmp_path):
     done = planted(tmp_path).run("grade", "--search", "4s")
     assert done.returncode == 0

@@ -163,6 +163,7 @@ def test_make_grade_welcomes_a_student_and_then_suggests_the_next_part(student: 
         file.write_text(text)
 
 
+@pytest.mark.nightly
 def test_a_student_can_find_and_fix_a_mistake_with_the_documented_commands(
     student: Student,
 ) -> None:

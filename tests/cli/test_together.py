@@ -89,6 +89,7 @@ def edit(project: Path, module: str, addition: str) -> None:
         file.write(addition)
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("isolation", [(), ("--sandbox",)])
 def test_a_helper_in_a_replaced_file_costs_no_points(project, isolation):
     write(project, "framing", "echo", extra="from .client import DEBUG\nassert not DEBUG\n")
@@ -97,6 +98,7 @@ def test_a_helper_in_a_replaced_file_costs_no_points(project, isolation):
     assert code == 0, shown
 
 
+@pytest.mark.nightly
 def test_a_changed_helper_is_graded_again(project):
     write(project, "framing", "echo", extra="from .client import DEBUG\n")
     arguments = "grade", "--part", "0a", "--promise", FIRST
@@ -105,6 +107,7 @@ def test_a_changed_helper_is_graded_again(project):
     assert run_distlab(project, *arguments, DISTLAB_FRESH="0").returncode == 0
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("is_in_own_server", [True, False])
 def test_a_failure_that_our_file_causes_names_that_file(project, is_in_own_server):
     write(project, *ALL)

@@ -50,6 +50,7 @@ def test_the_full_results_are_added_below_the_summary(toy: Toy) -> None:
     assert page.read_text().count("**keeps-twice**") == 1
 
 
+@pytest.mark.nightly
 def test_only_missing_or_ineffective_witnesses_are_written(toy: Toy) -> None:
     file = toy.root / "grading/lab9_toy/witnesses.jsonl"
     other, good = map(json.loads, file.read_text().splitlines())

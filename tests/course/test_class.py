@@ -149,6 +149,7 @@ def test_every_format_reports_the_same_points(place: Path) -> None:
     assert not list(place.glob("distlab-*"))
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("is_packed", [False, True], ids=["in the project", "in a release"])
 def test_a_missing_file_is_graded_as_a_skeleton(place: Path, is_packed: bool) -> None:
     """The project's own labs/ contains a complete solution, which must not be used."""
@@ -167,6 +168,7 @@ def test_a_missing_file_is_graded_as_a_skeleton(place: Path, is_packed: bool) ->
     assert report.labs[0].parts[0].is_not_started
 
 
+@pytest.mark.nightly
 def test_only_what_changed_is_graded_again(place: Path) -> None:
     run(place, "--runs", "5")
     before = record(place, "right"), record(place, "wrong")
@@ -193,7 +195,7 @@ DATA_FILES = {
 """The place of a data file in the project, and the path by which the grader in its lab's directory opens it."""
 
 
-@pytest.mark.repetitive
+@pytest.mark.nightly
 @pytest.mark.parametrize(("file", "path"), DATA_FILES.values(), ids=DATA_FILES)
 def test_a_corrected_data_file_of_a_grader_changes_the_grade(place, file, path) -> None:
     lab, data = place / "project/grading/lab9_toy", place / "project" / file
@@ -221,6 +223,7 @@ PARTS = (replace(PARTS[0], promises=[replace(p, judge=judge) for p in PARTS[0].p
     assert graded("right") == corrected
 
 
+@pytest.mark.nightly
 def test_fresh_runs_every_program_again(place: Path) -> None:
     run(place, "--runs", "1", "--student", "right")
     before = record(place, "right")
@@ -353,6 +356,7 @@ def test_an_unrelated_directory_is_left_unchanged(place: Path) -> None:
     assert [file.name for file in (place / "out").iterdir()] == ["index.html"]
 
 
+@pytest.mark.nightly
 def test_concurrent_runs_keep_each_others_results(place: Path) -> None:
     (place / "in").rename(place / "a")
     submission(place / "b", "late", reference())
@@ -406,6 +410,7 @@ def test_a_class_of_an_earlier_release_keeps_its_names(place: Path) -> None:
     assert record(place, old.name).ids == ("moodle 7",)
 
 
+@pytest.mark.nightly
 def test_a_corrupt_record_is_not_trusted(place: Path) -> None:
     run(place, "--runs", "5")
     file = place / "out/students/right/record.json"
@@ -464,6 +469,7 @@ def test_dask_gives_the_same_results(place: Path) -> None:
         ]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("told", [signal.SIGINT, signal.SIGTERM])
 def test_an_interrupted_run_leaves_no_process_or_partial_file(
     place: Path, told: signal.Signals

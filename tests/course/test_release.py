@@ -219,6 +219,7 @@ def test_an_incomplete_release_is_refused(tree: dict[str, bytes], tmp_path: Path
     assert (folder / "README.md").read_bytes() == tree["README.md"]
 
 
+@pytest.mark.nightly
 def test_gradescope_gets_its_two_scripts_and_all_that_they_run(tmp_path: Path) -> None:
     (tmp_path / "secret").write_text("0123456789abcdef")
     command = ["--lab", "0", "--secret", str(tmp_path / "secret"), "--out", str(tmp_path / "a.zip")]
@@ -322,6 +323,7 @@ def test_what_classroom_50_runs_writes_all_fields_and_names_an_unpacked_solution
     }  # fmt: skip
 
 
+@pytest.mark.nightly
 @pytest.mark.skipif(bool(hindrance()), reason="this machine has no sandbox")
 def test_the_packed_reference_can_be_graded_in_the_sandbox(tree, tmp_path: Path) -> None:
     options = ("--lab", "0", "--part", "a", "--solution", "reference", "--runs", "5", "--sandbox")

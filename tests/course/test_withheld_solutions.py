@@ -338,6 +338,7 @@ def project(tmp_path: Path) -> Path:
     return folder
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("command", "message"),
     [
@@ -378,6 +379,7 @@ def test_a_later_release_keeps_the_published_solutions(
     assert published(course, "", False) == ["hw1"]
 
 
+@pytest.mark.nightly
 def test_a_quiz_needs_none_of_our_solutions(release: Path, tmp_path: Path) -> None:
     project = shutil.copytree(release, tmp_path / "project")
     install(project, "lab0_rpc", "framing", "echo", "client", "server")

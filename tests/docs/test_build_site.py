@@ -56,6 +56,7 @@ def test_mkdocs_builds_with_the_configuration_of_an_earlier_release(course: Path
     assert outside_requests(course / "site") == []
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("config", [CURRENT, RELEASED], ids=["current", "released"])
 def test_a_served_page_is_updated_when_it_is_edited(course: Path, config: str) -> None:
     (course / "mkdocs.yml").write_text(config)

@@ -95,6 +95,7 @@ def test_no_page_is_wider_than_a_phone(site: Path, phone: Page) -> None:
     assert wide == []
 
 
+@pytest.mark.repetitive
 @pytest.mark.skipif(shutil.which("npm") is None, reason="axe-core comes with npm")
 @pytest.mark.parametrize("name", ["index", "start", "labs/index", "labs/lab0"])
 def test_a_page_can_be_read_in_both_schemes_and_scrolled_by_keyboard(

@@ -81,6 +81,7 @@ def test_the_commands_on_the_page_work_on_the_duplicate(tmp_path: Path) -> None:
             watcher.terminate()
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("name", "right", "wrong", "promise"),
     [

@@ -96,6 +96,7 @@ def test_a_skeleton_leads_to_its_first_gap_and_given_files_can_only_be_read(tab:
     page.click("#read-handout")
 
 
+@pytest.mark.nightly
 def test_a_wrong_program_is_shown_with_its_line_and_its_run(page: Page) -> None:
     echo = (REFERENCE / "echo.py").read_text()
     careless = echo.replace("if frame is None:", "if False:")
@@ -135,6 +136,7 @@ def test_a_broken_promise_is_shown_with_what_was_printed_in_its_run_or_unit_test
     assert re.search(r"your code printed:\s+asked for \d", page.inner_text("#result"))
 
 
+@pytest.mark.nightly
 def test_an_endless_loop_ends_at_its_line(page: Page) -> None:
     framing = (REFERENCE / "framing.py").read_text()
     endless = f"{framing}\n\ndef seal(frame: Frame) -> bytes:\n    while True:\n        pass\n"

@@ -41,6 +41,7 @@ def test_other_functions_keep_their_full_time_limit() -> None:
         busy(1)
 
 
+@pytest.mark.nightly
 def test_repeated_calls_to_a_hanging_function_are_cut_short() -> None:
     with pytest.raises(Stuck), processor_time(0.5, (__file__,)):
         busy(100)

@@ -23,6 +23,7 @@ def first_failure(part, solution, kind, attacks):
     return next((trial for trial in trials if not trial.passes(part.promises)), None)
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     "program",
     [("13", "A"), ("13", "A", "variant:leaderless"), ("2", "D4"), ("2", "D5"), ("10", "F")],

@@ -158,6 +158,7 @@ def test_a_third_suspect_needs_evidence(weights, count):
     assert ranking.shortlist(weight, (), (), ()) == list(weight)[:count]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("source", "function"),
     [

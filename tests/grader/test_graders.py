@@ -95,6 +95,7 @@ def test_a_bug_that_only_a_random_run_shows_is_caught_with_another_seed() -> Non
     assert "run 18 of seed 1" in found
 
 
+@pytest.mark.nightly
 def test_every_skeleton_is_not_started_and_earns_nothing() -> None:
     report = grade(Request(labs=tuple(LABS)))
     states = {p.code: p.state for lab in report.labs for part in lab.parts for p in part.promises}

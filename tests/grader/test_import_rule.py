@@ -94,6 +94,7 @@ import helper
 """
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 def test_allowed_and_optional_imports_work(tmp_path, isolation):
     (project(tmp_path, "") / "labs/lab9_toy/keeper.py").write_text(reference() + ALLOWED)
@@ -102,6 +103,7 @@ def test_allowed_and_optional_imports_work(tmp_path, isolation):
     assert not [text for text in report.labs[0].parts[0].warnings if RULE in text]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 def test_a_course_can_allow_a_package(tmp_path, isolation):
     project(tmp_path, "import mypy_extensions")

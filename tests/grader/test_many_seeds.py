@@ -65,6 +65,7 @@ def test_a_grading_that_is_not_full_is_named(
     assert "3 gradings of correct solutions, 2 with full points" in told
 
 
+@pytest.mark.nightly
 def test_full_points_with_every_seed_is_a_success(capsys: pytest.CaptureFixture[str]) -> None:
     command = ["verify-graders", "--lab", "0", "--part", "c", "--gradings", "2", "--seed", "40"]
     assert run(command) == PASSED

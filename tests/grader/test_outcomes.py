@@ -74,6 +74,7 @@ def test_a_loop_that_swallows_every_exception_is_stuck_all_the_same(tmp_path: Pa
     assert result.state is State.STUCK
 
 
+@pytest.mark.nightly
 def test_a_call_that_python_cannot_interrupt_is_stuck_and_its_line_is_shown(tmp_path: Path) -> None:
     result = outcome(tmp_path, with_line("sum(iter(int, 1))", top=SHORT_LIMIT))
     assert result.state is State.STUCK
@@ -93,6 +94,7 @@ def test_a_verdict_survives_errors_during_minimization(tmp_path: Path) -> None:
     assert (root / f".distlab/runs/{result.broken.counterexample}.json").exists()
 
 
+@pytest.mark.nightly
 def test_a_message_loop_is_stuck_and_its_send_line_is_shown(
     tmp_path: Path,
 ) -> None:
@@ -112,6 +114,7 @@ def test_a_crash_at_startup_is_labeled_as_such(tmp_path: Path) -> None:
     assert result.broken.problem.handling == "its start"
 
 
+@pytest.mark.nightly
 def test_timers_that_never_let_time_pass_are_stuck(tmp_path: Path) -> None:
     top = "class Again(Timer, frozen=True):\n    pass\n"
     source = with_line("self.set_timer(Again(), 0)", top=top).replace(
@@ -124,6 +127,7 @@ def test_timers_that_never_let_time_pass_are_stuck(tmp_path: Path) -> None:
     assert "Livelock" in result.broken.reason
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("line", "said"),
     [
@@ -187,6 +191,7 @@ def test_a_file_that_cannot_be_parsed_names_its_line(tmp_path: Path) -> None:
     assert result.broken.problem.frames[0].line > 0
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("encoded", "said"),
     [
@@ -211,6 +216,7 @@ def test_a_binary_file_is_a_crash_with_pythons_message(
         assert result.broken.problem.frames[-1].file == "labs/lab9_toy/keeper.py"
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     "encoded",
     [
@@ -229,6 +235,7 @@ def test_a_file_that_python_can_read_is_graded(
     assert promise(grade(root)).state is State.PASSED
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("place", ["", "labs", "labs/lab9_toy"])
 def test_files_that_are_called_like_pythons_own_modules_do_no_harm(
     tmp_path: Path, place: str

@@ -190,6 +190,7 @@ def test_sandboxed_and_unsandboxed_reports_differ_only_in_isolation(tmp_path: Pa
     assert _without_time(plain) == _without_time(sandboxed)
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("name", ["keeps-twice", "forgets-to-sync"])
 def test_a_bug_is_found_with_and_without_the_sandbox(tmp_path: Path, name: str) -> None:
     root = tree(tmp_path)
@@ -267,11 +268,13 @@ def test_a_program_has_enumerations_of_its_own(tmp_path: Path) -> None:
     assert "'yes'" in logged[0]
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("part", "ABCD")
 def test_lab_0s_reference_runs_alike(part: str) -> None:
     same(compare(PROJECT, "0", part, "reference", 12))
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("part", "ABCE")
 def test_lab_1s_reference_runs_alike(part: str) -> None:
     same(compare(PROJECT, "1", part, "reference", 3))
@@ -285,6 +288,7 @@ def test_lab_2s_reference_runs_alike(part: str) -> None:
 # -- problems ---------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     "line",
     [

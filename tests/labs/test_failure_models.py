@@ -39,6 +39,7 @@ def test_the_model_allows_every_schedule_and_generated_scenario(name):
             assert why_not(part, scenario, cluster) is None, (part.code, scenario)
 
 
+@pytest.mark.repetitive
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize(
     "seeds", [range(2), pytest.param(range(2, 100), marks=pytest.mark.nightly)], ids=str

@@ -11,6 +11,7 @@ from distlab.grade.solution import find_mutant, load_lab, load_solution
 from distlab.grader.stages.adversary import Adversary
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("rule", "name"),
     [

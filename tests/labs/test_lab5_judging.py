@@ -514,6 +514,7 @@ def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
     assert {p.code: p.broken.reason for p in result.promises if p.broken is not None} == {}
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize("name", WRONG)
 def test_programs_that_do_no_useful_work_fail(lab: Lab, name: str) -> None:
     code, replaces, variant, breaks = WRONG[name]

@@ -134,6 +134,7 @@ def test_a_unit_test_cannot_silently_subclass_a_sandboxed_program() -> None:
             type("Mine", (front,), {})
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     "whose",
     ["reference", "alternative", "variant:through-a-cursor", "variant:keeps-its-connection"],

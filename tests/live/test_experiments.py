@@ -73,6 +73,7 @@ def simulated_cells(renames):
     ].verdict
 
 
+@pytest.mark.nightly
 def test_payments_survive_crashes_during_a_release_only_if_the_versions_share_their_keys():
     assert in_copy(simulated_cells, False).is_kept
     assert "balances are wrong" in in_copy(simulated_cells, True).reason
@@ -86,6 +87,7 @@ def test_only_the_gateway_hides_a_move(tmp_path):
     assert re.search(r"g1 +after .*MOVED", shown)
 
 
+@pytest.mark.nightly
 @pytest.mark.skipif(not shutil.which("prometheus"), reason="needs Prometheus")
 def test_prometheus_sees_traffic_and_a_restart_and_ends_with_the_cluster(tmp_path):
     def nodes_with(metric):

@@ -24,6 +24,7 @@ def finished(tmp_path_factory):
     return report, runs[0], live
 
 
+@pytest.mark.nightly
 def test_the_reference_passes_although_every_service_is_killed(finished):
     report, run, _ = finished
     assert report.is_passed, report

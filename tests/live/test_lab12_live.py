@@ -50,6 +50,7 @@ def rows_in(folder):
         return database.execute("SELECT * FROM totals").fetchall()
 
 
+@pytest.mark.nightly
 def test_both_outputs_equal_the_batch_result_although_every_role_is_killed(tmp_path):
     broken, summary, killed = run(tmp_path, is_plain=False)
     assert not broken

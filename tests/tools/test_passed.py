@@ -49,6 +49,7 @@ def passed(tmp_path: Path) -> Callable[..., tuple[int, int, int]]:
     return run
 
 
+@pytest.mark.nightly
 def test_passed_tests_are_skipped_until_their_inputs_change(
     tmp_path: Path, passed: Callable[[], tuple[int, int, int]]
 ) -> None:
@@ -65,6 +66,7 @@ def test_passed_tests_are_skipped_until_their_inputs_change(
     assert passed() == (0, 0, 3)
 
 
+@pytest.mark.nightly
 def test_tests_beyond_the_time_limit_are_not_passed_and_run_next_time(
     tmp_path: Path, passed: Callable[..., tuple[int, int, int]]
 ) -> None:

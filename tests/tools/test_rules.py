@@ -89,6 +89,7 @@ def test_the_layer_contracts_hold(tree: Path) -> None:
     assert broken_contracts(tree) == set()
 
 
+@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("module", "imported", "contract"),
     [
