@@ -172,9 +172,9 @@ class NodeLoop:
         except Exception as error:
             self.raised(error)
         self.transport = self._context.transport
-        files = channel, self._context.syncer, self._context.mailbox, self.transport.direct
-        self._filenos = [file and file.fileno() for file in files]
-        for source in filter(None, (self.transport.incoming, *self._filenos)):
+        files = channel, self._context.syncer, self._context.mailbox
+        self._filenos = [file.fileno() for file in files]
+        for source in (self.transport.incoming, *self._filenos):
             poller.register(source, zmq.POLLIN)
         self._context.mailbox.register = partial(poller.register, flags=zmq.POLLIN)
         if host is not None:
@@ -238,7 +238,7 @@ class NodeLoop:
         """Handle the due timers, and the events of the sources that a poll has found ready."""
         context, transport = self._context, self.transport
         sys.stdout = self._stdout
-        channel, syncer, mailbox, direct = self._filenos
+        channel, syncer, mailbox = self._filenos
         if channel in ready:
             self._receive_control()
         if syncer in ready:
@@ -257,8 +257,6 @@ class NodeLoop:
                 self._handle(0, work)
         if transport.incoming in ready:
             self._receive(transport.receive())
-        elif direct in ready:
-            self._receive([transport.receive_direct()])
         if transport.is_backed_up:
             transport.send_backlog()
         context.sessions.give_credit()

@@ -4,19 +4,21 @@ Each run has one key pair, which every process receives over its inherited chann
 serves as both the server key and the client key. A ZAP handler at each bound socket accepts only clients with
 that key.
 
-libzmq 4.3.5 and pyzmq 27 have two pitfalls. First, ``configure_curve_callback(domain="*")`` covers only the
-*empty* domain, so no ZAP domain may be set. Second, a server without a ZAP handler accepts every client that
-knows its public key, so the handler must run before the first bind.
+A server that does not consult a ZAP handler accepts every client that knows its public key. The handler must
+therefore run before the first bind, and each server names a ZAP domain: without one, libzmq consults the handler only
+for backward compatibility. The handler must name the same domain, because pyzmq's ``"*"`` covers only the empty one.
 """
 
 from __future__ import annotations
 
 from ipaddress import ip_address
-from typing import Any
+from typing import Any, Final
 
 import zmq
 
 from distlab.live.wire.child_protocol import TransportConfig
+
+_DOMAIN: Final = "distlab"
 
 
 class _Members:
@@ -42,7 +44,7 @@ class Authenticator:
             self._authenticator = ThreadAuthenticator(context)
             self._authenticator.start()
             self._authenticator.configure_curve_callback(
-                domain="*", credentials_provider=_Members(config.public_key)
+                domain=_DOMAIN, credentials_provider=_Members(config.public_key)
             )
 
     def close(self) -> None:
@@ -57,6 +59,7 @@ def secure(socket: zmq.Socket[bytes], config: TransportConfig, server: bool) -> 
         socket.curve_secretkey = config.secret_key
         if server:
             socket.curve_server = True
+            socket.zap_domain = _DOMAIN.encode()
         else:
             socket.curve_serverkey = config.public_key
 

@@ -73,7 +73,7 @@ class Envelope(Struct, frozen=True, array_like=True, gc=False):
     session: Number
     """The session's id; 0 for datagrams."""
     sequence: Number
-    """The number in its session, from 1. ``CREDIT``: messages handled. ``DATAGRAM``: ZeroMQ packets received."""
+    """The number in its session, from 1. ``CREDIT``: messages handled."""
     cause: Number
     """Id of the send event in the trace."""
     name: bytes

@@ -7,7 +7,7 @@ proxy, each node has one DEALER socket that is connected to the proxy's ROUTER.
 Small datagrams to one peer are batched into one packet per loop iteration, which :meth:`Transport.flush` sends.
 They are not batched for the proxy, which handles each datagram separately.
 
-A frame for a node in the same process goes to that node's inbox and uses no socket. See also ``direct.py``.
+A frame for a node in the same process goes to that node's inbox and uses no socket.
 
 When a queue is full, a datagram is dropped and counted, as an operating system would do. A session frame instead
 waits in a backlog, which the session's window limits. ZeroMQ limits only the number of queued messages, so this
@@ -16,7 +16,7 @@ module limits the bytes of datagrams (:data:`IN_FLIGHT_LIMIT`).
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict, deque
+from collections import Counter, deque
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
@@ -25,7 +25,6 @@ import zmq
 from distlab.core.values import Address
 from distlab.live.wire.child_protocol import TransportConfig
 from distlab.live.wire.curve import Authenticator, secure
-from distlab.live.wire.direct import DirectSocket
 from distlab.live.wire.envelope import (
     ANY_INCARNATION,
     APART,
@@ -47,7 +46,9 @@ _SEND_QUEUE: Final = 1000
 _RECEIVE_QUEUE: Final = 16
 """Messages that ZeroMQ holds for each connection."""
 
-_BUFFER: Final = 1 << 20
+_TCP_BUFFER: Final = 1 << 20
+_TRACK_EVERY: Final = 1 << 20
+"""Bytes of small packets after which one is tracked, to learn when they have all left."""
 
 _ROOM_TIMEOUT: Final = 0.1
 """Seconds that a large datagram waits for room before it is dropped; the next ones do not wait."""
@@ -67,10 +68,8 @@ _DOWN: Final = (-1, "")
 class _PeerLink:
     """The socket to one peer, and the frames that wait for it."""
 
-    def __init__(self, socket: Socket, key: bytes, direct: DirectSocket | None, to: str) -> None:
-        self.socket, self._direct, self._endpoint = socket, direct, to
-        self.sent = self.acknowledged = 0
-        """The number of packets that were passed to ZeroMQ, and the number of those that the peer has received."""
+    def __init__(self, socket: Socket, key: bytes) -> None:
+        self.socket = socket
         self.batch: list[Frame] = []
         """Small datagrams of the next packet."""
         self.batch_size = 0
@@ -85,21 +84,17 @@ class _PeerLink:
     def try_to_send(self, frames: Sequence[Frame]) -> bool:
         """Send a packet of these frames; False if the socket's queue is full."""
         packet, apart = seal(self._key, frames)
-        may_bypass = self.sent == self.acknowledged and not apart
-        if may_bypass and self._direct and self._direct.try_to_send(packet, self._endpoint):
-            return True
         try:
             if apart:
                 self.socket.send(packet, zmq.NOBLOCK | zmq.SNDMORE)
                 self._send_tracked(apart)
-            elif self._untracked_size >= _BUFFER:
+            elif self._untracked_size >= _TRACK_EVERY:
                 self._send_tracked(packet)
             else:
                 self.socket.send(packet, zmq.NOBLOCK)
                 self._untracked_size += len(packet)
         except zmq.Again:
             return False
-        self.sent += 1
         return True
 
     def _send_tracked(self, blob: Blob) -> None:
@@ -166,10 +161,6 @@ class Transport:
         """Each peer's newest known incarnation, whether it is up or down, or -1 if there is none."""
         self._links: dict[Address, _PeerLink] = {}
         self._through_proxy = bool(config.proxy)
-        is_direct = config.bind.startswith("ipc://") and not (config.proxy or config.public_key)
-        self.direct = DirectSocket(config.bind) if is_direct else None
-        self._received: defaultdict[tuple[int, int], int] = defaultdict(int)
-        """The number of packets that ZeroMQ has delivered, by the sender's index and incarnation."""
         if self._through_proxy:
             name = f"{address}#{incarnation}".encode()
             self.incoming = self._socket(zmq.DEALER)
@@ -179,7 +170,7 @@ class Transport:
             # Wait for the echo, which shows that the proxy knows this node.
             self.incoming.send(self._key)
             self.incoming.recv()
-            self._links = dict.fromkeys(self.members, _PeerLink(self.incoming, self._key, None, ""))
+            self._links = dict.fromkeys(self.members, _PeerLink(self.incoming, self._key))
         else:
             self.incoming = self._socket(zmq.PULL, server=True)
             if config.ports:
@@ -192,7 +183,8 @@ class Transport:
         socket = self._context.socket(kind)
         socket.linger = 0
         socket.sndhwm, socket.rcvhwm = _SEND_QUEUE, _RECEIVE_QUEUE
-        socket.sndbuf = socket.rcvbuf = _BUFFER
+        if self._config.bind.startswith("tcp://"):  # libzmq ignores these options on ipc://
+            socket.sndbuf = socket.rcvbuf = _TCP_BUFFER
         socket.setsockopt(zmq.RECONNECT_IVL, 10)
         secure(socket, self._config, server)
         return socket
@@ -229,8 +221,6 @@ class Transport:
         incarnation, endpoint = self._up.get(to, _DOWN)
         if self._through_proxy and kind == DATAGRAM:
             incarnation = ANY_INCARNATION
-        elif kind == DATAGRAM:
-            sequence = self._received[self._index[to], incarnation]
         envelope = Envelope(
             kind, 0, self._me, self._index[to], self._incarnation, incarnation, session, sequence, cause, name
         )  # fmt: skip
@@ -245,8 +235,7 @@ class Transport:
             return
         link = self._links.get(to)
         if link is None:
-            socket = self._socket(zmq.PUSH)
-            link = self._links[to] = _PeerLink(socket, self._key, self.direct, endpoint)
+            link = self._links[to] = _PeerLink(self._socket(zmq.PUSH), self._key)
             link.socket.connect(endpoint)
         if kind == DATAGRAM and len(blob) < APART and not self._through_proxy:
             link.batch.append(frame)
@@ -301,16 +290,8 @@ class Transport:
                 while incoming.getsockopt(zmq.RCVMORE):
                     incoming.recv()
                     packet = b""
-            earlier = self.receive_direct()
-            if frames := self._open(packet, apart):
-                self._received[frames[0][0].source, frames[0][0].source_incarnation] += 1
-            yield [*earlier, *frames]
+            yield self._open(packet, apart)
             is_readable = bool(int(incoming.getsockopt(zmq.EVENTS)) & _READABLE)
-
-    def receive_direct(self) -> list[Frame]:
-        """Return the frames that have bypassed ZeroMQ."""
-        packets = self.direct.take_packets() if self.direct else ()
-        return [frame for packet in packets for frame in self._open(packet)]
 
     def _open(self, packet: bytes, apart: Blob = b"") -> Sequence[Frame]:
         """Return a packet's frames, or none if it must be dropped."""
@@ -326,9 +307,6 @@ class Transport:
             self.drops[str(error)] += 1
             return ()
         self.messages_in += len(frames)
-        link = self._links.get(peer := self.members[envelope.source])
-        if link and envelope.kind == DATAGRAM and envelope.source_incarnation == self.newest[peer]:
-            link.acknowledged = envelope.sequence
         return frames
 
     def take_inbox(self) -> list[Frame]:
@@ -347,7 +325,5 @@ class Transport:
         for socket in sockets:
             if not socket.closed:
                 socket.close(linger_ms)
-        if self.direct:
-            self.direct.close()
         self._authenticator.close()
         self._context.term()
