@@ -142,6 +142,7 @@ nav:
       - Test with pytest: testing.md
       - own-protocol.md
       - famous-bugs.md
+      - running.md
       - hosts.md
       - Check your system: check.md
       - Test a Maelstrom node: maelstrom.md

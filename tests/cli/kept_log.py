@@ -10,6 +10,7 @@ from pathlib import Path
 
 from distlab.live.supervision.control_socket import ControlClient
 from tests.command_line import COMMAND
+from tests.live.json_client import call, connected
 from tests.live.listing import below, listing
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -80,6 +81,11 @@ class Project:
     def control(self):
         return ControlClient(Path(until((self.run / "door").read_text)))
 
+    def call(self, node, op, /, **args):
+        """Send a JSON request, and return the reply."""
+        with connected((self.run / "endpoint").read_text()) as socket:
+            return call(socket, node, op, **args)
+
     def nodes(self):
         with self.control() as control:
             return {node.name: node for node in control.probe().nodes}
@@ -115,5 +121,3 @@ class HttpProject(Project):
             if (found := re.search(r"serving http://127.0.0.1:(\d+)", line))
         )
         self.host = f"127.0.0.1:{self.port}"
-        with self.control() as control:
-            until(lambda: control.probe().probes.get(self.server_node))

@@ -11,8 +11,8 @@ import pytest
 import redis
 from kazoo.client import KazooClient
 
+from distlab.cli.clusters.data_directory import locked_data
 from distlab.cli.program import SETUP, USAGE, run
-from distlab.cli.student.data_directory import locked_data
 from tests.cli.kept_log import PATIENCE, Project, until
 from tests.cli.redis_store import MACHINES, Store
 from tests.cli.zookeeper import Ensemble

@@ -1,5 +1,6 @@
 """The control socket of a running cluster, with valid and invalid clients."""
 
+import contextlib
 import socket
 import stat
 import threading
@@ -18,8 +19,8 @@ from distlab.live.supervision.control_socket import (
     ControlClient,
     ControlSocket,
     NotRunning,
-    _write,
 )
+from distlab.live.system.sockets import socket_folder
 from tests.live.helpers import KV, eventually
 from tests.programs.kv import Read, Write
 
@@ -28,15 +29,6 @@ from tests.programs.kv import Read, Write
 def opened() -> Iterator[tuple[Live, ControlSocket]]:
     with Live(KV, keep_going=True) as live, ControlSocket(live) as control:
         yield live, control
-
-
-def is_over(stranger: socket.socket) -> bool:
-    """Return whether the peer closes the connection, with or without reading all input."""
-    stranger.settimeout(10)
-    try:
-        return stranger.recv(1) == b""
-    except ConnectionResetError:
-        return True
 
 
 @pytest.fixture
@@ -100,28 +92,31 @@ def test_garbage_closes_only_its_own_connection(
         stranger.connect(str(opened[1].path))
         stranger.sendall(data)
         stranger.shutdown(socket.SHUT_WR)
-        assert is_over(stranger)
+        stranger.settimeout(30)
+        with contextlib.suppress(ConnectionResetError):
+            while stranger.recv(100):  # ZeroMQ's greeting comes first
+                pass
     with ControlClient(opened[1].path) as client:
         assert client.ask("client", Read("nothing")) == Ok(None)
 
 
-def test_a_frame_that_claims_to_be_huge_is_not_waited_for(
-    opened: tuple[Live, ControlSocket],
-) -> None:
-    with socket.socket(socket.AF_UNIX) as stranger:
-        stranger.connect(str(opened[1].path))
-        stranger.sendall(b"\xff\xff\xff\xff")
-        assert is_over(stranger)
-    assert opened[1].rejected["not a frame"]
+def test_after_an_interrupted_request_the_next_one_gets_its_own_reply(client, monkeypatch):
+    def interrupt(event):
+        raise KeyboardInterrupt
+
+    with monkeypatch.context() as patch:
+        patch.setattr(client._socket, "_wait_for", interrupt)
+        with pytest.raises(KeyboardInterrupt):
+            client.ask("nowhere", Read("x"))
+    assert client.ask("client", Read("nothing")) == Ok(None)
 
 
-def test_a_client_that_disconnects_early_affects_no_other_client(
-    opened: tuple[Live, ControlSocket], client: ControlClient
-) -> None:
-    with socket.socket(socket.AF_UNIX) as visitor:
-        visitor.connect(str(opened[1].path))
-        _write(visitor, Ask("client", "Write", b"\x82\xa3key\xa1z\xa5value\xa11"))
-    assert eventually(lambda: client.ask("client", Read("z")) == Ok("1"))
+def test_the_socket_file_of_a_killed_cluster_is_not_waited_for():
+    with socket_folder() as folder:
+        with socket.socket(socket.AF_UNIX) as dead:
+            dead.bind(str(folder / "door"))
+        with pytest.raises(NotRunning):
+            ControlClient(folder / "door")
 
 
 def test_the_socket_is_private_and_is_removed_with_the_run() -> None:

@@ -22,7 +22,7 @@ SERVICES = ("loyalty", "gateway", "bank", "front", "orders", "dispatcher", "acco
 
 
 class Playground(HttpProject):
-    lab, server_node = "lab11_payments", "front"
+    lab = "lab11_payments"
 
     def once(self, path, body=None, key=None, **headers):
         """Return the status and the body of the response, which is decoded if it is JSON."""

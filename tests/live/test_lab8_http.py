@@ -17,7 +17,7 @@ from tests.live.helpers import eventually, processes
 
 
 class Playground(HttpProject):
-    lab, server_node = "lab8_tail", "gateway"
+    lab = "lab8_tail"
 
     def request(self, path, body=None, headers=None):
         with closing(HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:

@@ -7,6 +7,7 @@ from functools import partial
 from importlib import import_module
 from typing import Any, Final, Protocol
 
+import msgspec
 from aiohttp import web
 
 from distlab.core import SECOND, Address, Message
@@ -48,6 +49,19 @@ async def submit(
     parse: Callable[[str, bytes], Request], front: Front, http: web.BaseRequest, body: bytes
 ) -> web.Response:
     request = parse(bodies.idempotency_key(http.headers.getall("Idempotency-Key", ())), body)
+    return await _submit_valid(front, request)
+
+
+async def submit_operation(
+    parse: Callable[[str, bytes], Request], front: Front, operation: Request
+) -> web.Response:
+    """Check an operation as the body of an HTTP request, and submit it."""
+    fields = msgspec.structs.asdict(operation)
+    key = bodies.idempotency_key([fields.pop("key")])
+    return await _submit_valid(front, parse(key, msgspec.json.encode(fields)))
+
+
+async def _submit_valid(front: Front, request: Request) -> web.Response:
     response: Response = await front.ask(ORDERS, lambda number: Submit(number, request))
     if refusal := response.refusal:
         advice = " Send it again with a new key." if refusal in (BUSY, KEY_REUSED) else ""
@@ -55,7 +69,7 @@ async def submit(
     return json_response({"key": request.key, "amounts": response.amounts})
 
 
-async def accounts(front: Front, http: web.BaseRequest, body: bytes) -> web.Response:
+async def accounts(front: Front, http: web.BaseRequest | None, body: bytes) -> web.Response:
     balances: Balances = await front.ask(ACCOUNTS, GetBalances)
     content = {
         "balances": balances.available,

@@ -8,11 +8,11 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Final, NamedTuple
 
-from distlab.core import MS, SECOND, Address, Config, Message, Node, Timer
+from distlab.core import MS, SECOND, Address, Config, Message, Node, Operation, Ticket, Timer
 from distlab.grade.playground.guest_loop import GuestLoop
-from distlab.grade.playground.http_server import HttpServer, Refusal
+from distlab.grade.playground.http_server import HttpServer, Refusal, serve_operation
 from distlab.live import mailbox_of
-from grading.lab11_payments.playground import endpoints
+from grading.lab11_payments.playground import bodies, endpoints
 from grading.lab11_payments.playground.state_view import (
     ORDERS,
     BalancesReply,
@@ -20,7 +20,7 @@ from grading.lab11_payments.playground.state_view import (
     Calls,
     PointsReply,
 )
-from labs.lab11_payments.protocol import Response
+from labs.lab11_payments.protocol import Pay, PayOut, Refund, Response
 
 TICK: Final = 100 * MS
 RETRY: Final = 200 * MS
@@ -33,6 +33,10 @@ RETRY_AFTER: Final = {"Retry-After": "1"}
 
 class FrontConfig(Config, frozen=True):
     port: int
+
+
+class ListAccounts(Operation, frozen=True):
+    """The same request as ``GET /accounts``."""
 
 
 class FrontTick(Timer, frozen=True):
@@ -85,6 +89,21 @@ class Front(Node):
         self.in_flight[node] += 1
         self.send(node, message)
         return await reply
+
+    def on_pay(self, request: Pay, ticket: Ticket) -> None:
+        response = endpoints.submit_operation(bodies.payment, self, request)
+        serve_operation(self, ticket, self.guest, response)
+
+    def on_pay_out(self, request: PayOut, ticket: Ticket) -> None:
+        response = endpoints.submit_operation(bodies.payout, self, request)
+        serve_operation(self, ticket, self.guest, response)
+
+    def on_refund(self, request: Refund, ticket: Ticket) -> None:
+        response = endpoints.submit_operation(bodies.refund, self, request)
+        serve_operation(self, ticket, self.guest, response)
+
+    def on_list_accounts(self, request: ListAccounts, ticket: Ticket) -> None:
+        serve_operation(self, ticket, self.guest, endpoints.accounts(self, None, b""))
 
     def on_response(self, response: Response) -> None:
         if response.number in self.awaited:

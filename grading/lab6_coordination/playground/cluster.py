@@ -18,7 +18,9 @@ from distlab.grade.playground import HOST, Playground, free_ports
 from distlab.grade.solution import Solution
 from grading.lab6_coordination.playground.gateway import Gateway, GatewayConfig, GatewayStatus
 from grading.lab6_coordination.playground.kept_server import KeptServer
+from grading.lab6_coordination.playground.operations import OperationClient
 from grading.lab6_coordination.playground.quorum import QUORUM, quorum
+from labs.lab6_coordination.client import ClientConfig
 from labs.lab6_coordination.replica import ServerConfig
 
 SERVERS: Final = ("s1", "s2", "s3")
@@ -35,6 +37,8 @@ def playground(solution: Solution, data: Path | None = None) -> Playground:
         str(g): Member(Gateway, GatewayConfig({s: ports[s]}, key), process=s)
         for g, s in zip(GATEWAYS, SERVERS, strict=True)
     }
+    session = ClientConfig(tuple(map(Address, SERVERS)), timeout=6 * SECOND, redial=100 * MS)
+    gateways["client"] = Member(OperationClient, session)
     hosts = ",".join(f"{HOST}:{port}" for port in ports.values())
     return Playground(
         about=[

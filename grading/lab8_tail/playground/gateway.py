@@ -9,9 +9,9 @@ from typing import Any, Final, NamedTuple
 
 from aiohttp import web
 
-from distlab.core import MS, SECOND, Address, Config, Message, Node, Timer
+from distlab.core import MS, SECOND, Address, Config, Message, Node, Operation, Ticket, Timer
 from distlab.grade.playground.guest_loop import GuestLoop
-from distlab.grade.playground.http_server import HttpServer, Refusal
+from distlab.grade.playground.http_server import HttpServer, Refusal, serve_operation
 from distlab.live import mailbox_of
 from grading.lab8_tail.hedging.fakes import ROOT
 from grading.lab8_tail.playground import endpoints
@@ -33,6 +33,13 @@ BATCH_SIZE: Final = 8
 
 class GatewayConfig(Config, frozen=True):
     port: int
+
+
+class Find(Operation, frozen=True):
+    """The same request as ``GET /search``."""
+
+    q: str
+    timeout_ms: int = endpoints.SEARCH_TIMEOUT_MS
 
 
 class GatewayTick(Timer, frozen=True):
@@ -90,6 +97,10 @@ class Gateway(Node):
         """Send the switches to the nodes, and wait for those that are up to acknowledge them."""
         asked = (self.ask(n, SetSwitches(self.new_id("set"), self.switches)) for n in SWITCHED)
         await asyncio.gather(*asked, return_exceptions=True)
+
+    def on_find(self, find: Find, ticket: Ticket) -> None:
+        form = {"q": find.q, "timeout": str(find.timeout_ms)}
+        serve_operation(self, ticket, self.guest, endpoints.search(self, form))
 
     def on_page(self, page: Page, sender: Address) -> None:
         self._complete(page.id, page)

@@ -6,19 +6,21 @@ The client library retries a request until it has a result, so a change of leade
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Callable
 from typing import Final
 
 from msgspec import Struct
 
-from distlab.core import MS, SECOND, Address, Timer
+from distlab.core import MS, SECOND, Address, Outcome, Timer
 from distlab.grade.playground import ports
 from grading.lab9_store.playground.backoff import Backoff
 from grading.lab9_store.playground.connection import Connection
 from grading.lab9_store.playground.data_commands import Call
 from grading.lab9_store.playground.host import guest_of
 from grading.lab9_store.playground.members import GROUPS, MACHINES, front_of, log_of, replica_of
+from grading.lab9_store.playground.operations import OperationConnection, Redis
 from grading.lab9_store.playground.resp import Error
-from grading.lab9_store.playground.session import Session
+from grading.lab9_store.playground.session import GATEWAY, Session
 from grading.lab9_store.playground.state_view import MachineStatus, ReplicaStatus
 from grading.lab9_store.playground.topology import Topology
 from labs.lab9_store.client import Pending
@@ -157,7 +159,14 @@ class Front(CheckedClient):
     # -- connections ------------------------------------------------------------------------------------
 
     def _accept(self, port_name: str, stream: ports.Stream) -> None:
-        connection = Connection(self, stream, Session(self, port_name))
+        self._admit(Connection(self, stream, Session(self, port_name)))
+
+    def run_operation(self, operation: Redis, finish: Callable[[Outcome], None]) -> None:
+        connection = OperationConnection(self, Session(self, GATEWAY), finish)
+        self._admit(connection)
+        connection.run(operation)
+
+    def _admit(self, connection: Connection) -> None:
         self.connections[connection] = None
         if len(self.connections) > MAX_CONNECTIONS:
             ended = (each for each in self.connections if each.has_input_ended)

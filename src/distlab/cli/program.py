@@ -53,6 +53,7 @@ COMMANDS = {
     "own": "score your own tests by the known bugs that they catch",
     "explore": "model-check a small configuration exhaustively",
     "live": "run a lab as real processes under real faults",
+    "serve": "run your own nodes as a cluster that any program can call",
     "combine": "run a capstone on your own earlier labs",
     "plot": "run a lab's experiments on your code and plot the results",
     "drill": "diagnose and repair an outage of a live cluster (lab 9)",
@@ -89,6 +90,7 @@ _PACKAGES = dict.fromkeys(("check", "record", "maelstrom"), "histories") | {
     "log": "log_tool",
     "play": "play",
     "quiz": "instructor",
+    "serve": "clusters",
 }
 """The package of each command that is neither in ``cli.student`` nor only for instructors."""
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import ParamSpec
 
 from distlab.cli import protocol_replay
+from distlab.cli.clusters.members import as_cluster
 from distlab.core import MS, SECOND, Node
 from distlab.core.cluster import Cluster, Member
 from distlab.core.errors import ScenarioError
@@ -94,7 +95,7 @@ def check_protocol(
         raise ScenarioError("runs=0 runs only your scenarios, so it needs some, and no seconds")
     if live and (always or eventually or sometimes or schedules):
         raise ScenarioError("live=True takes no always, eventually, sometimes or scenarios")
-    cluster, name = _as_cluster(cluster), _test_name()
+    cluster, name = as_cluster(cluster), _test_name()
     generator = Scenarios(cluster, Faults(cluster, faults, spare, duration))
     count = min(runs, MOST_WORKLOADS) or 1
     generator.add((lambda random: ()) if workload is None else workload, count, seed)
@@ -157,19 +158,6 @@ def _progress(summary: Summary) -> Callable[[float], None]:
             due *= 2
 
     return show
-
-
-def _as_cluster(cluster: Cluster | Mapping[str, Member | type[Node]]) -> Cluster:
-    if isinstance(cluster, Mapping) and all(isinstance(address, str) for address in cluster):
-        cluster = Cluster(
-            {k: v if isinstance(v, Member) else Member(v) for k, v in cluster.items()}
-        )
-    if not isinstance(cluster, Cluster) or not all(
-        inspect.isclass(one.program) and issubclass(one.program, Node)
-        for one in cluster.members.values()
-    ):
-        raise ScenarioError('the cluster must map addresses to classes, as in {"s1": Server}')
-    return cluster
 
 
 def _test_name() -> str:

@@ -14,10 +14,11 @@ from pathlib import Path
 import click
 from msgspec.structs import replace
 
+from distlab.cli.clusters.preparation import prepare_machine
+from distlab.cli.clusters.screens import Ending, Head, painter
 from distlab.cli.program import FAILED, PASSED, NotReady
 from distlab.cli.progress import evidence_for, of_one_promise
 from distlab.cli.student.grade import all_passed
-from distlab.cli.student.live import Ending, Head, painter, prepare_machine
 from distlab.cli.terminal.grading_bars import Progress
 from distlab.cli.terminal.screen import Screen, rule, styled
 from distlab.cli.views.failure import FailureScreen

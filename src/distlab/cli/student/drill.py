@@ -16,9 +16,9 @@ from typing import Any
 
 import click
 
+from distlab.cli.clusters.preparation import prepare_machine
 from distlab.cli.program import FAILED, PASSED, NotReady, usage
 from distlab.cli.state_folder import own_folder, require_project, shown
-from distlab.cli.student.live import prepare_machine
 from distlab.core import Level, Ok, Operation
 from distlab.grade.solution import load_definition
 from distlab.live import ControlClient, NotRunning, ProgramError

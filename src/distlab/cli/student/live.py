@@ -11,36 +11,36 @@ import importlib
 import importlib.util
 import inspect
 import os
-import shutil
-import time
 import traceback
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 
 import click
-from rich.live import Live as Alive
-from rich.text import Text
 
-from distlab.check import Verdict
+from distlab.cli.clusters.data_directory import locked_data
+from distlab.cli.clusters.kept import keep_running
+from distlab.cli.clusters.preparation import forget_earlier, locked_folder, prepare_machine
+from distlab.cli.clusters.screens import Ending as Ending
+from distlab.cli.clusters.screens import FaultLine as FaultLine
+from distlab.cli.clusters.screens import Head as Head
+from distlab.cli.clusters.screens import Table as Table
+from distlab.cli.clusters.screens import fault_words as fault_words
+from distlab.cli.clusters.screens import judged_lines as judged_lines
+from distlab.cli.clusters.screens import painter, stopped_text
 from distlab.cli.extras import TAIL, require_extra
 from distlab.cli.hosts_file import hosts_option, read_hosts
 from distlab.cli.paths import Typed
-from distlab.cli.program import FAILED, INTERRUPTED, MORE_FILES, PASSED, NotReady, usage
+from distlab.cli.program import FAILED, INTERRUPTED, PASSED, NotReady, usage
 from distlab.cli.state_folder import own_folder
-from distlab.cli.student.data_directory import locked_data
 from distlab.cli.targets import single_option
-from distlab.cli.terminal.screen import Screen, joined, styled, wrapped
+from distlab.cli.terminal.screen import Screen
 from distlab.cli.views.live_parts import whose_code
-from distlab.cli.views.values import from_the_difference
 from distlab.core import source
 from distlab.core.errors import StudentError, headline
 from distlab.course.assignments.loading import load_lab
 from distlab.grade.lab import Lab
 from distlab.grade.live import (
     BadInput,
-    Judged,
-    LiveReport,
-    Moment,
     NotFit,
     live_module,
     on_hosts,
@@ -48,7 +48,7 @@ from distlab.grade.live import (
     staged,
 )
 from distlab.grade.loading.live_coverage import LiveRuns
-from distlab.grade.playground import HOST, serve, with_host_ports
+from distlab.grade.playground import HOST, with_host_ports
 from distlab.grade.playground.metrics import prometheus
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands
@@ -58,14 +58,7 @@ from distlab.grader.processes.runner import parts_of
 from distlab.grader.sandbox.confine import die_with_parent
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
-from distlab.live.system.file_locks import exclusive
-from distlab.live.system.forkserver import fork_server
-from distlab.live.system.rlimits import FEWEST_FILES, allow_many_files
-from distlab.trace import Event, Kind
-from distlab.trace.labels import cut, event_words
 
-_EVERY = 5.0
-"""Seconds between progress lines if standard output is not a terminal."""
 _CONNECTING = "  connecting to the hosts, and copying the code"
 _ON_HOSTS = (0, 2, 4, 6, 9, 10, 13)
 """The labs whose nodes share no files, so that they can run on several machines."""
@@ -141,7 +134,7 @@ def live(
             usage(f"{name} cannot be kept running: it has no service to connect to")
         raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
     runs = own_folder() / "live"
-    with _locked_folder(runs, name) as folder:
+    with locked_folder(runs, name) as folder:
         if data:
             with locked_data(Path(data), name, solution, runs) as nodes:
                 return _keep(module, known, solution, folder, None, metrics, data=nodes)
@@ -176,15 +169,6 @@ def _load(lab: Lab, solution: str, run: str) -> tuple[Solution, list[str]]:
     return loaded, whose_code(runs, run, replaced) if solution == "own" else []
 
 
-def prepare_machine() -> None:
-    """Raise the limit of open files and start the fork server. Raises ``NotReady``."""
-    if (files := allow_many_files()) < FEWEST_FILES:
-        raise NotReady(
-            f"only {files} files may be open at once here, and a live run needs {FEWEST_FILES}: {MORE_FILES}"
-        )
-    fork_server()  # start it early, so that its imports run in parallel with this process's
-
-
 def _run(
     module: str,
     known: Lab,
@@ -209,7 +193,7 @@ def _run(
         usage("this run needs all its nodes on one machine: remove HOSTS")
     stage = on_hosts(stage, fleet) if fleet else stage
     about = [*stage.head, *authors, *_placement(fleet)]
-    _forget_earlier(folder)
+    forget_earlier(folder)
     try:
         with _status_page(known, folder, stage.has_status_page, metrics) as (page, addresses):
             screen.show(Head(f"{known.name} live", solution, about + addresses))
@@ -220,7 +204,9 @@ def _run(
                 serving = page.serving if page else contextlib.nullcontext
                 report = perform(stage, folder, paint, fleet, serving)
     except KeyboardInterrupt:
-        screen.say(f"{_stopped(fleet)}. Kept: {_shown(folder)} (events, logs, the nodes' files)")
+        screen.say(
+            f"{stopped_text(fleet)}. Kept: {os.path.relpath(folder)} (events, logs, the nodes' files)"
+        )
         return INTERRUPTED
     screen.show(Ending(report, folder))
     return PASSED if report.is_passed else FAILED
@@ -230,10 +216,6 @@ def _placement(fleet: Fleet | None) -> Iterator[str]:
     if fleet:
         for host in fleet.hosts:
             yield f"on {host.name}: {', '.join(fleet.nodes_on(host)) or 'no node'}"
-
-
-def _stopped(fleet: Fleet | None) -> str:
-    return f"stopped: {(fleet and fleet.unconfirmed()) or 'every process has ended'}"
 
 
 def why_not(error: Exception, known: Lab) -> str:
@@ -282,14 +264,13 @@ def _keep(
                 playground = with_host_ports(lambda: create(loaded, **options), fleet)
             about = [*playground.about, *authors, *_placement(fleet)]
             if playground.data:
-                about.insert(1, f"the data stays in {_shown(playground.data)}")
-            _forget_earlier(folder)
+                about.insert(1, f"the data stays in {os.path.relpath(playground.data)}")
+            forget_earlier(folder)
             page, addresses = stack.enter_context(_status_page(known, folder, has_page, metrics))
-            screen.show(Head(f"{known.name} running", solution, about + addresses))
-            with painter(screen) as paint:
-                serve(playground, folder, paint, page, fleet)
+            head = Head(f"{known.name} running", solution, about + addresses)
+            return keep_running(playground, head, folder, page, fleet)
     except KeyboardInterrupt:
-        screen.say(f"{_stopped(fleet)}. Kept until the next run: {_shown(folder)}")
+        screen.say(stopped_text(fleet))
         return INTERRUPTED
 
 
@@ -307,231 +288,3 @@ def _status_page(
             server = stack.enter_context(prometheus(f"{page.url}metrics", folder, die_with_parent))
             lines += [f"metrics: {page.url}metrics", f"Prometheus: {server}"]
         yield page, lines
-
-
-@contextlib.contextmanager
-def _locked_folder(folder: Path, name: str) -> Iterator[Path]:
-    """Yield the folder for the run's files, locked against other runs.
-
-    The previous run's files are deleted when this run starts (:func:`_forget_earlier`), and restored if it never
-    starts.
-    """
-    folder.mkdir(parents=True, exist_ok=True)
-    lock = folder / f"{name}.lock"
-    with contextlib.ExitStack() as stack:
-        try:
-            stack.enter_context(exclusive(lock))
-        except BlockingIOError:
-            raise NotReady(
-                f"{name} is running live in this folder already: one at a time. "
-                f"If it is not, delete {_shown(lock)}"
-            ) from None
-        place, earlier = folder / name, _earlier(folder / name)
-        if place.exists():
-            _forget_earlier(place)
-            place.rename(earlier)
-        place.mkdir()
-        try:
-            yield place
-        finally:
-            if earlier.exists():
-                shutil.rmtree(place)
-                earlier.rename(place)
-
-
-def _earlier(place: Path) -> Path:
-    return place.with_name(f"{place.name}.earlier")
-
-
-def _forget_earlier(place: Path) -> None:
-    if _earlier(place).exists():
-        shutil.rmtree(_earlier(place))
-
-
-def _shown(folder: Path) -> str:
-    return os.path.relpath(folder)
-
-
-# -- while it runs ----------------------------------------------------------------------------------------------------
-
-
-class Head:
-    """View before the run: workload and planned faults."""
-
-    def __init__(self, title: str, solution: str, about: Sequence[str]) -> None:
-        self.title, self.solution, self.about = title, solution, about
-
-    def render(self, width: int) -> list[Text]:
-        title = self.title + (f" - {self.solution}" if self.solution != "own" else "")
-        lines = [styled(title, "head")]
-        for text in map(adapt_commands, self.about):
-            lines += [styled(line) for line in wrapped(text, width, "    ", "  ")]
-        return lines
-
-
-class Table:
-    """View of the nodes: state, traffic, progress."""
-
-    def __init__(self, moment: Moment) -> None:
-        self.moment = moment
-
-    def render(self, width: int) -> list[Text]:
-        moment = self.moment
-        head = f"  {'node':<12}{'state':<10}{'pid':>8}{'boot':>6}{'jobs':>6}{'messages/s':>12}{'MB/s':>8}"
-        lines = [styled(head, "dim")]
-        for row in moment.rows:
-            style = "" if row.state == "up" else "fault"
-            lines.append(
-                joined(
-                    f"  {row.address[:11]:<12}", (f"{row.state:<10}", style),
-                    f"{row.pid or '-':>8}{row.incarnation + 1:>6}{row.figures.jobs:>6}"
-                    f"{row.messages:>12,.0f}{row.bytes / 1e6:>8,.1f}",
-                )
-            )  # fmt: skip
-        lines += [styled(f"  {text}") for text in moment.lines]
-        lines.append(styled(f"  {moment.seconds:.0f} s  {moment.doing}".rstrip(), "dim"))
-        return lines
-
-
-class FaultLine:
-    """View of one fault that was applied to a node."""
-
-    def __init__(self, event: Event) -> None:
-        self.event = event
-
-    def render(self, width: int) -> list[Text]:
-        style = "fault" if self.event.kind in (Kind.FAULT, Kind.CRASH) else "dim"
-        first = f"  {self.event.time / 1e6:6.2f} s  {self.event.node:<10}  "
-        words = wrapped(fault_words(self.event), width, " " * len(first), first)
-        return [styled(line, style) for line in words]
-
-
-def fault_words(event: Event) -> str:
-    """Describe a fault, including the signal that caused it, such as ``kill -9``."""
-    if event.kind == Kind.FAULT:
-        name = type(event.what).__name__
-        if name == "Pause":
-            return f"stopped (SIGSTOP) for {event.what.duration / 1e6:.1f} s"
-        if name == "Crash":
-            after = event.what.restart_after
-            return "killed (kill -9)" + (f", restarts after {after / 1e6:.1f} s" if after else "")
-    if event.kind == Kind.CRASH:
-        return f"its process ends: {str(event.what).splitlines()[0]}"
-    return event_words(event)
-
-
-@contextlib.contextmanager
-def painter(screen: Screen) -> Iterator[_Painter]:
-    """Yield the callback that shows a run's progress."""
-    paint = _Painter(screen)
-    if not screen.is_terminal:
-        yield paint
-        return
-    with Alive(console=screen.console, auto_refresh=False, transient=False) as alive:
-        paint.alive = alive
-        yield paint
-
-
-class _Painter:
-    """Shows progress: repaints a terminal; elsewhere prints a line every :data:`_EVERY` seconds."""
-
-    def __init__(self, screen: Screen) -> None:
-        self.alive: Alive | None = None
-        self.page: StatusPage | None = None
-        self.repeats = False
-        """Whether to print unchanged progress too, so that a stalled run is not silent."""
-        self._screen = screen
-        self._said_at = time.monotonic()
-        self._said: Sequence[str] = ()
-
-    def __call__(self, moment: Moment) -> None:
-        for event in moment.news:
-            if not (event.kind == Kind.START and event.incarnation == 0) and not (
-                event.kind == Kind.CRASH and str(event.what).startswith("fault: ")
-            ):
-                self._screen.show(FaultLine(event))
-        if self.page:
-            self.page.show(moment)
-        table = Table(moment)
-        if self.alive is not None:
-            self.alive.update(Text("\n").join(table.render(self._screen.width)), refresh=True)
-        elif moment.doing or (
-            time.monotonic() - self._said_at > _EVERY
-            and (self.repeats or moment.lines != self._said)
-        ):
-            self._said_at, self._said = time.monotonic(), moment.lines
-            self._screen.lines(styled(f"  {moment.seconds:6.2f} s  {t}") for t in moment.lines)
-            if moment.doing:
-                self._screen.lines([styled(f"  {moment.seconds:6.2f} s  {moment.doing}", "dim")])
-
-
-# -- at its end -------------------------------------------------------------------------------------------------------
-
-
-class Ending:
-    """View after the run: the verdicts, and the folder of its files if they are kept."""
-
-    def __init__(self, report: LiveReport, folder: Path | None) -> None:
-        self.report, self.folder = report, folder
-
-    def render(self, width: int) -> list[Text]:
-        report = self.report
-        lines = [Text()]
-        if report.failure is not None:
-            lines += self._failure(width)
-        elif report.given_up:
-            lines += [styled(line, "bad") for line in wrapped(report.given_up, width, "  ")]
-        for one in report.judged:
-            lines += judged_lines(one, width)
-        for fault in report.missed:
-            text = f"{fault} was never triggered, so this run did not test that fault"
-            lines += [styled(line, "odd") for line in wrapped(text, width, " " * 18, "  ?       ")]
-        lines.append(Text())
-        word, style = ("passed", "good") if report.is_passed else ("FAILED", "bad")
-        if report.given_up:
-            word, style = "not judged", "odd"
-        if (
-            report.judged
-            and not report.is_passed
-            and all(one.verdict.is_kept for one in report.judged)
-        ):
-            word, style = "no failure, but not fully tested", "odd"
-        lines.append(joined("  ", (word, style), f" after {report.seconds:.1f} s"))
-        lines += [styled(f"  output  {text}") for text in report.kept]
-        if self.folder is not None:
-            lines.append(styled(f"  files   {_shown(self.folder)}", "dim"))
-        return lines
-
-    def _failure(self, width: int) -> list[Text]:
-        failure = self.report.failure
-        assert failure is not None
-        unfinished = failure.error == "NotImplementedError"
-        head = (
-            f"not finished: {failure.reason.partition(': ')[2] or failure.reason} ({failure.address})"
-            if unfinished
-            else f"{failure.address} raised an exception"
-        )
-        style = "odd" if unfinished else "bad"
-        lines = [styled(line, style) for line in wrapped(head, width, "    ", "  ")]
-        return [*lines, *(styled(f"    {line}") for line in failure.report.splitlines())]
-
-
-def judged_lines(one: Judged, width: int) -> list[Text]:
-    """Return the lines for one promise's result, including the expected and actual values if it is broken."""
-    word, style = _word(one.verdict)
-    lines = wrapped(one.promise.title, width, " " * 18, f"{'':10}{one.promise.code:<8}")
-    first = joined("  ", (f"{word:<8}", style), lines[0][10:])
-    found = [first, *(styled(line) for line in lines[1:])]
-    if not one.verdict.is_kept:
-        texts = [one.verdict.reason]
-        if one.verdict.expected or one.verdict.got:
-            expected, got = from_the_difference(one.verdict.expected, one.verdict.got, width)
-            texts += [f"expected {cut(expected, 8 * width)}", f"got      {cut(got, 8 * width)}"]
-        found += [styled(x, style) for text in texts for x in wrapped(text, width, " " * 18)]
-    return found
-
-
-def _word(verdict: Verdict) -> tuple[str, str]:
-    if verdict.is_kept:
-        return "ok", "good"
-    return ("FAIL", "bad") if verdict.is_broken else ("?", "odd")

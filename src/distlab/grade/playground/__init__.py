@@ -9,7 +9,7 @@ from __future__ import annotations
 import os
 import socket
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, closing, contextmanager, nullcontext
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
@@ -21,7 +21,7 @@ from distlab.core.values import MS, Address
 from distlab.grade.live import STRIKING, Moment
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands as adapt_commands
-from distlab.live import Live
+from distlab.live import Live, ProgramError
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
 from distlab.live.hosts.reservation import Reservation
@@ -32,6 +32,8 @@ HOST: Final = "127.0.0.1"
 """The only address at which gateways listen."""
 _EVERY: Final = 500 * MS
 """The interval between screen updates, in microseconds."""
+_START_SECONDS: Final = 10
+"""The time for which the start waits for a node that serves no external program."""
 
 
 class Playground(Struct, kw_only=True):
@@ -98,24 +100,32 @@ def serve(
     tell: Callable[[Moment], None],
     page: StatusPage | None = None,
     fleet: Fleet | None = None,
+    on_ready: Callable[[str], None] = lambda endpoint: None,
 ) -> NoReturn:
     """Run the playground in ``folder`` until an exception such as ``KeyboardInterrupt``. Call ``tell`` twice a
     second, and update ``page`` as often.
 
-    ``folder/door`` holds the path of the control socket (:mod:`distlab.live.supervision.control_socket`) while it
-    is open. A node whose program fails stays down. No process outlives this call.
+    Once the cluster accepts connections, ``on_ready`` gets the ZeroMQ endpoint of its control socket. From then
+    on, ``folder/endpoint`` holds that endpoint, and ``folder/door`` the socket's path. ``ProgramError`` is raised
+    if an error keeps the cluster from starting or from opening its ports.
+
+    A node that is killed from outside is restarted, but one whose program fails stays down. No process outlives
+    this call.
     """
+    cluster = playground.live_cluster
     if playground.data:
-        _link_nodes(playground.live_cluster, folder / "nodes", playground.data)
+        _link_nodes(cluster, folder / "nodes", playground.data)
     live = Live(
-        playground.live_cluster, folder=folder, record=STRIKING, keep_going=True, fleet=fleet
+        cluster, folder=folder, record=STRIKING, keep_going=True, fleet=fleet, restart_killed=True
     )
-    with (
-        live,
-        ControlSocket(live) as control,
-        _written(folder / "door", str(control.path)),
-        page.serving(live) if page else nullcontext(),
-    ):
+    with live, ExitStack() as stack:
+        _wait_for_nodes(live, {*playground.gateways, *playground.ports}, tell)
+        control = stack.enter_context(ControlSocket(live))
+        if page:
+            stack.enter_context(page.serving(live))
+        stack.enter_context(_written(folder / "endpoint", control.endpoint))
+        stack.enter_context(_written(folder / "door", str(control.path)))
+        on_ready(control.endpoint)
         follower = Follower(folder / "events")
         while True:
             lines = playground.table(live.probes(_EVERY // 2))
@@ -126,6 +136,26 @@ def serve(
             if page:
                 page.show(moment)
             live.run_for(_EVERY)
+
+
+def _wait_for_nodes(live: Live, listeners: set[str], tell: Callable[[Moment], None]) -> None:
+    """Wait until the nodes' ports are open. A node opens them in ``on_start``, before it replies to a probe."""
+    members = live.cluster.members
+    listening = {members[Address(name)].process for name in listeners} - {""}
+    waiting = set(members)
+    while True:
+        waiting -= live.probes(_EVERY).keys()
+        for failure in live.failures:
+            if failure.address in listeners or members[failure.address].process in listening:
+                raise ProgramError(failure)
+        for name in waiting - listeners:
+            if not live.is_up(name) or live.seconds > _START_SECONDS:
+                waiting.remove(name)
+        if not waiting:
+            return
+        text = f"waiting for {', '.join(sorted(waiting))} to start"
+        tell(Moment(live.seconds, live.rows(), [text], []))
+        live.run_for(_EVERY // 10)
 
 
 def _link_nodes(cluster: Cluster, nodes: Path, data: Path) -> None:
@@ -139,7 +169,9 @@ def _link_nodes(cluster: Cluster, nodes: Path, data: Path) -> None:
 @contextmanager
 def _written(file: Path, text: str) -> Iterator[None]:
     """Create a file that exists only for the duration of the ``with`` block."""
-    file.write_text(text)
+    draft = file.with_suffix(".new")
+    draft.write_text(text)
+    draft.replace(file)  # a client that waits for the file must not read it half written
     try:
         yield
     finally:

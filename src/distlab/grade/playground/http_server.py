@@ -5,13 +5,16 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections.abc import Awaitable, Callable, Mapping
+from http import HTTPStatus
 from typing import Final, TypeVar
 
 import msgspec
 from aiohttp import HttpVersion11, hdrs, web
 from aiohttp.http_exceptions import HttpProcessingError, LineTooLong
 
+from distlab.core import Fail, Info, Node, Ok, Ticket
 from distlab.grade.playground import HOST
+from distlab.grade.playground.guest_loop import GuestLoop
 
 MAX_URL, MAX_HEADER, MAX_BODY = 4_096, 8_192, 1_024
 """The limits on a request's parts, in bytes. A server may set its own limits for bodies."""
@@ -51,6 +54,28 @@ def json_response(
         headers={"X-Content-Type-Options": "nosniff", **(headers or {})},
         content_type="application/json",
     )
+
+
+def serve_operation(
+    node: Node, ticket: Ticket, guest: GuestLoop, response: Awaitable[web.Response]
+) -> None:
+    """Finish an operation with an endpoint's JSON response, so that it behaves as the HTTP request does."""
+
+    async def finish() -> None:
+        try:
+            reply = await response
+        except Refusal as refusal:
+            reply = refusal.response()
+        text = (reply.text or "").strip()
+        if reply.status == HTTPStatus.OK:
+            node.finish(ticket, Ok(msgspec.json.decode(text)))
+        elif reply.status == HTTPStatus.GATEWAY_TIMEOUT:
+            node.finish(ticket, Info(text))
+        else:
+            node.finish(ticket, Fail(text))
+
+    _ = guest.loop.create_task(finish())  # the node holds the future that the task waits for
+    guest.wake()
 
 
 def endpoint_of(request: web.BaseRequest, routes: Mapping[str, tuple[str, _Endpoint]]) -> _Endpoint:

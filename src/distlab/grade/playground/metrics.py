@@ -7,6 +7,7 @@ import json
 import shutil
 import socket
 import subprocess
+import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
@@ -51,7 +52,8 @@ def prometheus(url: str, folder: Path, prepare: Callable[[], None]) -> Iterator[
         yield "install the program prometheus to have these metrics scraped"
         return
     with socket.create_server((target.hostname, 0)) as free:
-        address = "{}:{}".format(*free.getsockname())
+        host, port = free.getsockname()
+    address = f"{host}:{port}"
     options = [f"--config.file={config}", f"--storage.tsdb.path={folder / 'prometheus'}"]
     command = ["prometheus", f"--web.listen-address={address}", *options]
     with (
@@ -59,6 +61,21 @@ def prometheus(url: str, folder: Path, prepare: Callable[[], None]) -> Iterator[
         subprocess.Popen(command, stderr=log, preexec_fn=prepare) as server,  # noqa: PLW1509
     ):
         try:
-            yield f"http://{address}"
+            if _starts_listening(server, host, port):
+                yield f"http://{address}"
+            else:
+                yield f"it did not start; see {log.name}"
         finally:
             server.kill()
+
+
+def _starts_listening(server: subprocess.Popen[bytes], host: str, port: int) -> bool:
+    deadline = time.monotonic() + 30
+    while server.poll() is None and time.monotonic() < deadline:
+        try:
+            socket.create_connection((host, port), timeout=1).close()
+        except OSError:
+            time.sleep(0.05)
+        else:
+            return True
+    return False

@@ -44,6 +44,10 @@ class Mailbox:
         os.read(self._reader, 1 << 16)
         return (self._work.popleft() for _ in range(len(self._work)))
 
+    def close(self) -> None:
+        os.close(self._reader)
+        os.close(self._writer)
+
 
 def mailbox_of(node: Node) -> Mailbox:
     """Return the mailbox of a live node."""

@@ -16,6 +16,11 @@ from pathlib import Path
 from distlab.live.system.forkserver import fork_server
 from distlab.live.wire.child_protocol import Channel, ControlMessage, Ended, FromChild
 
+_FROM_OUTSIDE = (
+    signal.SIGKILL, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2
+)  # fmt: skip
+"""The signals that people send. Others, such as SIGSEGV, mean that the program has crashed."""
+
 
 class Child:
     """A process group: one child, and all processes that it has started, with the channel to one of its nodes."""
@@ -55,6 +60,14 @@ class Child:
     def is_lost(self) -> bool:
         """Whether the process, which has ended, was on another host and was killed from outside the run."""
         return False
+
+    @property
+    def outside_signal(self) -> str:
+        """The name of the signal with which another program ended this process, or an empty string."""
+        is_explained = self.is_killed or any(one.ended for one in self.siblings)
+        if is_explained or self.code is None or -self.code not in _FROM_OUTSIDE:
+            return ""
+        return signal.Signals(-self.code).name
 
     def send(self, message: ControlMessage) -> None:
         self.channel.send(message)

@@ -7,6 +7,7 @@ import os
 import shutil
 import tempfile
 import time
+import weakref
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from itertools import count
@@ -80,6 +81,7 @@ class Live:
     - ``status`` is called twice per second with a status table.
     - ``fleet`` places the nodes on other machines, which have no shared store and no fault proxy.
     - Unless ``keep_going`` is set, an error in a node's program makes every wait raise :class:`ProgramError`.
+    - With ``restart_killed``, a node that another program kills is restarted. Otherwise, that counts as an error.
 
     Each process imports its program by name, using this process's overlays and search path.
     """
@@ -99,6 +101,7 @@ class Live:
         status: Callable[[str], None] | None = None,
         keep_going: bool = False,
         fleet: Fleet | None = None,
+        restart_killed: bool = False,
     ) -> None:
         self.cluster = cluster
         self.plan = plan or Plan()
@@ -117,6 +120,7 @@ class Live:
             raise ScenarioError("network faults and mounts need a run on one machine")
         self._status = status
         self._keep_going = keep_going
+        self._restart_killed = restart_killed
         self._kept = folder
         self._tickets = count(1)
         self._trace: Trace | None = None
@@ -187,6 +191,7 @@ class Live:
             held,
             self._roles,
             self.fleet,
+            self._restart_killed,
         )
         defer(self._supervisor.end)
         self.times = self._supervisor.times
@@ -201,7 +206,9 @@ class Live:
             slot.incarnation = self._launch_spec.last_incarnation(slot.address)
         for slot in supervisor.slots.values():
             supervisor.post(lambda slot=slot: supervisor.start(slot))  # type: ignore[misc]
-        self._wait_for_start(lambda: supervisor.has_begun, "the nodes")
+        self._wait_for_start(lambda: supervisor.has_begun or bool(self.failures), "the nodes")
+        if not supervisor.has_begun:  # even with keep_going, the run begins only with all nodes
+            raise ProgramError(self.failures[0])
         if self._status is not None:
             supervisor.post(self._report)
 
@@ -223,7 +230,17 @@ class Live:
         slot = self._seat(address)
         request = protocol.Ask(next(self._tickets), to_json(operation))
         self._supervisor.post(lambda: self._supervisor.ask(slot, request))
-        return Call(self._supervisor.outcomes, Ticket(request.ticket), self._supervisor.refused)
+        call = Call(self._supervisor.outcomes, Ticket(request.ticket), self._supervisor.refused)
+        weakref.finalize(call, self._supervisor.forget, request.ticket)
+        return call
+
+    def call_then(
+        self, address: str, operation: Operation, then: Callable[[Outcome], None]
+    ) -> None:
+        """Start an operation. The supervisor's thread calls ``then`` with its outcome, so it must not block."""
+        slot = self._seat(address)
+        request = protocol.Ask(next(self._tickets), to_json(operation))
+        self._supervisor.post(lambda: self._supervisor.ask(slot, request, then))
 
     def wait(self, until: Callable[[], bool], timeout: int = 30 * SECOND) -> bool:
         """Block until ``until()`` is true, for ``timeout`` microseconds at most; returns whether it is."""
@@ -301,11 +318,17 @@ class Live:
     def probes(self, patience: int = SECOND) -> dict[Address, Any]:
         """Return the ``probe()`` value of each running node that replies within ``patience`` microseconds."""
         answers: list[dict[Address, Any]] = []
-        self._supervisor.post(lambda: self._supervisor.probes.ask(answers.append, patience))
+        self.probe_then(answers.append, patience)
         self.wait(lambda: bool(answers), patience + SECOND)
         if answers:
             self.seen = answers[0]
         return answers[0] if answers else {}
+
+    def probe_then(
+        self, then: Callable[[dict[Address, Any]], None], patience: int = SECOND
+    ) -> None:
+        """Like :meth:`probes`, but the supervisor's thread calls ``then`` with the result, so it must not block."""
+        self._supervisor.post(lambda: self._supervisor.probes.ask(then, patience))
 
     @property
     def failures(self) -> Sequence[Failure]:

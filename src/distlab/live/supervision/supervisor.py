@@ -23,11 +23,11 @@ from functools import partial
 from heapq import heappop
 from pathlib import Path
 from threading import Lock, Thread
-from typing import Any
+from typing import Any, Final
 
 from distlab.core.cluster import Cluster
 from distlab.core.errors import HarnessBug
-from distlab.core.values import Fail, Info, Outcome
+from distlab.core.values import SECOND, Fail, Info, Outcome
 from distlab.faults import Plan
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.records.portable import from_json
@@ -40,6 +40,9 @@ from distlab.live.supervision.probes import PROXY, Probes, Roles
 from distlab.live.supervision.slot import Failure, Slot
 from distlab.live.wire import child_protocol as protocol
 from distlab.trace import Kind
+
+_RESTART_DELAY: Final = SECOND
+"""The time for which a killed node stays down, so that one that is killed at every start does not occupy a core."""
 
 
 class Supervisor(Controls):
@@ -55,6 +58,7 @@ class Supervisor(Controls):
         parent_pipe: int,
         roles: Roles | None,
         fleet: Fleet | None = None,
+        restart_killed: bool = False,
     ) -> None:
         super().__init__(cluster, recorder, launch_spec)
         self._connections = fleet.connections if fleet else {}
@@ -62,6 +66,7 @@ class Supervisor(Controls):
             slot.host = fleet.placement[slot.address] if fleet else ""
         self.times: dict[int, list[int]] = {}
         """When each operation on another host was sent and returned, on this machine's clock."""
+        self._restart_killed = restart_killed
         self._errors = errors
         self._parent_pipe = parent_pipe
         self.probes = Probes(self, roles)
@@ -80,6 +85,8 @@ class Supervisor(Controls):
         """The exception that ended the loop, if any."""
         self._asked: dict[int, tuple[Slot, int]] = {}
         """The client's slot and incarnation for each pending operation, by ticket."""
+        self._callbacks: dict[int, Callable[[Outcome], None]] = {}
+        """The functions that receive an outcome in place of ``outcomes``, by ticket."""
         self._posted: deque[Callable[[], object]] = deque()
         self._selector = selectors.DefaultSelector()
         self._woken, self._wake = os.pipe()
@@ -96,6 +103,16 @@ class Supervisor(Controls):
         self._posted.append(action)
         with contextlib.suppress(BlockingIOError):
             os.write(self._wake, b"!")
+
+    def forget(self, ticket: int) -> None:
+        """Discard an operation's outcome, also a future one. It wakes no thread, so it is safe after :meth:`end`."""
+
+        def discard() -> None:
+            self._asked.pop(ticket, None)
+            self.outcomes.pop(ticket, None)
+            self.refused.discard(ticket)
+
+        self._posted.append(discard)
 
     def wait_for_turn(self, turns: int, seconds: float) -> None:
         """Block until ``self.turns`` differs from ``turns``, or for ``seconds`` at most."""
@@ -239,6 +256,8 @@ class Supervisor(Controls):
             after = one.member.restart_after
             if one.is_wanted or sibling.is_lost:
                 self.start(one)
+            elif self._restart_killed and sibling.outside_signal:
+                self.after(_RESTART_DELAY, partial(self.restart, one, one.incarnation))
             elif one.child is None and not sibling.is_killed and after is not None:
                 self.after(after, partial(self.restart, one, one.incarnation))
 
@@ -257,17 +276,19 @@ class Supervisor(Controls):
         elif child.is_lost:
             slot.endpoint = ""
             self._note(Kind.CRASH, f"it was killed on {slot.host}", slot.address, incarnation)
+        elif self._restart_killed and child.outside_signal:
+            slot.endpoint = ""
+            reason = f"it was killed from outside ({child.outside_signal}), and will be restarted"
+            self._note(Kind.CRASH, reason, slot.address, incarnation)
         elif not child.is_killed:
             self._ended_by_itself(slot, incarnation, child.ended, code)
         self.send_to_nodes(protocol.PeerDown(slot.address, incarnation))
         self.send_to_proxy(protocol.PeerDown(slot.address, incarnation))
-        for ticket in [
-            t
-            for t, (asked, number) in self._asked.items()
-            if (asked, number) == (slot, incarnation)
-        ]:
-            del self._asked[ticket]
-            self.outcomes[ticket] = Info(f"{slot.address} ended before it had finished")
+        unfinished = Info(f"{slot.address} ended before it had finished")
+        for ticket, asked in list(self._asked.items()):
+            if asked == (slot, incarnation):
+                del self._asked[ticket]
+                self._finish(ticket, unfinished)
 
     def _ended_by_itself(
         self, slot: Slot, incarnation: int, ended: protocol.Ended | None, code: int
@@ -316,23 +337,40 @@ class Supervisor(Controls):
             case protocol.AboutTo() if not child.is_killed:
                 self.injector.about(slot, child, message)
             case protocol.Returned(ticket, outcome):
-                self._asked.pop(ticket, None)
                 if ticket in self.times:
                     self.times[ticket].append(self._recorder.now())
-                self.outcomes[ticket] = from_json(outcome)
+                if self._asked.pop(ticket, None):  # a node may also begin operations by itself
+                    self._finish(ticket, from_json(outcome))
             case protocol.ProbeReply(number, probe, figures) if child is slot.child:
                 slot.figures = figures
                 self.probes.answered(number, slot.address, from_json(probe))
             case protocol.Ended():
                 child.ended = message
 
-    def ask(self, slot: Slot, message: protocol.Ask) -> None:
-        """Start an operation at a client. The operation fails immediately if the client is down."""
+    # -- operations -----------------------------------------------------------------------------------------------
+
+    def ask(
+        self, slot: Slot, message: protocol.Ask, then: Callable[[Outcome], None] | None = None
+    ) -> None:
+        """Start an operation at a client. The operation fails immediately if the client is down.
+
+        With ``then``, that function gets the outcome, and nothing about the operation is kept.
+        """
+        ticket = message.ticket
+        if then is not None:
+            self._callbacks[ticket] = then
         if slot.child is None or not slot.is_up:
-            self.refused.add(message.ticket)
-            self.outcomes[message.ticket] = Fail(f"{slot.address} was down")
+            if then is None:
+                self.refused.add(ticket)
+            self._finish(ticket, Fail(f"{slot.address} was down"))
+            return
+        self._asked[ticket] = (slot, slot.incarnation)
+        if slot.host and then is None:
+            self.times[ticket] = [self._recorder.now()]
+        slot.child.send(message)
+
+    def _finish(self, ticket: int, outcome: Outcome) -> None:
+        if ticket in self._callbacks:
+            self._callbacks.pop(ticket)(outcome)
         else:
-            self._asked[message.ticket] = (slot, slot.incarnation)
-            if slot.host:
-                self.times[message.ticket] = [self._recorder.now()]
-            slot.child.send(message)
+            self.outcomes[ticket] = outcome
