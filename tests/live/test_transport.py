@@ -63,3 +63,13 @@ def test_a_server_with_keys_names_a_zap_domain_and_admits_a_member(start):
     a.peer_up("b", 0, b.endpoint)
     send(a, b"hello")
     assert received(b, 1) == [b"hello"]
+
+
+def test_a_receiver_that_stops_early_knows_that_it_must_continue(start):
+    a, b = start("a"), start("b")
+    a.peer_up("b", 0, b.endpoint)
+    assert list(b.receive()) == []
+    assert not b.may_have_packets
+    send(a, b"first")
+    assert received(b, 1) == [b"first"]
+    assert b.may_have_packets

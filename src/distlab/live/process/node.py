@@ -226,7 +226,7 @@ class NodeLoop:
             transport.flush()
         context.syncer.begin()
         self._handle_all_control()  # poll does not report messages that are already buffered
-        if context.pending or self._asks:
+        if context.pending or self._asks or transport.may_have_packets:
             return 0
         if transport.is_backed_up:
             return 1
@@ -255,7 +255,7 @@ class NodeLoop:
         for fileno, work in context.mailbox.watched:
             if fileno in ready:
                 self._handle(0, work)
-        if transport.incoming in ready:
+        if transport.may_have_packets or transport.incoming in ready:
             self._receive(transport.receive())
         if transport.is_backed_up:
             transport.send_backlog()

@@ -93,8 +93,9 @@ class Syncer:
 
     def completed(self) -> list[Completed]:
         """Return the syncs completed since the last call, in order."""
-        with suppress(BlockingIOError):
-            os.read(self._woken, 1024)
+        if not self._completed:  # an inline sync writes nothing to the pipe
+            with suppress(BlockingIOError):
+                os.read(self._woken, 1024)
         while not self._done.empty():
             self._take()
         done, self._completed = self._completed, []

@@ -1,10 +1,12 @@
-"""Tunes a node's process for performance, with a hardware CRC and the memory allocator's thresholds."""
+"""Tunes a node's process for performance: a hardware CRC, the memory allocator's thresholds, and its threads."""
 
 from __future__ import annotations
 
 import ctypes
+import os
 import sys
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from importlib import import_module
 from typing import Final
 
@@ -32,3 +34,18 @@ def hold_memory() -> None:
         if hasattr(libc, "mallopt"):  # musl has no mallopt
             libc.mallopt(_MMAP_THRESHOLD, _HELD // 2)
             libc.mallopt(_TRIM_THRESHOLD, _HELD)
+
+
+@contextmanager
+def starting_background_threads() -> Iterator[None]:
+    """Threads that start in this block do not preempt others when they wake up, but keep their share of the CPU.
+
+    They inherit Linux's batch policy. ZeroMQ has an option for that, but aborts the process if the system refuses.
+    """
+    with ExitStack() as restore:
+        if sys.platform == "linux":
+            with suppress(OSError):
+                if os.sched_getscheduler(0) == os.SCHED_OTHER:
+                    os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
+                    restore.callback(os.sched_setscheduler, 0, os.SCHED_OTHER, os.sched_param(0))
+        yield

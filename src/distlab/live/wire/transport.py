@@ -21,8 +21,10 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 import zmq
+import zmq.backend
 
 from distlab.core.values import Address
+from distlab.live.system.machine import starting_background_threads
 from distlab.live.wire.child_protocol import TransportConfig
 from distlab.live.wire.curve import Authenticator, secure
 from distlab.live.wire.envelope import (
@@ -53,8 +55,10 @@ _TRACK_EVERY: Final = 1 << 20
 _ROOM_TIMEOUT: Final = 0.1
 """Seconds that a large datagram waits for room before it is dropped; the next ones do not wait."""
 
+# Plain ints and pyzmq's compiled method, because its enums and its wrapper are slow, and each packet needs these.
 _READABLE: Final = int(zmq.POLLIN)
-"""A plain int: arithmetic on the enum is slow, and this runs for each packet."""
+_NOBLOCK: Final = int(zmq.NOBLOCK)
+_send: Final = zmq.backend.Socket.send
 
 Socket = zmq.Socket[bytes]
 
@@ -91,7 +95,7 @@ class _PeerLink:
             elif self._untracked_size >= _TRACK_EVERY:
                 self._send_tracked(packet)
             else:
-                self.socket.send(packet, zmq.NOBLOCK)
+                _send(self.socket, packet, _NOBLOCK)
                 self._untracked_size += len(packet)
         except zmq.Again:
             return False
@@ -141,6 +145,11 @@ class Transport:
         self.messages_out = self.bytes_out = self.messages_in = self.bytes_in = 0
         self.is_backed_up = False
         """Whether some peer has a backlog, in which case :meth:`send_backlog` must be called soon."""
+        self.may_have_packets = True
+        """Whether :meth:`receive` must be called even if the socket's descriptor is not readable.
+
+        ZeroMQ signals that descriptor only when a packet arrives after a read has found none.
+        """
         self.members = [Address(member) for member in config.members]
         """The nodes' addresses. An envelope identifies a node by its index in this list."""
         self.inbox: list[Frame] = []
@@ -154,6 +163,11 @@ class Transport:
         self._me = self._index[address]
         self._incarnation = incarnation
         self._context: zmq.Context[Socket] = zmq.Context()
+        # Otherwise, each send would let ZeroMQ's thread interrupt the node before it has sent to its other peers.
+        with starting_background_threads():
+            self._context.socket(
+                zmq.PAIR
+            ).close()  # a context starts its threads with its first socket
         self._authenticator = Authenticator(self._context, config)
         self._up: dict[Address, tuple[int, str]] = {}
         """The incarnation and endpoint of each peer that is up."""
@@ -280,10 +294,15 @@ class Transport:
     # -- receiving ------------------------------------------------------------------------------------------------
 
     def receive(self) -> Iterator[Sequence[Frame]]:
-        """Yield the frames of each packet for this incarnation. Only the first packet is waited for."""
-        incoming, is_readable = self.incoming, True
-        while is_readable:
-            packet = incoming.recv()
+        """Yield the frames of each packet that has arrived for this incarnation. The caller may stop early."""
+        incoming = self.incoming
+        self.may_have_packets = True
+        while self.may_have_packets:
+            try:
+                packet = incoming.recv(_NOBLOCK)
+            except zmq.Again:  # the descriptor also signals new connections
+                self.may_have_packets = False
+                return
             apart: Blob = b""
             if incoming.getsockopt(zmq.RCVMORE):
                 apart = incoming.recv(copy=False).buffer
@@ -291,7 +310,8 @@ class Transport:
                     incoming.recv()
                     packet = b""
             yield self._open(packet, apart)
-            is_readable = bool(int(incoming.getsockopt(zmq.EVENTS)) & _READABLE)
+            # Asking is cheaper than the exception above.
+            self.may_have_packets = bool(int(incoming.getsockopt(zmq.EVENTS)) & _READABLE)
 
     def _open(self, packet: bytes, apart: Blob = b"") -> Sequence[Frame]:
         """Return a packet's frames, or none if it must be dropped."""
