@@ -28,6 +28,9 @@ class OperationClient(Client):
         self.in_flight = deque()
         super().on_start()
 
+    def probe(self) -> str:
+        return self.status if self.is_used else "unused"
+
     def on_dial(self) -> None:
         if self.is_used:  # until then, the servers have only the sessions of ZooKeeper's clients
             super().on_dial()
