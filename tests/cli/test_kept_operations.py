@@ -38,6 +38,11 @@ def test_the_log(start):
     log = start("lab2_log")
     run_documented_request(log)
     kill_from_a_shell(log, "p1")
+    assert log.call("p1", "Send", value="a")["outcome"] == "Refused"
+    assert log.call("p1", "TakeProducer", partitions=[])["outcome"] == "Fail"
+    assert log.call("p1", "Write", token=0, lines=[["k", "a"]])["outcome"] == "Fail"
+    group = {"group": "g", "topics": ["visits"], "reset": "earliest", "max_poll_interval": 10**8}
+    assert "roundrobin" in log.call("m1", "Subscribe", assignor="x", **group)["reason"]
     token = log.call("p1", "TakeProducer", partitions=["visits-0"])["value"]
     assert log.call("p1", "Write", token=token, lines=[[None, "é"]])["value"] == [[0, 0]]
     *_, (record,) = log.call("gateway", "Take", partition="visits-0", offset=0)["value"]
@@ -87,4 +92,6 @@ def test_the_payments(start):
 
 
 def test_the_pipeline(start):
-    assert run_documented_request(start("lab12_pipeline")) == []
+    pipeline = start("lab12_pipeline")
+    assert run_documented_request(pipeline) == []
+    assert pipeline.call("table", "ListTotals", start=2**64 - 1)["value"] == []

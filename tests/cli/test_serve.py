@@ -98,12 +98,26 @@ def test_an_exception_in_a_package_shows_the_users_line(tmp_path):
         assert call(socket, "desk", "Invite", name="Ada")["outcome"] == "Fail"
 
 
+CONFIGURED = """
+from distlab.core import Config, Node
+from distlab.core.cluster import Member
+class Size(Config):
+    n: int
+class Sized(Node):
+    config: Size
+    def probe(self):
+        return object()
+cluster = dict(a={})
+"""
 UNUSABLE = {
     "empty.py": ("", USAGE, "cluster = {"),
     "syntax.py": ("\ndef (", USAGE, "line 2"),
     "instance.py": (GUESTS.replace(": Desk,", ": Desk(),"), USAGE, "addresses to classes"),
     "queue.py": (GUESTS, USAGE, "another module called queue"),
     "guests.v2.py": (GUESTS, USAGE, "give it a name"),
+    "no_config.py": (CONFIGURED.format("Sized"), USAGE, "Member(Sized, Size(...))"),
+    "bad_config.py": (CONFIGURED.format("Member(Sized, Size('1'))"), USAGE, "Expected `int`"),
+    "bad_probe.py": (CONFIGURED.format("Member(Sized, Size(1))"), FAILED, "handling probe()"),
     "once.py": (GUESTS + "open('once', 'x').close()", FAILED, "FileExistsError"),
 }
 

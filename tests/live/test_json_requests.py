@@ -59,6 +59,11 @@ def test_arguments_and_results_keep_their_values(socket):
     assert call(socket, "a", "Grid")["value"] == {"[0,1]": {"null": "YQ==", "b": 2}}
 
 
+def test_a_result_that_cannot_be_rebuilt_does_not_end_the_cluster(socket):
+    assert "Unreachable" in call(socket, "a", "Misname")["reason"]
+    assert call(socket, "a", "Grid")["outcome"] == "Ok"
+
+
 def test_a_client_can_discover_the_operations(socket, live):
     socket.send(b'\xef\xbb\xbf{"op": "describe"}\r\n')
     node = socket.recv_json()["value"]["a"]

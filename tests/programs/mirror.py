@@ -1,6 +1,7 @@
 """A node whose operations return their arguments, wait, or end its process."""
 
 import os
+from collections import namedtuple
 from dataclasses import dataclass
 from typing import Any
 
@@ -47,6 +48,10 @@ class Grid(Operation):
     pass
 
 
+class Misname(Operation):
+    pass
+
+
 class Hold(Operation):
     padding: str = ""
 
@@ -79,6 +84,9 @@ class Mirror(Node):
 
     def on_grid(self, grid: Grid, ticket):
         self.finish(ticket, Ok({(0, 1): {None: b"a", "b": 2}}))
+
+    def on_misname(self, misname: Misname, ticket):
+        self.finish(ticket, Ok(namedtuple("Unreachable", "x")(1)))
 
     def on_hold(self, hold: Hold, ticket):
         self.held.append(ticket)

@@ -34,7 +34,8 @@ class Output(Node):
         self.send(sender, page)
 
     def on_list_totals(self, operation: ListTotals, ticket: Ticket) -> None:
-        self.finish(ticket, Ok([str(total) for total in self.page(operation.start)]))
+        start = min(max(0, operation.start), 2**62)  # SQLite's integers are signed
+        self.finish(ticket, Ok([str(total) for total in self.page(start)]))
 
 
 class DatabaseConfig(Config, frozen=True):

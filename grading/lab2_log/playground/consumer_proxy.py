@@ -11,7 +11,7 @@ from __future__ import annotations
 from msgspec import structs
 
 from distlab.core import SECOND, Fail, Ok, Outcome, Ticket
-from grading.lab2_log.playground.lease import Leased
+from grading.lab2_log.playground.lease import Leased, offer_only_own_operations
 from grading.lab2_log.shared.requests import (
     TAKEN,
     UNKNOWN_MEMBER,
@@ -21,11 +21,13 @@ from grading.lab2_log.shared.requests import (
     unpacked,
 )
 from labs.lab2_log.application import NextStep
-from labs.lab2_log.groups import Close, MemberConfig, Poll
+from labs.lab2_log.groups import EARLIEST, LATEST, NEVER, Close, MemberConfig, Poll
 from labs.lab2_log.member import Member
 
 PAUSE = 1 * SECOND
 """The minimum time between two leases, in microseconds."""
+_ASSIGNORS = ("range", "roundrobin", "sticky", "cooperative-sticky")
+_RESETS = (EARLIEST, LATEST, NEVER)
 
 
 class ConsumerProxy(Leased, Member):
@@ -48,6 +50,12 @@ class ConsumerProxy(Leased, Member):
         """Do nothing. The member's own polling loop is disabled because the client polls instead."""
 
     def on_subscribe(self, op: Subscribe, ticket: Ticket) -> None:
+        if op.assignor not in _ASSIGNORS or op.reset not in _RESETS:
+            self.finish(ticket, Fail(f"the assignors are {_ASSIGNORS}, and the resets {_RESETS}"))
+            return
+        if min(op.max_poll_interval, op.commit_every) < 0:
+            self.finish(ticket, Fail("a time must not be negative"))
+            return
         silence = self.monotonic() - self.__last_active
         if silence < (self.config.max_poll_interval + PAUSE if self.__token else PAUSE):
             self.finish(ticket, Fail(TAKEN))
@@ -66,14 +74,14 @@ class ConsumerProxy(Leased, Member):
         self.finish(ticket, Ok(self.__token))
 
     def on_group_poll(self, op: GroupPoll, ticket: Ticket) -> None:
-        if op.token != self.__token or self.__polling_now is not None:
+        if not op.token or op.token != self.__token or self.__polling_now is not None:
             self.finish(ticket, Fail(UNKNOWN_MEMBER))
             return
         self.__last_active, self.__polling_now = self.monotonic(), ticket
-        self.on_poll(Poll(op.max_records, op.wait), ticket)
+        self.on_poll(Poll(max(1, op.max_records), max(0, op.wait)), ticket)
 
     def on_leave(self, op: Leave, ticket: Ticket) -> None:
-        if op.token != self.__token:
+        if not op.token or op.token != self.__token:
             self.finish(ticket, Fail(UNKNOWN_MEMBER))
             return
         self.__leaving = ticket
@@ -94,3 +102,6 @@ class ConsumerProxy(Leased, Member):
         elif ticket == self.__leaving:
             self.__leaving, self.__token, self.__last_active = None, 0, self.monotonic()
         super().finish(ticket, outcome)
+
+
+offer_only_own_operations(ConsumerProxy)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import Node, Timer
+from distlab.core import Node, Operation, Timer
 
 
 class Leased(Node):
@@ -26,3 +26,12 @@ class Leased(Node):
         for timer in self.__alarms:
             self.cancel_timer(timer)
         self.on_start()
+
+
+def offer_only_own_operations(proxy: type[Leased]) -> None:
+    """Keep clients from starting the solution's operations directly, which would bypass the lease."""
+    proxy.handlers = {
+        kind: handler
+        for kind, handler in proxy.handlers.items()
+        if kind in proxy.own_handlers or not issubclass(kind, Operation)
+    }

@@ -12,7 +12,7 @@ from typing import Any
 from msgspec import Struct, structs
 
 from distlab.core import SECOND, Address, Fail, Info, Ok, Outcome, Ticket
-from grading.lab2_log.playground.lease import Leased
+from grading.lab2_log.playground.lease import Leased, offer_only_own_operations
 from grading.lab2_log.shared.requests import (
     LARGEST,
     NO_ANSWER,
@@ -65,6 +65,9 @@ class ProducerProxy(Leased, Producer):
         super().on_start()
 
     def on_take_producer(self, op: TakeProducer, ticket: Ticket) -> None:
+        if not op.partitions or op.acks not in (0, 1, ALL):
+            self.finish(ticket, Fail(f"name at least one partition, and use acks 0, 1 or {ALL}"))
+            return
         if self.__token and self.monotonic() - self.__last_active < IDLE:
             self.finish(ticket, Fail(TAKEN))
             return
@@ -81,8 +84,11 @@ class ProducerProxy(Leased, Producer):
         self.finish(ticket, Ok())
 
     def on_write(self, op: Write, ticket: Ticket) -> None:
-        if op.token != self.__token:
+        if not op.token or op.token != self.__token:
             self.finish(ticket, Fail(UNKNOWN_PRODUCER))
+            return
+        if not -1 <= op.partition < len(self.config.partitions):
+            self.finish(ticket, Fail("UNKNOWN_TOPIC_OR_PARTITION"))
             return
         self.__last_active, self.__last_error = self.monotonic(), NONE
         self.__writings[ticket] = Writing(ticket, [None] * len(op.lines), len(op.lines))
@@ -127,3 +133,6 @@ class ProducerProxy(Leased, Producer):
                 return ["Fail", reason if reason == TOO_LARGE else self.__last_error or NO_LEADER]
             case Info():
                 return ["Info", self.__last_error or NO_ANSWER]
+
+
+offer_only_own_operations(ProducerProxy)

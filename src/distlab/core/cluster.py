@@ -44,7 +44,7 @@ class Cluster:
         for address in members:
             if not address or address[0] in "@*" or "/" in address:
                 raise ScenarioError(
-                    f"{address!r} cannot be an address: fault plans reserve @role and *"
+                    f"{address!r} cannot be an address: fault plans reserve @role and *, and paths reserve /"
                 )
         self.members = {Address(address): member for address, member in members.items()}
         self.store = dict(store or {})

@@ -18,10 +18,11 @@ from distlab.cli.clusters.screens import Head
 from distlab.cli.clusters.user_file import import_file
 from distlab.cli.paths import Typed
 from distlab.cli.program import usage
-from distlab.core.cluster import Cluster
-from distlab.core.codec import encode
+from distlab.core.cluster import Cluster, Member
+from distlab.core.codec import crossed
 from distlab.core.errors import BadValue, ScenarioError
-from distlab.core.values import Address
+from distlab.core.state import config_class
+from distlab.core.values import Address, Config
 from distlab.grade.playground import Playground
 from distlab.live import Live
 from distlab.live.records.portable import class_path
@@ -63,13 +64,26 @@ def _cluster_in(file: Path) -> Cluster:
     try:
         cluster = as_cluster(members)
         Live(cluster)  # checks that the nodes can run as processes, and starts none
-        for member in cluster.members.values():
-            if member.config is not None:
-                class_path(type(member.config))
-                encode(member.config)
+        for address, member in cluster.members.items():
+            _check_member(address, member)
     except (ScenarioError, BadValue, TypeError, ValueError) as error:
         usage(f"{file}: {error}")
     return cluster
+
+
+def _check_member(address: str, member: Member) -> None:
+    """Find the mistakes that would otherwise end the node's process before any of the user's code runs."""
+    if not isinstance(member.restart_after, int | None):
+        raise BadValue(f"restart_after of {address} must be in microseconds, such as 500 * MS")
+    wanted = config_class(member.program)
+    if wanted is None and member.config is None:
+        return
+    wanted = wanted or Config
+    if not isinstance(member.config, wanted):
+        example = f"Member({member.program.__name__}, {wanted.__name__}(...))"
+        raise BadValue(f"{address} needs a configuration: write {example}")
+    class_path(type(member.config))
+    crossed(member.config, type(member.config))
 
 
 def _probe_lines(probes: Mapping[Address, Any]) -> list[str]:

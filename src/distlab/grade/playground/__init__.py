@@ -148,6 +148,8 @@ def _wait_for_nodes(live: Live, listeners: set[str], tell: Callable[[Moment], No
         for failure in live.failures:
             if failure.address in listeners or members[failure.address].process in listening:
                 raise ProgramError(failure)
+        if live.failures and not any(map(live.is_up, members)):
+            raise ProgramError(live.failures[0])
         for name in waiting - listeners:
             if not live.is_up(name) or live.seconds > _START_SECONDS:
                 waiting.remove(name)

@@ -456,6 +456,8 @@ class NodeLoop:
 
     def _probe(self, number: int) -> None:
         context = self._context
+        interrupted = self._handling
+        self._handling = "probe()"
         value = self._node.probe() if self._has_started else None  # on_start may still be blocked
         if value is not None:
             self._recorder.note(Kind.PROBE, value)
@@ -465,6 +467,7 @@ class NodeLoop:
             dict(transport.drops), len(context.jobs or ()), len(context.outbox),
         )  # fmt: skip
         self._channel.send(protocol.ProbeReply(number, to_json(value), figures))
+        self._handling = interrupted
 
     # -- the end --------------------------------------------------------------------------------------------------
 

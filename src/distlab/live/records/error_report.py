@@ -20,7 +20,8 @@ def report(error: BaseException, handling: str) -> str:
     frames = traceback.extract_tb(error.__traceback__)
     theirs = [f for f in frames if not f.filename.startswith((_OURS, "<frozen"))]
     lines = [f"{headline(error)}", f"  while handling {handling}"]
-    for frame in theirs or frames:
+    is_explained = bool(theirs) or isinstance(error, StudentError)
+    for frame in theirs if is_explained else frames:
         lines.append(f"  {os.path.relpath(frame.filename)}:{frame.lineno} in {frame.name}")
         if frame.line:
             lines.append(f"      {frame.line}")

@@ -240,7 +240,8 @@ class ControlSocket:
         if known:
             raise BadRequest(f"{node} has no operation {name}. It has {', '.join(known)}.")
         others = ", ".join(filter(self._operations, self._live.cluster.members)) or "none"
-        raise BadRequest(f"{node} has no operation {name}. Nodes with operations: {others}.")
+        why = "" if node in self._live.cluster.members else ", because there is no such node"
+        raise BadRequest(f"{node} has no operation {name}{why}. Nodes with operations: {others}.")
 
     def _describe(self) -> dict[str, Any]:
         nodes: dict[str, Any] = {}

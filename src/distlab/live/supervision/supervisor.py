@@ -26,7 +26,7 @@ from threading import Lock, Thread
 from typing import Any, Final
 
 from distlab.core.cluster import Cluster
-from distlab.core.errors import HarnessBug
+from distlab.core.errors import HarnessBug, headline
 from distlab.core.values import SECOND, Fail, Info, Outcome
 from distlab.faults import Plan
 from distlab.live.hosts.fleet import Fleet
@@ -340,10 +340,10 @@ class Supervisor(Controls):
                 if ticket in self.times:
                     self.times[ticket].append(self._recorder.now())
                 if self._asked.pop(ticket, None):  # a node may also begin operations by itself
-                    self._finish(ticket, from_json(outcome))
+                    self._finish(ticket, _rebuilt(outcome))
             case protocol.ProbeReply(number, probe, figures) if child is slot.child:
                 slot.figures = figures
-                self.probes.answered(number, slot.address, from_json(probe))
+                self.probes.answered(number, slot.address, _rebuilt(probe))
             case protocol.Ended():
                 child.ended = message
 
@@ -374,3 +374,11 @@ class Supervisor(Controls):
             self._callbacks.pop(ticket)(outcome)
         else:
             self.outcomes[ticket] = outcome
+
+
+def _rebuilt(encoded: bytes) -> Any:
+    """Decode an outcome or a probe. That calls the user's classes, whose errors must not end the whole cluster."""
+    try:
+        return from_json(encoded)
+    except Exception as error:
+        return Info(f"the result cannot be rebuilt outside its node: {headline(error)}")

@@ -18,6 +18,8 @@ from distlab.faults import AnyAction, Noise, Plan
 from distlab.old_names.fields import WithOldFields
 
 _LENGTH = 4
+_MAX_PROBE_BACKLOG = 1 << 20
+"""The unsent bytes at which probes are dropped. They time out anyway, and would accumulate for a stopped process."""
 
 
 class ControlMessage(Struct, frozen=True, tag=True):
@@ -254,6 +256,8 @@ class Channel:
 
     def send(self, message: ControlMessage) -> None:
         """Send a message. On a non-blocking socket the rest may remain for :meth:`flush`."""
+        if isinstance(message, Probe) and len(self._outgoing) > _MAX_PROBE_BACKLOG:
+            return
         blob = _encoder.encode(message)
         self._outgoing += len(blob).to_bytes(_LENGTH, "little") + blob
         self.flush()
