@@ -30,7 +30,9 @@ from labs.lab5_streaming.checkpoints import (
 )
 from labs.lab5_streaming.eventtime import MIN_TIME
 from labs.lab5_streaming.hosting import RETRY, TaskBase
+from labs.lab5_streaming.operators import Operator
 from labs.lab5_streaming.stream import Batch, Channel, Credit, Element, Reconnect, Watermark
+from labs.lab5_streaming.window_recovery import recoverable
 
 
 class CheckpointedTask(TaskBase):
@@ -64,10 +66,9 @@ class CheckpointedTask(TaskBase):
         """Start the task as ``on_start`` does in a job without checkpoints, then restore the given checkpoint."""
         self.is_deployed = True
         super().on_start()
+        self.operator.watch_for_unsaved_fields()
         if deploy.checkpoint:
-            config = self.config
-            blob = self.store.get(part_key(config.job, deploy.checkpoint, self.address))
-            kept = unpack(blob, config.job, deploy.checkpoint, self.address)
+            kept = self.read_deployed_snapshot(deploy.checkpoint)
             self.inputs_to_redeliver = kept.inputs
             for channel, element in kept.inputs:
                 self.credit_to_withhold[channel] = self.credit_to_withhold.get(
@@ -77,6 +78,13 @@ class CheckpointedTask(TaskBase):
         for peer in self.peers_before_deploy:
             self.redeliver_and_open(peer)
         self.report_running_if_ready()
+
+    def create_task_operator(self) -> Operator:
+        return recoverable(self.config.operator, self.config.arguments)
+
+    def read_deployed_snapshot(self, checkpoint: int) -> Snapshot:
+        whose = self.config.job, checkpoint, self.address
+        return unpack(self.store.get(part_key(*whose)), *whose)
 
     def on_complete(self, complete: Complete, sender: Address) -> None:
         self.operator.on_complete(self.context(self.address), complete.checkpoint)

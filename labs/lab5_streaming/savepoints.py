@@ -20,9 +20,10 @@ import msgspec
 from distlab.core import MS, Address, Timer
 from labs.lab5_streaming.eventtime import MAX_TIME, Alarm
 from labs.lab5_streaming.hosting import Hosted, TaskBase
-from labs.lab5_streaming.operators import Operator
-from labs.lab5_streaming.process import redistributed
+from labs.lab5_streaming.operators import CannotRestore, Operator
+from labs.lab5_streaming.process import Function, redistributed
 from labs.lab5_streaming.stream import EndOfInput, Status, TaskConfig, Watermark, records_of
+from labs.lab5_streaming.window_recovery import recoverable
 
 POLL_INTERVAL = 10 * MS
 """The time between a new task's checks for a complete savepoint, in microseconds."""
@@ -48,6 +49,17 @@ def saved_as(task: Address) -> str:
     return f"savepoint/{task}"
 
 
+def _had_timers(task: Address) -> str:
+    """Return the store key of a marker, which shows that the task's operator had timers outside a ``StateStore``."""
+    return f"timers-at-savepoint/{task}"
+
+
+def _has_own_timers(context: Any) -> bool:
+    if isinstance(context.task.operator, Function):
+        return False
+    return context.timers.first() is not None or context.alarms.first() is not None
+
+
 class SavepointTask(TaskBase):
     """Restores a task's state when it starts, and saves it when it stops. ``StatefulTask`` inherits from this class."""
 
@@ -61,6 +73,9 @@ class SavepointTask(TaskBase):
         self.peers_before_start, self.has_begun, self.has_saved = [], False, False
         self.start_if_savepoint_complete()
 
+    def create_task_operator(self) -> Operator:
+        return recoverable(self.config.operator, self.config.arguments)
+
     def on_look(self, timer: Look) -> None:
         self.start_if_savepoint_complete()
 
@@ -70,15 +85,32 @@ class SavepointTask(TaskBase):
             return
         self.has_begun = True
         super().on_start()
+        if not self.config.is_source:  # a source reads all of its input before a savepoint
+            self.operator.watch_for_unsaved_fields()
         if self.config.same:
             kept = [msgspec.msgpack.decode(self.store.get(saved_as(t))) for t in self.config.same]
             share = redistributed(kept, self.config.parallelism)[self.config.subtask]
             self.operator.restore(self.context(self.address), share)
+            self.refuse_if_timers_are_lost(share)
             self.set_timer(
                 Alarm(), 0
             )  # processing-time timers may have become due while the job was stopped
         for peer in self.peers_before_start:
             super().on_connect(peer)
+
+    def refuse_if_timers_are_lost(self, share: Any) -> None:
+        """Unlike a checkpoint, a savepoint has only the timers that ``restore`` sets again."""
+        earlier = self.config.same
+        if len(earlier) == self.config.parallelism:
+            earlier = (earlier[self.config.subtask],)
+        elif share is not None:
+            return  # this subtask's keys may have no timers
+        had_timers = any(self.store.exists(_had_timers(task)) for task in earlier)
+        if had_timers and not _has_own_timers(self.context(self.address)):
+            raise CannotRestore(
+                f"{type(self.operator).__name__} had timers at the savepoint, which its restore does not set "
+                "again. Use a Function, or checkpoints."
+            )
 
     def on_connect(self, peer: Address) -> None:
         if self.has_begun:
@@ -103,6 +135,8 @@ class SavepointTask(TaskBase):
             super().finish_up(context)
         self.has_saved = self.is_over = True
         state = msgspec.msgpack.encode(self.operator.snapshot(context))
+        if _has_own_timers(context):
+            self.store.put_if_absent(_had_timers(self.address), b"")
         self.store.put_if_absent(saved_as(self.address), state)
         if not self.config.is_last:
             self.broadcast(EndOfInput())
@@ -122,6 +156,7 @@ class Script(Operator):
     A row is emitted ``at`` microseconds after the task starts. A row whose key is None is a watermark.
     """
 
+    ends_event_time = True
     shares: Any = ()
     is_idle: bool = False
     """Whether the source declares itself idle from the start, because its records have no event time."""

@@ -18,12 +18,12 @@ from typing import Any
 from msgspec import Struct
 
 from distlab.core import MS, Message, Timer
-from labs.lab5_streaming.hosting import Hosted
+from labs.lab5_streaming.hosting import END_OF_TIME, Hosted
 from labs.lab5_streaming.operators import Operator, Stamp
 from labs.lab5_streaming.stream import Key, Read, Records, records_of
 
 MIN_TIME = -(2**62)
-MAX_TIME = 2**62
+MAX_TIME = END_OF_TIME
 TICK = 10 * MS
 """The time between a source's checks for idle partitions, in microseconds."""
 

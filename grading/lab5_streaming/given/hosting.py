@@ -59,6 +59,7 @@ from labs.lab5_streaming.stream import (
 )
 
 RETRY = 20 * MS
+END_OF_TIME = 2**62
 
 
 class TaskBase(Node):
@@ -81,7 +82,7 @@ class TaskBase(Node):
         self.open_channels()
         self.ended, self.open = set(), set()
         self.busy = self.is_over = False
-        self.operator = build(config.operator, config.arguments)
+        self.operator = self.create_task_operator()
         self.operator.open(self.context(self.address))
         for target in dict.fromkeys(channel.peer for channel in self.outputs):
             self.connect(target)
@@ -128,6 +129,9 @@ class TaskBase(Node):
 
     # -- The operator ---------------------------------------------------------------------------------
 
+    def create_task_operator(self) -> Operator:
+        return build(self.config.operator, self.config.arguments)
+
     def context(self, sender: Address) -> Hosted:
         """Return the context to pass to the operator for an element from ``sender``."""
         return Hosted(self, sender)
@@ -160,6 +164,12 @@ class TaskBase(Node):
     def finish_up(self, context: Hosted) -> None:
         self.is_over = True
         self.operator.on_end(context)
+        # In a job with event time (part 5B), a source without watermarks would keep all windows open forever.
+        lacks_clock = (
+            self.config.is_source and hasattr(context, "watch") and context.task.clock is None
+        )
+        if lacks_clock and not self.operator.ends_event_time:
+            self.broadcast(Watermark(END_OF_TIME))
         self.broadcast(EndOfInput())
 
     def stay_busy_for(self, pace: int) -> None:

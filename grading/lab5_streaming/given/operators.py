@@ -13,7 +13,8 @@ which the task passes to each of these methods:
 * ``on_complete`` is called when a checkpoint has completed (parts 5D and 5E).
 * ``poll`` is called only on sources. It emits the available records and returns the time until the next poll.
 
-When a task restarts, the operator loses any state that ``snapshot`` did not save.
+When a task restarts, the operator loses any state that ``snapshot`` did not save. An operator whose fields have
+changed is therefore refused at a restart, unless it defines ``snapshot``.
 """
 
 from __future__ import annotations
@@ -21,10 +22,17 @@ from __future__ import annotations
 import importlib
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import Any, Protocol
+from typing import Any, ClassVar, Protocol
 
 from distlab.core import Address, DistlabError, Message
 from labs.lab5_streaming.stream import Ended, Key, Read, Records, Written, records_of
+
+UNSAVED = "$unsaved"
+"""The key under which the default snapshot lists the fields that a restart would lose."""
+
+
+class CannotRestore(Exception):
+    """Raised instead of continuing a job without a part of its state."""
 
 
 class Context(Protocol):
@@ -60,6 +68,9 @@ class Operator:
     """The simulated time that the operator needs for one batch, in microseconds."""
     poison: str = field(default="", kw_only=True)
     """The side output for records on which ``on_record`` raises. If it is empty, such a record stops the job."""
+
+    ends_event_time: ClassVar[bool] = False
+    """Whether this source sends its own last watermark, without ``context.watch``."""
 
     def open(self, context: Context) -> None: ...
 
@@ -99,15 +110,37 @@ class Operator:
     def on_end(self, context: Context) -> None: ...
 
     def snapshot(self, context: Any) -> Any:
-        return None
+        at_start = vars(self).get(UNSAVED)
+        if at_start is None:
+            return None
+        changed = [name for name, text in _as_text(self).items() if text != at_start.get(name)]
+        return {UNSAVED: changed} if changed else None
 
-    def restore(self, context: Any, kept: Any) -> None: ...
+    def restore(self, context: Any, kept: Any) -> None:
+        name = type(self).__name__
+        if isinstance(kept, dict) and UNSAVED in kept:
+            raise CannotRestore(
+                f"{name} cannot continue from a checkpoint or savepoint, because no snapshot has its fields "
+                f"{', '.join(kept[UNSAVED])}. Define snapshot and restore; if the fields may be lost, return None."
+            )
+
+    def has_default_snapshot(self) -> bool:
+        return type(self).snapshot is Operator.snapshot and type(self).restore is Operator.restore
+
+    def watch_for_unsaved_fields(self) -> None:
+        """Remember the fields as they are after ``open``, if nothing saves them."""
+        if self.has_default_snapshot():
+            vars(self)[UNSAVED] = _as_text(self)
 
     def on_complete(self, context: Any, checkpoint: int) -> None: ...
 
     def poll(self, context: Context) -> int | None:
         """Emit the next records. Return the microseconds until the next call, or None at the end of the input."""
         raise NotImplementedError
+
+
+def _as_text(operator: Operator) -> dict[str, str]:
+    return {name: repr(value) for name, value in vars(operator).items() if name != UNSAVED}
 
 
 @dataclass
@@ -128,6 +161,13 @@ class Rows(Operator):
         context.tell(Read(batch))
         context.emit(batch)
         return self.pace
+
+    def snapshot(self, context: Any) -> Any:
+        # After a savepoint, the next incarnation of the job has its own rows.
+        return None if getattr(context.task, "has_saved", False) else self.at
+
+    def restore(self, context: Any, kept: Any) -> None:
+        self.at = kept or self.at
 
 
 @dataclass
@@ -161,6 +201,12 @@ class Hoard(Operator):
     def on_end(self, context: Context) -> None:
         for records in self.kept:
             context.emit(records)
+
+    def snapshot(self, context: Any) -> Any:
+        return [[records.keys, records.times, records.values] for records in self.kept]
+
+    def restore(self, context: Any, kept: Any) -> None:
+        self.kept = [Records(*map(tuple, columns)) for columns in kept or ()]
 
 
 @dataclass

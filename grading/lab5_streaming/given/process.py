@@ -29,7 +29,7 @@ Your ``StateStore`` (``state.py``) holds all of this state. A function's own fie
 from __future__ import annotations
 
 import importlib
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
@@ -37,8 +37,9 @@ import msgspec
 from msgspec import Struct
 
 from labs.lab5_streaming.eventtime import Due
-from labs.lab5_streaming.operators import Operator
+from labs.lab5_streaming.operators import CannotRestore, Operator
 from labs.lab5_streaming.stream import Key, Records, records_of
+from labs.lab5_streaming.typed_values import from_plain, to_plain
 
 CLOCK = "clock "
 """The prefix of a timer's namespace that marks it as a processing-time timer."""
@@ -76,7 +77,22 @@ class Saved(Struct, frozen=True):
 
 def plain(saved: Saved) -> Any:
     """Return a copy of ``saved`` that consists of built-in types, so that it can be serialized."""
-    return msgspec.to_builtins(saved)
+    return msgspec.to_builtins(saved, builtin_types=(bytes,))
+
+
+def _with_values(saved: Saved, convert: Callable[[Any], Any]) -> Saved:
+    """Return a copy in which ``convert`` has replaced each value that a function has stored."""
+
+    def of_maps(maps: dict[str, dict[Key, Any]]) -> dict[str, dict[Key, Any]]:
+        return {
+            name: dict(zip(of, map(convert, of.values()), strict=True)) for name, of in maps.items()
+        }
+
+    def of_lists(lists: dict[str, list[Any]]) -> dict[str, list[Any]]:
+        return {name: list(map(convert, items)) for name, items in lists.items()}
+
+    groups = {n: Group(of_maps(group.cells), group.timers) for n, group in saved.groups.items()}
+    return Saved(groups, of_lists(saved.split), of_lists(saved.union), of_maps(saved.shared))
 
 
 def redistributed(kept: Sequence[Any], parallelism: int) -> list[Any]:
@@ -86,6 +102,15 @@ def redistributed(kept: Sequence[Any], parallelism: int) -> list[Any]:
     """
     if all(one is None for one in kept):
         return [None] * parallelism
+    if not all(
+        isinstance(one, dict) and one and {*one} <= {*Saved.__struct_fields__} for one in kept
+    ):
+        if len(kept) != parallelism:
+            raise CannotRestore(
+                f"only a Function's state and windows can be redistributed, so this operator needs the "
+                f"{len(kept)} subtasks of its savepoint"
+            )
+        return list(kept)
     state = importlib.import_module("labs.lab5_streaming.state")
     saved = [msgspec.convert(one, Saved) for one in kept]
     return [plain(share) for share in state.redistribute(saved, parallelism)]
@@ -259,8 +284,8 @@ class Function(Operator):
         self.on_due(here, due.namespace.removeprefix(CLOCK))
 
     def snapshot(self, context: Any) -> Any:
-        return plain(self.store.snapshot())
+        return plain(_with_values(self.store.snapshot(), to_plain))
 
     def restore(self, context: Any, kept: Any) -> None:
-        self.store.restore(msgspec.convert(kept, Saved))
+        self.store.restore(_with_values(msgspec.convert(kept, Saved), from_plain))
         self.on_restored(Here(context, self.store))

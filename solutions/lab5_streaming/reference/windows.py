@@ -115,7 +115,10 @@ class WindowOperator(WindowBase):
         )
         overlapping = [w for w in sessions if session.start <= w.start and w.end <= session.end]
         if overlapping and overlapping != [session]:
-            ids = [one for window in overlapping for one in sessions.pop(window)]
+            # Copying the first list would take quadratic time over a long session.
+            ids = sessions.pop(overlapping[0])
+            for window in overlapping[1:]:
+                ids += sessions.pop(window)
             sessions[session] = ids
             for window in overlapping:
                 # Otherwise, a session that no longer exists would fire.
