@@ -46,6 +46,7 @@ nav:
           - labs/lab5-state.md
           - labs/lab5-checkpoints.md
           - labs/lab5-ends.md
+          - labs/lab5-jobs.md
           - labs/lab5-warmup.md
       - "6 Coordination":
           - labs/lab6.md

@@ -36,6 +36,7 @@ BENCHMARKS = {
     "scheduler": Benchmark("benchmarks.suite.labs:scheduler", 120, lab=3),
     "log": Benchmark("benchmarks.suite.labs:log", 200, lab=2),
     "streaming": Benchmark("benchmarks.suite.labs:streaming", 200, lab=5),
+    "streaming-job": Benchmark("benchmarks.suite.streaming_job:streaming_job", 400, lab=5),
     "transactions": Benchmark("benchmarks.suite.labs:transactions", 200, lab=4),
     "quorum": Benchmark("benchmarks.suite.labs:quorum", 200, lab=2),
     "tasks": Benchmark("benchmarks.suite.tasks:tasks", 90, lab=7),

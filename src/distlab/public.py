@@ -20,6 +20,7 @@ FOR_USERS = (
     "distlab.explore",
     "distlab.explore.schedule",
     "distlab.live",
+    "distlab.streams",
     "distlab.ray",
     "distlab.ray.cluster_utils",
     "distlab.ray.exceptions",
@@ -42,6 +43,8 @@ FOR_USERS = (
 
 FOR_LAB_AUTHORS = (
     "distlab.core.errors",
+    "distlab.jobs",
+    "distlab.streams.plan",
     "distlab.grade.sheets",
     "distlab.grade.costs",
     "distlab.grade.draw",

@@ -15,6 +15,7 @@ from grading.lab5_streaming.checkpoints.schedules.barriers import BARRIERS
 from grading.lab5_streaming.checkpoints.schedules.coordinator import COORDINATING
 from grading.lab5_streaming.checkpoints.schedules.unaligned import UNALIGNED
 from grading.lab5_streaming.checkpoints.unit_tests import alignment, late_replies
+from grading.lab5_streaming.own_job import WHOLE_JOB
 from labs.lab5_streaming.checkpoints import Mode
 
 PAGE = "labs/lab5-checkpoints.md"
@@ -102,6 +103,7 @@ PART_D2 = Part(
             5,
             "each-record-once",
             judge=cut.every_record_once,
+            system_test=WHOLE_JOB,
             needs=(WENT_BACK, COORDINATOR_DIED),
         ),
         Promise(

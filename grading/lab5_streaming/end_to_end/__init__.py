@@ -13,6 +13,7 @@ from grading.lab5_streaming.end_to_end.cluster import cluster
 from grading.lab5_streaming.end_to_end.generate import generate, simpler
 from grading.lab5_streaming.end_to_end.judges import promises, situations
 from grading.lab5_streaming.end_to_end.schedules import SINKS, SOURCES, load
+from grading.lab5_streaming.own_job import WHOLE_JOB
 
 PAGE = "labs/lab5-ends.md"
 RECORD = RECORD_MESSAGES | {Kind.STORE}
@@ -56,6 +57,7 @@ PART_E1 = Part(
             13,
             "visible-once",
             judge=promises.visible_once,
+            system_test=WHOLE_JOB,
             needs=(CARRIED_OUT, TAKEN_BACK, UNHEARD, ENDED, AGAIN),
         ),
         Promise(

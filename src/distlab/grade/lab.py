@@ -148,6 +148,13 @@ class UnitTest(Struct, frozen=True):
     """Whether the test searches like a stage. It then runs after the schedules, whose failures are easier to read."""
 
 
+class SystemTest(Struct, frozen=True):
+    """A test of several parts as one system. It runs only on the student's own versions, and costs no points."""
+
+    parts: Sequence[str]
+    test: UnitTest
+
+
 class Promise(Struct, frozen=True, metaclass=WithOldFields):
     """A property that the student's program must satisfy to earn points.
 
@@ -166,6 +173,7 @@ class Promise(Struct, frozen=True, metaclass=WithOldFields):
     judge: Judge | None = None
     needs: Sequence[Situation] = ()
     unit_tests: Sequence[UnitTest] = ()
+    system_test: SystemTest | None = None
 
     @property
     def is_liveness(self) -> bool:

@@ -1,14 +1,19 @@
-"""Prepares the machine and the folder for a live run."""
+"""Prepares the machine and the folder for a live run, and explains why a solution cannot start."""
 
 from __future__ import annotations
 
 import contextlib
 import os
 import shutil
+import traceback
 from collections.abc import Iterator
 from pathlib import Path
 
 from distlab.cli.program import MORE_FILES, NotReady
+from distlab.core import source
+from distlab.core.errors import StudentError, headline
+from distlab.grade.lab import Lab
+from distlab.grade.project.layout import root
 from distlab.live.system.file_locks import exclusive
 from distlab.live.system.forkserver import fork_server
 from distlab.live.system.rlimits import FEWEST_FILES, allow_many_files
@@ -60,3 +65,19 @@ def _earlier(place: Path) -> Path:
 def forget_earlier(place: Path) -> None:
     if _earlier(place).exists():
         shutil.rmtree(_earlier(place))
+
+
+def why_not(error: Exception, known: Lab) -> str:
+    """Describe the error in the student's code that prevents the start. Re-raise errors from any other code."""
+    folder = root() / "labs" / known.name
+    found = source.explained(error, [folder])
+    places = [
+        f" ({Path(place.filename).name}, line {place.lineno})"
+        for place in traceback.extract_tb(error.__traceback__)
+        if Path(place.filename).is_relative_to(folder)
+    ]
+    if isinstance(found, SyntaxError):  # its message already includes the location
+        return headline(found)
+    if not places and not isinstance(found, (NotImplementedError, StudentError)):
+        raise error
+    return f"{headline(found)}{''.join(places[-1:])}"

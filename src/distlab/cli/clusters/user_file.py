@@ -11,6 +11,7 @@ from types import ModuleType
 
 import distlab
 from distlab.cli.program import usage
+from distlab.grade.project.layout import root
 
 
 def import_file(file: Path) -> ModuleType:
@@ -19,7 +20,8 @@ def import_file(file: Path) -> ModuleType:
         usage(f"{file} cannot be imported: give it a name such as my_nodes.py")
     directory = file.absolute().parent.resolve()
     names = [file.stem]
-    while (directory / "__init__.py").is_file():
+    is_in_labs = "labs" in sys.modules and directory.is_relative_to(root() / "labs")
+    while (directory / "__init__.py").is_file() and not is_in_labs:
         names.insert(0, directory.name)
         directory = directory.parent
     # At the end of the path, the user's other files cannot hide a module that distlab needs.

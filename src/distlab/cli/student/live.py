@@ -11,7 +11,6 @@ import importlib
 import importlib.util
 import inspect
 import os
-import traceback
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -19,7 +18,8 @@ import click
 
 from distlab.cli.clusters.data_directory import locked_data
 from distlab.cli.clusters.kept import keep_running
-from distlab.cli.clusters.preparation import forget_earlier, locked_folder, prepare_machine
+from distlab.cli.clusters.own_job import JobOptions, run_job
+from distlab.cli.clusters.preparation import forget_earlier, locked_folder, prepare_machine, why_not
 from distlab.cli.clusters.screens import Ending as Ending
 from distlab.cli.clusters.screens import FaultLine as FaultLine
 from distlab.cli.clusters.screens import Head as Head
@@ -35,8 +35,6 @@ from distlab.cli.state_folder import own_folder
 from distlab.cli.targets import single_option
 from distlab.cli.terminal.screen import Screen
 from distlab.cli.views.live_parts import whose_code
-from distlab.core import source
-from distlab.core.errors import StudentError, headline
 from distlab.course.assignments.loading import load_lab
 from distlab.grade.lab import Lab
 from distlab.grade.live import (
@@ -74,7 +72,7 @@ _WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transact
     "source",
     type=Typed(),
     default="",
-    help="input folder, for labs that read one",
+    help="input folder, for labs that read one; with --job, also a file or a pattern",
 )
 @click.option("--solution", default="own", help="whose code to run: own, reference, alternative")
 @click.option(
@@ -90,6 +88,17 @@ _WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transact
 )
 @hosts_option
 @click.option("--metrics", is_flag=True, help="serve the counters, and start Prometheus on them")
+@click.option(
+    "--job",
+    type=Typed(exists=True, dir_okay=False, path_type=Path),
+    help="run your own job from this Python file (lab 5)",
+)
+@click.option("--out", type=Typed(readable=False), default="", help="the job's output directory")
+@click.option(
+    "--parallelism", type=click.IntRange(1, 32), help="the job's tasks per keyed step (default: 2)"
+)
+@click.option("--crash", is_flag=True, help="kill the job's processes while it runs")
+@click.option("--follow", is_flag=True, help="let the job wait for new lines until Ctrl-C")
 def live(
     lab: str,
     part: str,
@@ -99,6 +108,11 @@ def live(
     data: str = "",
     hosts: str = "",
     metrics: bool = False,
+    job: Path | None = None,
+    out: str = "",
+    parallelism: int | None = None,
+    crash: bool = False,
+    follow: bool = False,
 ) -> int:
     """Run a lab as real processes under real faults."""
     if not lab:
@@ -106,6 +120,16 @@ def live(
     if solution not in SOLUTIONS:
         raise NoSuchThing("solution", solution, SOLUTIONS)
     name = find_lab_name(lab)
+    if job:
+        if part or keep or data or hosts or metrics:
+            usage("a job takes none of PART, KEEP, DATA, HOSTS and METRICS")
+        if not (source and out):
+            usage("a job needs its input and an output directory: add INPUT=events.jsonl OUT=out")
+        prepare_machine()
+        options = JobOptions(job, source, Path(out), parallelism or 2, crash, follow)
+        return run_job(load_lab(name), solution, options)
+    if out or parallelism or crash or follow:
+        usage("OUT, PARALLELISM, CRASH and FOLLOW are for your own job: add JOB=job.py")
     fleet = Fleet(read_hosts(hosts), name, root()) if hosts else None
     if fleet and load_lab(name).number not in _ON_HOSTS:
         labs = ", ".join(map(str, _ON_HOSTS))
@@ -216,22 +240,6 @@ def _placement(fleet: Fleet | None) -> Iterator[str]:
     if fleet:
         for host in fleet.hosts:
             yield f"on {host.name}: {', '.join(fleet.nodes_on(host)) or 'no node'}"
-
-
-def why_not(error: Exception, known: Lab) -> str:
-    """Describe the error in the student's code that prevents the start. Re-raise errors from any other code."""
-    folder = root() / "labs" / known.name
-    found = source.explained(error, [folder])
-    places = [
-        f" ({Path(place.filename).name}, line {place.lineno})"
-        for place in traceback.extract_tb(error.__traceback__)
-        if Path(place.filename).is_relative_to(folder)
-    ]
-    if isinstance(found, SyntaxError):  # its message already includes the location
-        return headline(found)
-    if not places and not isinstance(found, (NotImplementedError, StudentError)):
-        raise error
-    return f"{headline(found)}{''.join(places[-1:])}"
 
 
 def _keep(

@@ -4,7 +4,8 @@ Points come from grading each part alone, so that one bug does not cost the poin
 bug in one part which only the tests of another part expose. Each part that passed is therefore run again on the
 student's own modules. A failure there costs no points, but the lab is not done.
 
-To keep grading fast, this second pass runs only a selection of the schedules. ``PRIOR=own`` runs every test.
+To keep grading fast, this second pass runs only a selection of the schedules. ``PRIOR=own`` runs all of them.
+The pass also runs the promises' system tests, and so does ``PRIOR=own`` with one promise, where no points are at stake.
 """
 
 from __future__ import annotations
@@ -14,7 +15,8 @@ from collections.abc import Mapping, Sequence
 from msgspec.structs import replace
 
 from distlab.grade.lab import Lab, Part
-from distlab.grade.loading.required_modules import written_for
+from distlab.grade.loading.required_modules import unwritten, written_for
+from distlab.grade.loading.withholding import withholding
 from distlab.grader.reports.result import (
     PartResult,
     Report,
@@ -33,16 +35,40 @@ def parts_to_run_together(lab: Lab, results: Sequence[PartResult]) -> list[Part]
     Unwritten modules do not exclude a part, because the integration tests also use our versions of them.
     """
     passed = [r for r in results if r.is_passed and not r.fault]
-    if not any(result.substituted for result in passed):
-        return []
     proven = {module for result in passed for module in lab.part(result.code).modules}
     chosen = []
     for result in passed:
         part = lab.part(result.code)
-        replaced = written_for(lab, part).intersection(result.substituted or ())
+        if result.substituted is None:  # it was graded in the sandbox, and this pass has none
+            continue
+        used = {*result.substituted, *system_modules(lab, part)}
+        replaced = used and written_for(lab, part) & used
         if replaced and replaced <= proven:
             chosen.append(part)
     return chosen
+
+
+def system_modules(lab: Lab, part: Part) -> set[str]:
+    """Return the modules that the part's system tests run."""
+    modules: set[str] = set()
+    for promise in part.promises:
+        for code in promise.system_test.parts if promise.system_test else ():
+            modules.update(lab.part(code).modules)
+    return modules
+
+
+def with_system_tests(lab: Lab, part: Part) -> Part:
+    """Return a copy in which the system tests are unit tests, unless they need a part that has no code at all."""
+    if not system_modules(lab, part):
+        return part
+    lacking = withholding(lab).withheld.keys() & {each.code for each in unwritten(lab)}
+    promises = []
+    for promise in part.promises:
+        system = promise.system_test
+        if system is not None and lacking.isdisjoint(system.parts):
+            promise = replace(promise, unit_tests=(*promise.unit_tests, system.test))
+        promises.append(promise)
+    return replace(part, promises=promises)
 
 
 def choose_integration_tests(lab: Lab, part: Part, events: Mapping[str, int]) -> tuple[int, ...]:

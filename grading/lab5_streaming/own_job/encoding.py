@@ -1,0 +1,72 @@
+"""The forms in which a user's keys and values pass through the solution's code, and reach the output.
+
+The solution sees a key as text and a value as pickled bytes. It then works for any type, and changes none.
+"""
+
+from __future__ import annotations
+
+import pickle
+from collections import deque
+from collections.abc import ItemsView, KeysView, ValuesView
+from datetime import UTC, date, datetime, time, timedelta
+from decimal import Decimal
+from enum import Enum
+from fractions import Fraction
+from typing import Any
+from uuid import UUID
+
+import msgspec
+
+MAX_RECORD = 8 << 20
+"""The bytes of an encoded record. With the rest of its batch, it must fit in one message."""
+
+
+def key_text(key: Any) -> str:
+    """Return a text that is equal for two keys exactly if they are equal, in every process."""
+    if type(key) is str or type(key) is int:
+        return repr(key)
+    if isinstance(key, str):
+        return str.__repr__(key)
+    if isinstance(key, int | float | Decimal | Fraction):
+        return str(Fraction(key))
+    if isinstance(key, tuple):
+        return f"({','.join(map(key_text, key))})"
+    if isinstance(key, datetime) and key.tzinfo is not None:
+        return repr(key.astimezone(UTC))
+    if key is None or isinstance(key, bytes | date | time | timedelta | UUID | Enum):
+        return repr(key)
+    raise TypeError(
+        f"a {type(key).__name__} cannot be a key: use text, numbers, dates or a tuple of them"
+    )
+
+
+def pickled(value: Any) -> bytes:
+    try:
+        return pickle.dumps(value, 5)
+    except (pickle.PicklingError, AttributeError, TypeError) as error:
+        raise TypeError(
+            f"this value cannot be saved ({error}); values and state must not hold a lambda, a generator or a file"
+        ) from None
+
+
+def _as_json(value: Any) -> Any:
+    if isinstance(value, deque | KeysView | ValuesView | ItemsView):
+        return list(value)
+    if hasattr(value, "tolist"):  # NumPy's numbers and arrays
+        return value.tolist()
+    raise TypeError(f"a {type(value).__name__} cannot be written as JSON: convert it with map")
+
+
+_encode = msgspec.json.Encoder(enc_hook=_as_json, decimal_format="string").encode
+
+
+def json_line(value: Any) -> bytes:
+    return _encode(value) + b"\n"
+
+
+def late_line(key: Any, moment: datetime, value: Any) -> bytes:
+    """Return the line for a late record. It was not meant for the output, so JSON may be unable to hold it."""
+    try:
+        return json_line({"key": key, "time": moment, "record": value})
+    except (TypeError, ValueError):
+        return json_line({"key": repr(key), "time": moment, "record": repr(value)})

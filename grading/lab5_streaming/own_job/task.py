@@ -1,0 +1,214 @@
+"""The task that runs any operator of a job. It extends the solution's ``BarrierTask``, and so all earlier tasks.
+
+Its members start with ``job_``, because the solution's classes may use any other name.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from dataclasses import dataclass
+from types import SimpleNamespace
+from typing import Any
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from distlab.core import MS, SECOND, Address, Message, SessionFull, Store, Timer
+from distlab.core.send_queue import send_or_queue, send_queued
+from grading.lab5_streaming.own_job.sink import FileSink
+from grading.lab5_streaming.own_job.source import FileSource
+from grading.lab5_streaming.own_job.stages import JobStage, Settings, stages_of
+from labs.lab5_streaming.checkpoints import (
+    CheckpointedConfig,
+    Complete,
+    Deploy,
+    Progress,
+    Snapshot,
+    Trigger,
+    part_key,
+    unpack,
+)
+from labs.lab5_streaming.eventtime import TimedContext
+from labs.lab5_streaming.hosting import Hosted
+from labs.lab5_streaming.lifecycle import CheckpointedTask
+from labs.lab5_streaming.process import redistributed
+from labs.lab5_streaming.stream import Barrier, Channel, Element
+
+CHECKPOINT_TIMEOUT = 24 * 3600 * SECOND
+"""A user's function may be slow, and a failure ends a checkpoint without any timeout."""
+_PAUSE_PER_DURATION = 3
+"""A large state makes checkpoints rarer, so that they take a bounded share of the time."""
+
+
+class JobTaskConfig(CheckpointedConfig, frozen=True, kw_only=True):
+    settings: Settings
+    stage: int | None
+    """The index of the task's stage, or None for the sink."""
+
+
+class JobTriggerDue(Timer, frozen=True):
+    pass
+
+
+class JobBacklogDue(Timer, frozen=True):
+    pass
+
+
+class SourceView(Struct, frozen=True):
+    records: int
+    bytes_read: int
+    has_ended: bool
+    restored: int
+    """The checkpoint from which the task started, or 0."""
+
+
+class SinkView(Struct, frozen=True):
+    sizes: dict[str, int]
+    lines: dict[str, int]
+    checkpoint: int
+    watermark: int
+    is_done: bool
+
+
+@dataclass
+class JobContext(TimedContext):
+    """Adds the members that the sink of part 5E1 expects from a chain."""
+
+    config = SimpleNamespace(interval=CHECKPOINT_TIMEOUT, downtime=CHECKPOINT_TIMEOUT)
+
+    @property
+    def store(self) -> Store:
+        return self.task.store
+
+    @property
+    def checkpoint(self) -> int:
+        return self.task.job_checkpoint
+
+
+class JobTaskMixin(CheckpointedTask):
+    """List it before ``BarrierTask``."""
+
+    config: JobTaskConfig  # pyright: ignore[reportIncompatibleVariableOverride]
+    job_stream: Any = None
+    job_stage: JobStage | None = None
+    job_checkpoint: int = 0
+    """The checkpoint that was restored or, in the sink, the latest one that it has taken."""
+    job_last_barrier: int = 0
+    job_parked: dict[Channel, deque[Element]]
+    job_backlog: dict[Address, deque[Message]]
+    job_trigger: Trigger | None = None
+    job_triggered_at: int = 0
+    job_next_trigger_at: int = 0
+
+    def on_start(self) -> None:
+        self.job_parked = {}
+        self.job_backlog = {}
+        if self.config.stage is not None:
+            self.job_stream = self.config.settings.load_stream()
+            self.job_stage = stages_of(self.job_stream)[self.config.stage]
+        super().on_start()
+
+    def context(self, sender: Address) -> Hosted:
+        return JobContext(self, sender)
+
+    def on_deploy(self, deploy: Deploy, sender: Address) -> None:
+        self.job_checkpoint = deploy.checkpoint
+        super().on_deploy(deploy, sender)
+        if not deploy.checkpoint and isinstance(self.operator, FileSource | FileSink):
+            self.operator.restore(self.context(self.address), None)  # as a chain does in part 5E
+        if self.is_over and isinstance(self.operator, FileSink):
+            self.operator.is_done = True  # a coordinator need not take another checkpoint
+
+    def read_deployed_snapshot(self, checkpoint: int) -> Snapshot:
+        """Return this subtask's share of its operator's snapshots, whose parallelism may differ."""
+        config = self.config
+        prefix = part_key(config.job, checkpoint, Address(f"{config.name}-"))
+        count = len(self.store.keys(prefix))
+        if count in (0, config.parallelism):
+            kept = super().read_deployed_snapshot(checkpoint)
+        else:
+            parts = []
+            for subtask in range(count):
+                whose = config.job, checkpoint, Address(f"{config.name}-{subtask}")
+                parts.append(unpack(self.store.get(part_key(*whose)), *whose))
+            shares = redistributed([part.state for part in parts], config.parallelism)
+            kept = replace(parts[0], state=shares[config.subtask])
+        # The inputs may have changed too. With one source, all of them are equally far at a barrier.
+        watermark = kept.progress.watermark
+        progress = Progress(watermark, tuple((channel, watermark) for channel in self.inputs))
+        return replace(kept, progress=progress, ended=tuple(self.inputs) if kept.ended else ())
+
+    # -- Blocked channels -----------------------------------------------------------------------------
+
+    def handle(self, channel: Channel, element: Element) -> None:
+        """Hold back the elements of blocked channels. Part 5A1 blocks none, so a correct loop may still take them."""
+        self.job_parked.setdefault(channel, deque()).append(element)
+        self.job_handle_parked()
+
+    def run(self) -> None:
+        self.job_handle_parked()
+        super().run()
+
+    def job_handle_parked(self) -> None:
+        while channel := next(filter(self.job_parked.get, self.readable()), None):
+            element = self.job_parked[channel].popleft()
+            if isinstance(element, Barrier):
+                self.job_last_barrier = element.checkpoint
+            super().handle(channel, element)
+
+    # -- The pause between checkpoints ----------------------------------------------------------------
+
+    def on_trigger(self, trigger: Trigger) -> None:
+        """Delay the checkpoint. The coordinator's interval is short, so that the last one starts without a pause."""
+        self.job_trigger = trigger
+        pause = 0 if self.is_over else self.job_next_trigger_at - self.monotonic()
+        self.set_timer(JobTriggerDue(), max(0, pause))
+
+    def finish_up(self, context: Hosted) -> None:
+        super().finish_up(context)
+        self.set_timer(JobTriggerDue(), 0)
+
+    def on_job_trigger_due(self) -> None:
+        if self.job_trigger is not None:
+            arguments = self.job_trigger, self.config.coordinator
+            self.job_trigger = None
+            self.job_triggered_at = self.monotonic()
+            name, count = super().handlers[Trigger]  # the solution's handler may omit the sender
+            getattr(super(), name)(*arguments[:count])
+
+    def on_complete(self, complete: Complete, sender: Address) -> None:
+        duration = self.monotonic() - self.job_triggered_at
+        pause = max(self.config.settings.checkpoint_pause, _PAUSE_PER_DURATION * duration)
+        self.job_next_trigger_at = self.monotonic() + pause
+        super().on_complete(complete, sender)
+
+    # -- Full sessions --------------------------------------------------------------------------------
+
+    def send(self, to: Address, message: Message) -> None:
+        """Queue what does not fit. Watermarks need no credit, so they can fill the session with a slow task."""
+        send_or_queue(self.job_backlog, to, message, self.job_try_to_send)
+
+    def on_job_backlog_due(self) -> None:
+        for peer in list(self.job_backlog):
+            send_queued(self.job_backlog, peer, self.job_try_to_send)
+
+    def job_try_to_send(self, to: Address, message: Message) -> bool:
+        try:
+            super().send(to, message)
+        except SessionFull:
+            self.set_timer(JobBacklogDue(), 5 * MS)
+            return False
+        return True
+
+    def probe(self) -> Any:
+        operator = self.operator if self.is_deployed else None
+        if isinstance(operator, FileSource):
+            return SourceView(
+                operator.count, operator.input.bytes_read(), self.is_over, self.job_checkpoint
+            )
+        if isinstance(operator, FileSink):
+            watermark = self.progress().watermark
+            return SinkView(
+                operator.sizes, operator.lines, self.job_checkpoint, watermark, operator.is_done
+            )
+        return None

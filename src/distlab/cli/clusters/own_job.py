@@ -1,0 +1,193 @@
+"""``distlab live --job``: runs a user's own job on a lab's solution until its output is complete."""
+
+from __future__ import annotations
+
+import importlib
+import importlib.util
+import os
+import re
+import sys
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from distlab.cli.clusters.preparation import why_not
+from distlab.cli.clusters.screens import Head, painter
+from distlab.cli.clusters.user_file import import_file
+from distlab.cli.program import FAILED, INTERRUPTED, PASSED, USAGE, NotReady, usage
+from distlab.cli.terminal.screen import Screen, styled
+from distlab.core.overlay import text_of
+from distlab.core.values import MS
+from distlab.grade.lab import Lab, Part
+from distlab.grade.live import Moment
+from distlab.grade.loading.withholding import latest
+from distlab.grade.project.commands import adapt_commands
+from distlab.grade.solution import load_whole, unwritten, withholding
+from distlab.jobs import JobFailed, JobFile, JobRequest, PreparedJob, UnusableJob
+from distlab.jobs.inputs import find_files
+from distlab.jobs.job_file import digest_of
+from distlab.jobs.output import SUCCESS, Identity, claimed
+from distlab.live import Failure, FolderStore, Live, ProgramError, as_event
+from distlab.live.records.follow import Follower
+from distlab.trace import Kind
+
+_POLL = 100 * MS
+_STALLED_SECONDS = 20
+_SHOWN_EVENTS = frozenset((Kind.FAULT, Kind.CRASH, Kind.STOP))
+
+
+@dataclass(frozen=True)
+class JobOptions:
+    job: Path
+    source: str
+    out: Path
+    parallelism: int
+    crash: bool
+    follow: bool
+
+
+def run_job(lab: Lab, solution: str, options: JobOptions) -> int:
+    """Run or continue the job, and return the exit code."""
+    if importlib.util.find_spec(f"grading.{lab.name}.own_job") is None:
+        usage(f"{lab.name} runs no jobs of your own: remove JOB")
+    screen = Screen()
+    try:
+        return _run(screen, lab, solution, options)
+    except (JobFailed, UnusableJob) as error:
+        return _report(screen, type(error).__name__, str(error))
+    except ProgramError as error:
+        return _report_failure(screen, lab, error.failure)
+    except KeyboardInterrupt:
+        screen.say("stopped. The same command continues from the last checkpoint.")
+        return INTERRUPTED
+
+
+def _run(screen: Screen, lab: Lab, solution: str, options: JobOptions) -> int:
+    files, skipped = find_files(options.source, options.out)
+    package = importlib.import_module(f"grading.{lab.name}.own_job")
+    loaded, replaced = load_whole(lab, solution, is_prior=True)
+    try:
+        launch = importlib.import_module(f"{package.__name__}.launch")
+        stored_by = {name: loaded.module(name).__file__ or "" for name in package.STORED_BY}
+    except Exception as error:
+        raise JobFailed(f"{lab.name} cannot start: {why_not(error, lab)}") from None
+    earlier = set(sys.modules)
+    job = JobFile.of(import_file(options.job), earlier)
+    request = JobRequest(
+        job=job,
+        files=files,
+        out=options.out,
+        parallelism=options.parallelism,
+        follow=options.follow,
+    )
+    prepared: PreparedJob = launch.prepare(request)
+    about = [*prepared.about, *_input_lines(files, skipped)]
+    if solution == "own":
+        about += _whose_code(lab, [lab.part(code) for code in prepared.parts], replaced)
+    digests = {name: digest_of(text_of(Path(file)).encode()) for name, file in stored_by.items()}
+    identity = Identity(lab.name, sorted(job.digests.values()), _relative_names(files), digests)
+    with claimed(options.out, identity) as folder:
+        screen.show(Head(f"{lab.name}: {options.job}", solution, about))
+        was_complete = (options.out / SUCCESS).exists()
+        began = time.monotonic()
+        summary = _watch(screen, lab, prepared, folder, options.crash)
+        (options.out / SUCCESS).touch()
+    ending = (
+        "this job had already finished"
+        if was_complete
+        else f"done after {time.monotonic() - began:.1f} s"
+    )
+    screen.lines([styled(f"  {ending}", "good"), *(styled(f"  {line}") for line in summary)])
+    return PASSED
+
+
+def _relative_names(files: Sequence[Path]) -> list[str]:
+    """Return names that stay the same if the input is moved, or named from another directory."""
+    paths = [os.path.abspath(file) for file in files]  # noqa: PTH100 - links keep their names
+    top = os.path.commonpath([Path(path).parent for path in paths])
+    return [os.path.relpath(path, top) for path in paths]
+
+
+def _input_lines(files: Sequence[Path], skipped: Sequence[Path]) -> list[str]:
+    size = sum(file.stat().st_size for file in files)
+    lines = [f"input: {files[0] if len(files) == 1 else f'{len(files):,} files'}, {size:,} bytes"]
+    if skipped:
+        more = f" and {len(skipped) - 3} more" if len(skipped) > 3 else ""
+        lines.append(f"not read: {', '.join(map(str, skipped[:3]))}{more}")
+    return lines
+
+
+def _whose_code(lab: Lab, used: Sequence[Part], replaced: Sequence[Part]) -> list[str]:
+    """Return the lines that say whose code runs. Raises ``NotReady`` if a part has neither the student's nor ours."""
+
+    def names(parts: Sequence[Part]) -> str:
+        return ", ".join(map(lab.name_of, parts)) or "none"
+
+    withheld = withholding(lab).withheld
+    if missing := [part for part in unwritten(lab) if part in used and part.code in withheld]:
+        raise NotReady(
+            f"this job needs {names(missing)}, which you have not written, and which this release withholds. "
+            f"Our code becomes available with {latest(withheld[part.code] for part in missing)}"
+        )
+    lines = [f"your code in this run: {names([part for part in used if part not in replaced])}"]
+    if ours := [part for part in used if part in replaced]:
+        lines.append(f"not written yet, so our solution is used: {names(ours)}")
+    return lines
+
+
+def _watch(screen: Screen, lab: Lab, job: PreparedJob, folder: Path, crash: bool) -> Sequence[str]:
+    """Run the cluster until the job is done, and return its summary."""
+    plan = job.crashes if crash else None
+    live = Live(job.cluster, plan, folder=folder, record=_SHOWN_EVENTS, restart_killed=True)
+    with live, painter(screen) as paint:
+        store = FolderStore(folder / "store")
+        follower = Follower(folder / "events")
+        progress: object = None
+        progressed_at = 0.0
+        while True:
+            status = job.poll(live.probes(2 * _POLL), store)
+            if status.progress != progress:
+                progress = status.progress
+                progressed_at = live.seconds
+            lines = [] if status.is_done else list(status.lines)
+            news = [as_event(line) for line in follower.news()]
+            if live.seconds - progressed_at > _STALLED_SECONDS:
+                lines.append(
+                    f"no progress for {live.seconds - progressed_at:.0f} s; is one of the job's functions slow?"
+                )
+                lines.append(
+                    adapt_commands(f"make grade LAB={lab.number} checks the runtime's parts")
+                )
+            else:  # all tasks stop after each crash, which matters only if the job never recovers
+                news = [event for event in news if event.kind != Kind.STOP]
+            live.run_for(0)  # raises a node's error, before it is shown as a mere crash
+            paint(Moment(live.seconds, live.rows(), lines, news))
+            if status.is_done:
+                return status.lines
+            live.run_for(_POLL)
+
+
+def _report_failure(screen: Screen, lab: Lab, failure: Failure) -> int:
+    if failure.error in (JobFailed.__name__, UnusableJob.__name__):
+        return _report(screen, failure.error, failure.reason.partition(": ")[2])
+    lines = [f"{failure.address} has failed: {failure.reason}", *_lab_frames(failure.report)]
+    lines.append(
+        f"If you wrote that part of the runtime, make grade LAB={lab.number} may show the bug."
+    )
+    return _report(screen, JobFailed.__name__, "\n".join(lines))
+
+
+def _lab_frames(report: str) -> list[str]:
+    """Return the last few frames of a node's report, without those of the code that connects the lab's parts."""
+    lines = report.splitlines()[2:]
+    frames = zip(lines[::2], lines[1::2], strict=False)
+    return [f"{place}\n{code}" for place, code in frames if "grading/" not in place][-4:]
+
+
+def _report(screen: Screen, kind: str, text: str) -> int:
+    # File names and exceptions may hold control characters.
+    text = re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", lambda found: ascii(found[0])[1:-1], text)
+    first, *more = adapt_commands(text).splitlines()
+    screen.lines([styled(first, "bad"), *map(styled, more)])
+    return USAGE if kind == UnusableJob.__name__ else FAILED

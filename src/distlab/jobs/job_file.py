@@ -1,0 +1,61 @@
+"""Identifies the code of a user's job, so that one run never mixes two versions of it."""
+
+from __future__ import annotations
+
+import hashlib
+import importlib
+import importlib.util
+import io
+import sys
+import tokenize
+from collections.abc import Collection
+from pathlib import Path
+from types import ModuleType
+
+from msgspec import Struct
+
+from distlab.jobs.errors import UnusableJob
+
+
+class JobFile(Struct, frozen=True):
+    """A job's module. Each process imports it, so the job's functions are never sent."""
+
+    module: str
+    digests: dict[str, str] = {}
+    """The digest of its file, and of the user's other files that it imports, by path."""
+
+    @classmethod
+    def of(cls, module: ModuleType, earlier: Collection[str]) -> JobFile:
+        """Describe a module that has just been imported. ``earlier`` names the modules that were loaded before."""
+        digests = {}
+        for name in sorted({module.__name__, *sys.modules.keys() - set(earlier)}):
+            file = Path(getattr(sys.modules[name], "__file__", None) or "")
+            package = name.partition(".")[0]
+            is_library = package in (*sys.stdlib_module_names, "distlab") or any(
+                part.endswith("-packages") for part in file.parts
+            )
+            if file.suffix == ".py" and not is_library:
+                digests[str(file)] = digest_of(file.read_bytes())
+        return cls(module.__name__, digests)
+
+    def load(self) -> ModuleType:
+        """Import the module. Raises ``UnusableJob`` if its code has changed."""
+        for name, digest in self.digests.items():
+            file = Path(name)
+            if not file.is_file() or digest_of(file.read_bytes()) != digest:
+                raise UnusableJob(f"{file.name} has changed while the job was running")
+        return importlib.import_module(self.module)
+
+
+def digest_of(source: bytes) -> str:
+    """Return a hash of Python code that ignores its comments, and is the same in every version of Python."""
+    try:
+        lines = importlib.util.decode_source(source).split("\n")
+        for token in tokenize.generate_tokens(io.StringIO("\n".join(lines)).readline):
+            row, column = token.start
+            if token.type == tokenize.COMMENT:
+                lines[row - 1] = lines[row - 1][:column].rstrip()
+        source = "\n".join(filter(None, lines)).encode()
+    except (SyntaxError, ValueError, tokenize.TokenError):
+        pass  # such a file differs from every one that could be imported
+    return hashlib.sha256(source).hexdigest()

@@ -1,0 +1,94 @@
+"""A job's output directory. Its subdirectory ``_state`` holds all that the job needs to continue.
+
+The state is kept with the output because the two must match: deleting the directory starts the job again.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+
+import msgspec
+from msgspec import Struct
+
+from distlab.jobs.errors import UnusableJob
+from distlab.live.system import durable
+from distlab.live.system.file_locks import exclusive
+
+STATE = "_state"
+SUCCESS = "_SUCCESS"
+START_AGAIN = "To start again, name another output directory, or delete this one"
+_LOCK = "distlab.lock"
+
+
+class Identity(Struct, frozen=True):
+    """What must stay the same for a job to continue. It is stored as ``_state/job.json``."""
+
+    lab: str
+    code: list[str]
+    files: list[str]
+    stored_by: dict[str, str]
+    """The digests of the solution's modules that decide the format of the state."""
+    format: int = 1
+
+    def difference(self, earlier: Identity) -> str:
+        if (self.lab, self.format) != (earlier.lab, earlier.format):
+            return "it belongs to another lab or to a newer release"
+        if self.code != earlier.code:
+            return "the job's code has changed"
+        if names := {*self.files} ^ {*earlier.files}:
+            return f"the list of input files has changed ({min(names)})"
+        for module, digest in self.stored_by.items():
+            if digest != earlier.stored_by.get(module):
+                return f"another version of {module}.py wrote its checkpoints"
+        return ""
+
+
+@contextlib.contextmanager
+def claimed(out: Path, identity: Identity) -> Iterator[Path]:
+    """Lock the directory for this job, and yield the folder for its cluster. Raises ``UnusableJob``."""
+    state = out / STATE
+    with contextlib.ExitStack() as stack:
+        try:
+            if (
+                out.exists()
+                and not (state / _LOCK).exists()
+                and any(map(_is_content, out.iterdir()))
+            ):
+                raise UnusableJob(f"{out} is not empty: name a new directory for the output")
+            state.mkdir(parents=True, exist_ok=True)
+            stack.enter_context(exclusive(state / _LOCK))
+            _match_or_reset(out, identity)
+        except BlockingIOError:
+            raise UnusableJob(f"a running job writes to {out}: stop it, or wait for it") from None
+        except OSError as error:
+            raise UnusableJob(f"{out} cannot be the output directory: {error.strerror}") from None
+        yield state.absolute() / "cluster"
+
+
+def _is_content(entry: Path) -> bool:
+    return entry.name != STATE or any(entry.iterdir())
+
+
+def _match_or_reset(out: Path, identity: Identity) -> None:
+    file = out / STATE / "job.json"
+    try:
+        difference = identity.difference(msgspec.json.decode(file.read_bytes(), type=Identity))
+    except (FileNotFoundError, msgspec.DecodeError):
+        difference = f"{file} is missing or damaged"
+    if not difference:
+        return
+    if any(entry.name != STATE for entry in out.iterdir()):
+        raise UnusableJob(
+            f"{out} has the output of an earlier run, and {difference}. {START_AGAIN}"
+        )
+    # Nothing was published, which is usual while a user corrects the first mistakes in a job.
+    file.unlink(missing_ok=True)
+    with contextlib.suppress(FileNotFoundError):
+        shutil.rmtree(out / STATE / "cluster")
+    with file.open("wb") as written:
+        written.write(msgspec.json.encode(identity))
+        written.flush()
+        durable.sync(written.fileno())
