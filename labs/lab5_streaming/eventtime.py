@@ -82,6 +82,7 @@ class TimedContext(Hosted):
         return self.task.alarms
 
     def watch(self, partitions: int, bound: int, idle_after: int) -> None:
+        self.task.operator.ends_event_time = True
         self.task.watch(partitions, bound, idle_after)
 
     def seen(self, partition: int, times: tuple[int, ...]) -> None:

@@ -165,10 +165,8 @@ class TaskBase(Node):
         self.is_over = True
         self.operator.on_end(context)
         # In a job with event time (part 5B), a source without watermarks would keep all windows open forever.
-        lacks_clock = (
-            self.config.is_source and hasattr(context, "watch") and context.task.clock is None
-        )
-        if lacks_clock and not self.operator.ends_event_time:
+        is_timed_source = self.config.is_source and hasattr(context, "watch")
+        if is_timed_source and not self.operator.ends_event_time:
             self.broadcast(Watermark(END_OF_TIME))
         self.broadcast(EndOfInput())
 

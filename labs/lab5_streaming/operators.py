@@ -21,10 +21,10 @@ from __future__ import annotations
 
 import importlib
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, is_dataclass
 from typing import Any, ClassVar, Protocol
 
-from distlab.core import Address, DistlabError, Message
+from distlab.core import Address, DistlabError, Message, Node
 from labs.lab5_streaming.stream import Ended, Key, Read, Records, Written, records_of
 
 UNSAVED = "$unsaved"
@@ -70,7 +70,7 @@ class Operator:
     """The side output for records on which ``on_record`` raises. If it is empty, such a record stops the job."""
 
     ends_event_time: ClassVar[bool] = False
-    """Whether this source sends its own last watermark, without ``context.watch``."""
+    """Whether this source has a last watermark: one of its own, or that of ``context.watch``."""
 
     def open(self, context: Context) -> None: ...
 
@@ -140,7 +140,28 @@ class Operator:
 
 
 def _as_text(operator: Operator) -> dict[str, str]:
-    return {name: repr(value) for name, value in vars(operator).items() if name != UNSAVED}
+    fields = vars(operator).items()
+    return {name: repr(_contents(value, set())) for name, value in fields if name != UNSAVED}
+
+
+def _contents(value: Any, seen: set[int]) -> Any:
+    """Return the value with the fields of those objects whose ``repr`` shows only their address."""
+    if isinstance(value, (int, float, str, bytes)):
+        return value
+    if id(value) in seen or isinstance(
+        value, Node
+    ):  # an operator may keep its context, and so its task
+        return None
+    seen.add(id(value))
+    if isinstance(value, dict):
+        return [(key, _contents(item, seen)) for key, item in value.items()]
+    if isinstance(value, (list, tuple)):
+        return [_contents(item, seen) for item in value]
+    if hasattr(value, "__dict__") and (
+        is_dataclass(value) or repr(value) == object.__repr__(value)
+    ):
+        return _contents(vars(value), seen)
+    return value
 
 
 @dataclass

@@ -7,6 +7,7 @@ Otherwise, a tuple would be restored as a list, and no longer equal the tuple th
 from __future__ import annotations
 
 import dataclasses
+import importlib
 import sys
 from collections import Counter, defaultdict, deque
 from enum import Enum
@@ -17,7 +18,9 @@ import msgspec
 _CLASS = "$class"
 _COLLECTIONS = (tuple, set, frozenset)
 
-_FACTORIES = {cls.__name__: cls for cls in (int, float, str, list, set, dict, Counter)}
+_FACTORIES = {
+    cls.__name__: cls for cls in (int, float, bool, str, list, tuple, set, dict, deque, Counter)
+}
 
 
 def to_plain(value: Any) -> Any:
@@ -43,9 +46,12 @@ def _contents(value: Any) -> Any:
     if isinstance(value, msgspec.Struct):
         return to_plain(msgspec.structs.asdict(value))
     if dataclasses.is_dataclass(value):
-        return {f.name: to_plain(getattr(value, f.name)) for f in dataclasses.fields(value)}
+        fields = {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+        return to_plain(fields | getattr(value, "__dict__", {}))
     if isinstance(value, Enum):
-        return value.name
+        return to_plain(value.value)
+    if zone := getattr(getattr(value, "tzinfo", None), "key", None):
+        return [value.isoformat(), zone]
     try:
         return msgspec.to_builtins(value)  # dates, decimals and the like
     except TypeError:
@@ -55,7 +61,11 @@ def _contents(value: Any) -> Any:
 
 
 def from_plain(plain: Any) -> Any:
-    """Reverse ``to_plain``. Raises ``TypeError`` if the original type cannot be rebuilt."""
+    """Reverse ``to_plain``.
+
+    What has no name cannot be found again: an instance of a local class becomes a tuple or a dict, and a
+    ``defaultdict`` of a lambda loses its default. Using what is lost then raises an exception.
+    """
     if isinstance(plain, (list, tuple)):
         return [from_plain(item) for item in plain]
     if not isinstance(plain, dict):
@@ -70,12 +80,12 @@ def _class_named(path: str) -> Any:
     found: Any = sys.modules.get(module)
     for part in name.split("."):
         found = getattr(found, part, None)
-    if not isinstance(found, type):
-        raise TypeError(f"a {name} cannot be restored: define its class at the top of a module")
-    return found
+    return found if isinstance(found, type) else None
 
 
 def _rebuilt(cls: Any, contents: Any) -> Any:
+    if cls is None:
+        return tuple(contents) if isinstance(contents, list) else contents
     if issubclass(cls, (*_COLLECTIONS, list)):
         return getattr(cls, "_make", cls)(contents)  # a named tuple has _make
     if cls is deque:
@@ -86,16 +96,23 @@ def _rebuilt(cls: Any, contents: Any) -> Any:
         entries = dict(zip(keys, values, strict=True))
         if cls is not defaultdict:
             return cls(entries)
-        if factory and factory not in _FACTORIES:
-            raise TypeError(f"a defaultdict of {factory} cannot be restored: use a dict")
         return defaultdict(_FACTORIES.get(factory), entries)
     if issubclass(cls, msgspec.Struct):
-        return cls(**contents)
+        struct = cls(**contents)
+        for name, value in contents.items():  # __post_init__ may have changed them again
+            msgspec.structs.force_setattr(struct, name, value)
+        return struct
     if issubclass(cls, Enum):
-        return cls[contents]
+        return cls(contents)
     if hasattr(cls, "__dataclass_fields__"):
         record = object.__new__(cls)  # __init__ may not take all fields
         for name, value in contents.items():
             object.__setattr__(record, name, value)
         return record
+    if isinstance(contents, list):
+        moment, zone = contents
+        # Imported here, because few jobs need it.
+        return cls.fromisoformat(moment).astimezone(
+            importlib.import_module("zoneinfo").ZoneInfo(zone)
+        )
     return msgspec.convert(contents, cls)

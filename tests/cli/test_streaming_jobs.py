@@ -176,3 +176,31 @@ def test_grading_runs_a_whole_job_which_costs_no_points(tmp_path):
     assert "together with your other parts: ST-S3" in said
     again = re.search(r"make (grade .*PRIOR=own)", said)[1]
     assert "A job counted clicks" in output_of(project, "from-make", *again.split(), code=FAILED)
+
+
+def test_unusual_correct_parts_run_a_job(project):
+    def edit(name, *replacements):
+        text = (root() / "solutions/lab5_streaming/reference" / name).read_text()
+        for old, new in replacements:
+            assert old in text
+            text = text.replace(old, new)
+        (project / "labs/lab5_streaming" / name).write_text(text)
+
+    edit("barriers.py", ("if channel not in", "if self.inputs[channel].queue and channel not in"))
+    edit(
+        "sinks.py",
+        ("records.values", "map(int, records.values)"),
+        ("context.subtask", "context.config.subtask"),
+    )
+    run(project, KEYED + ".window(session(5)).count()")
+    assert [result["value"] for result in results_in(project / "out")] == [2]
+
+
+def test_a_change_of_a_helper_that_a_function_imports_is_noticed(project):
+    (project / "rates.py").write_text("RATE = 1")
+    run(
+        project,
+        "read_jsonl().map(lambda e: rate())\ndef rate():\n from rates import RATE\n return RATE",
+    )
+    (project / "rates.py").write_text("RATE = 22")
+    assert "code has changed" in run(project, code=USAGE)

@@ -1,11 +1,13 @@
 """Operators that a student might write, for tests of recovery. Import this module after lab 5 is loaded."""
 
+import re
 from collections import Counter, defaultdict, deque
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from decimal import Decimal
 from enum import Enum
 from typing import NamedTuple
+from zoneinfo import ZoneInfo
 
 from distlab.core import MS
 from labs.lab5_streaming.eventtime import Window
@@ -30,6 +32,7 @@ class Visit:
 VALUES = [
     ("a", (1,)), b"\xff", {1}, Decimal("1.10"), datetime(2030, 1, 1, tzinfo=UTC), deque([(1,)], 3), Counter("aab"),
     defaultdict(list, a=[()]), {(1, 2): None}, {"$class": 1}, Point(()), Color.RED, Visit(frozenset("a")), Window(1, 2),
+    datetime(2030, 1, 1, tzinfo=ZoneInfo("Europe/Paris")), re.I | re.M, defaultdict(deque),
 ]  # fmt: skip
 
 
@@ -73,12 +76,16 @@ class Collect(Operator):
         self.seen = kept
 
 
-@dataclass
+class Total:
+    count = 0
+
+
 class Forgetful(Operator):
-    total: int = 0
+    def open(self, context):
+        self.totals = [Total()]
 
     def on_record(self, context, key, time, value):
-        self.total += 1
+        self.totals[0].count += 1
 
 
 class Remember(Function):

@@ -129,6 +129,24 @@ def test_bad_input_is_reported_with_its_place(reader, cause):
         records(reader(*BAD[cause]))
 
 
+def test_types_get_the_exact_value(reader):
+    stream = read_jsonl(types={"n": Decimal, "a": bool, "b": bool})
+    (record,) = records(reader(stream, '{"n": 12345678901234567.89, "a": false, "b": "False"}'))
+    assert record == {"n": Decimal("12345678901234567.89"), "a": False, "b": False}
+
+
+def test_cells_without_a_heading_are_kept(reader):
+    assert records(reader(read_csv(), ",,v\nx,y,1")) == [
+        {"(column 1)": "x", "(column 2)": "y", "v": "1"}
+    ]
+
+
+@pytest.mark.parametrize("rows", [b'a,"oops\nb,2\nd,"x"', b'a,"\xe9\nfake,row\nend"'])
+def test_skipping_neither_swallows_nor_invents_rows(reader, rows):
+    with pytest.raises(UnusableJob, match="line 2: a quote continues this row to line 4"):
+        records(reader(read_csv(skip_bad_lines=True), b"k,v\n" + rows))
+
+
 def test_an_encoding_can_be_named(reader):
     assert records(reader(read_csv(encoding="cp1252"), b"a\n\xe9")) == [{"a": "é"}]
 
@@ -146,7 +164,19 @@ def test_times_have_many_forms(value):
 
 
 @pytest.mark.parametrize(
-    "value", [5, "20300317", 20300317174640, True, None, float("nan"), "1e99", ""]
+    "value",
+    [
+        5,
+        "20300317",
+        20300317174640,
+        203003171746,
+        Decimal("NaN"),
+        True,
+        None,
+        float("nan"),
+        "1e99",
+        "",
+    ],
 )
 def test_an_ambiguous_time_is_not_guessed(value):
     with pytest.raises(ValueError, match="time"):

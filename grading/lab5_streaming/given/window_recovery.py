@@ -9,7 +9,9 @@ The operator has its own timer queue, since the replay also sets its timers agai
 
 from __future__ import annotations
 
+import heapq
 import importlib
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -52,6 +54,12 @@ class RecoverableWindows(WindowBase):
     inner_context: Any = None
     held: dict[int, Held] = field(default_factory=dict)
     next_number: int = 0
+    waiting: list[tuple[int, int]] = field(default_factory=list)
+    """For sessions: a heap with the timestamp and number of each record that is ahead of the watermark.
+
+    Such a record cannot change the output yet. Passing the records on in order leaves each key with one open
+    session, whereas an operator would otherwise compare each record with thousands of them.
+    """
 
     def open(self, context: Any) -> None:
         names = ("kind", "size", "slide", "offset", "lateness")
@@ -86,10 +94,30 @@ class RecoverableWindows(WindowBase):
         self.next_number = numbers.stop
         rows = zip(records.keys, records.times, records.values, strict=True)
         self.held.update(zip(numbers, rows, strict=True))
+        if self.kind != "session":
+            self.pass_in(records.keys, records.times, numbers)
+            return
+        for key, time, number in zip(records.keys, records.times, numbers, strict=True):
+            if time > self.inner_context.watermark:
+                heapq.heappush(self.waiting, (time, number))
+            else:
+                self.pass_in((key,), (time,), (number,))
+
+    def pass_in(
+        self, keys: tuple[Key, ...], times: tuple[int, ...], numbers: Iterable[int]
+    ) -> None:
         values = tuple([(number, 0) for number in numbers])
-        self.inner.on_records(self.inner_context, Records(records.keys, records.times, values), 0)
+        self.inner.on_records(self.inner_context, Records(keys, times, values), 0)
 
     def move_to(self, watermark: int) -> None:
+        while self.waiting and self.waiting[0][0] <= watermark:
+            time, number = heapq.heappop(self.waiting)
+            if time - 1 > self.inner_context.watermark:
+                self.set_watermark(time - 1)
+            self.pass_in((self.held[number][0],), (time,), (number,))
+        self.set_watermark(watermark)
+
+    def set_watermark(self, watermark: int) -> None:
         private = self.inner_context
         private.watermark = watermark
         for timer in iter(lambda: private.timers.due(watermark), None):

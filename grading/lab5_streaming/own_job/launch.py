@@ -94,6 +94,10 @@ class _Monitor:
             return JobStatus(["starting the tasks"], None)
         if sink.is_done and source.has_ended:
             self._publisher.require_sizes(sink.sizes)
+            if sink.lines[BAD] and not source.records:
+                raise UnusableJob(
+                    f"no line could be read; {self._request.out / BAD} has the reasons"
+                )
             if not sink.sizes[RESULTS]:
                 (self._request.out / RESULTS).touch()
             return JobStatus(self._summary(source, sink), None, is_done=True)
@@ -123,7 +127,7 @@ class _Monitor:
             f"records read: {source.records:,}",
             f"results: {sink.lines[RESULTS]:,} in {out / RESULTS}",
         ]
-        if source.restored:
+        if source.restored and not (out / "_SUCCESS").exists():
             lines.insert(0, f"continued from checkpoint {source.restored}")
         if sink.lines[LATE]:
             lines.append(

@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections import deque
 from dataclasses import dataclass
-from types import SimpleNamespace
-from typing import Any
+from typing import Any, cast
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -18,6 +17,7 @@ from distlab.core.send_queue import send_or_queue, send_queued
 from grading.lab5_streaming.own_job.sink import FileSink
 from grading.lab5_streaming.own_job.source import FileSource
 from grading.lab5_streaming.own_job.stages import JobStage, Settings, stages_of
+from labs.lab5_streaming.chain import ChainConfig
 from labs.lab5_streaming.checkpoints import (
     CheckpointedConfig,
     Complete,
@@ -74,7 +74,12 @@ class SinkView(Struct, frozen=True):
 class JobContext(TimedContext):
     """Adds the members that the sink of part 5E1 expects from a chain."""
 
-    config = SimpleNamespace(interval=CHECKPOINT_TIMEOUT, downtime=CHECKPOINT_TIMEOUT)
+    @property
+    def config(self) -> ChainConfig:
+        names = "", "sinks:TransactionalSink"
+        times = CHECKPOINT_TIMEOUT, CHECKPOINT_TIMEOUT
+        bounded = not self.task.config.settings.follow
+        return ChainConfig(*names, self.subtask, self.parallelism, *times, bounded)
 
     @property
     def store(self) -> Store:
@@ -150,11 +155,18 @@ class JobTaskMixin(CheckpointedTask):
         super().run()
 
     def job_handle_parked(self) -> None:
-        while channel := next(filter(self.job_parked.get, self.readable()), None):
+        while channel := next(filter(self.job_may_handle, self.job_parked), None):
             element = self.job_parked[channel].popleft()
             if isinstance(element, Barrier):
                 self.job_last_barrier = element.checkpoint
             super().handle(channel, element)
+
+    def job_may_handle(self, channel: Channel) -> bool:
+        if not self.job_parked[channel]:
+            return False
+        # `readable` alone does not show a block, because it may also leave out the channels with empty queues.
+        aligning = cast(Any, self).alignment.barrier_channels
+        return channel not in aligning or channel in self.readable()
 
     # -- The pause between checkpoints ----------------------------------------------------------------
 

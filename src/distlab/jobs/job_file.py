@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import hashlib
 import importlib
 import importlib.util
@@ -27,7 +28,7 @@ class JobFile(Struct, frozen=True):
     @classmethod
     def of(cls, module: ModuleType, earlier: Collection[str]) -> JobFile:
         """Describe a module that has just been imported. ``earlier`` names the modules that were loaded before."""
-        digests = {}
+        files = []
         for name in sorted({module.__name__, *sys.modules.keys() - set(earlier)}):
             file = Path(getattr(sys.modules[name], "__file__", None) or "")
             package = name.partition(".")[0]
@@ -35,7 +36,12 @@ class JobFile(Struct, frozen=True):
                 part.endswith("-packages") for part in file.parts
             )
             if file.suffix == ".py" and not is_library:
+                files.append(file)
+        digests = {}
+        for file in files:  # the list grows
+            if str(file) not in digests:
                 digests[str(file)] = digest_of(file.read_bytes())
+                files += _imported_neighbors(file)
         return cls(module.__name__, digests)
 
     def load(self) -> ModuleType:
@@ -45,6 +51,23 @@ class JobFile(Struct, frozen=True):
             if not file.is_file() or digest_of(file.read_bytes()) != digest:
                 raise UnusableJob(f"{file.name} has changed while the job was running")
         return importlib.import_module(self.module)
+
+
+def _imported_neighbors(file: Path) -> list[Path]:
+    """Return the files beside this one that it imports, because an import inside a function has not run yet."""
+    try:
+        statements = ast.walk(ast.parse(file.read_bytes()))
+    except (SyntaxError, ValueError):
+        return []
+    found = []
+    for statement in statements:
+        if isinstance(statement, ast.Import | ast.ImportFrom):
+            for alias in statement.names:
+                path = file.parent
+                for name in f"{getattr(statement, 'module', None) or ''}.{alias.name}".split("."):
+                    found += [path / f"{name}.py", path / name / "__init__.py"]
+                    path /= name
+    return [each for each in found if each.is_file()]
 
 
 def digest_of(source: bytes) -> str:

@@ -98,7 +98,7 @@ class KeyedStream(Stream[_T], Generic[_K, _T]):
         def combine(value: _T, state: State[_K, Any]) -> Iterator[_T]:
             result = function(state.value[0], value) if state.value else value
             state.value = (result,)
-            yield copy.copy(result)  # a later step may add fields to it
+            yield copy.deepcopy(result)  # a later step may modify it
 
         return self.process(combine, ())
 
@@ -187,7 +187,7 @@ class ReadOptions(TypedDict, total=False):
     time: str | Callable[[Any], datetime | str | float]
     """The field with the event time, or a function that returns it."""
     unit: Literal["s", "ms", "us", "ns"]
-    """The unit of numeric times. Without it, they must be Unix times after 1973, whose size shows the unit."""
+    """The unit of numeric times. Without it, they must be Unix times from 1980 on, whose size shows the unit."""
     timezone: str
     """The zone of times that name none, such as "Europe/Paris". The default is UTC."""
     max_delay: Duration

@@ -38,6 +38,8 @@ class Lines:
         self.name = name
         self.file = file
         self.number, self.checksum = START
+        self.text = b""
+        """The last line. A parser may replace it with all lines of its record."""
         self._encoding = encoding
         self._follow = follow
         self._lines = self._read()
@@ -71,6 +73,7 @@ class Lines:
             for line in text[:end].splitlines():
                 self.number += 1
                 self.checksum = crc32(line, self.checksum ^ len(line))
+                self.text = line
                 yield line
             if len(rest) > MAX_LINE:
                 raise UnusableJob(

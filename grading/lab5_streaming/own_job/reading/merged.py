@@ -96,14 +96,14 @@ class MergedInput:
         if isinstance(record, dict):
             try:
                 if self._source.types:
-                    convert_fields(record, self._source)
+                    convert_fields(record, self._source, lines.text)
                 return self._time_of(record, lines), index, position, record
             except ValueError as error:
-                record = BadLine(lines.name, lines.number, str(error), repr(record))
+                record = BadLine(lines.name, lines.number, str(error), lines.text.decode())
         if not self._source.skip_bad_lines:
             raise UnusableJob(
                 f"{record.file}, line {record.line}: {record.reason}\n  {shown(record.text)}\n"
-                "Correct the line and repeat the command, or add skip_bad_lines=True to the source"
+                "Correct the line and repeat the command, or start again with skip_bad_lines=True in the source"
             )
         return _FIRST, index, position, record
 

@@ -20,6 +20,7 @@ _MAX_TITLE_LINES = 20
 _SEPARATORS = ",;\t|"
 _INVISIBLE = " \t\ufeff\x1a\xa0\u200b"
 """Byte order marks also occur inside files that were joined, and Ctrl-Z ends some files from Windows."""
+_TRUTH = {"true": True, "yes": True, "1": True, "false": False, "no": False, "0": False}
 _NOT_UTF8 = 'it is not UTF-8: add the encoding to the source, such as encoding="cp1252"'
 
 
@@ -41,14 +42,18 @@ def records_in(lines: Lines, source: Source, after: Position) -> Iterator[Parsed
     return _json_records(lines, after)
 
 
-def convert_fields(record: dict[str, Any], source: Source) -> None:
+def convert_fields(record: dict[str, Any], source: Source, line: bytes) -> None:
     """Apply the source's ``types``. Raises ``ValueError``."""
     for field, convert in source.types.items():
-        if record.get(field) is None:
+        text = record.get(field)
+        if text is None or type(text) is convert:
             continue
-        text = str(record[field])  # so that Decimal does not get a float
+        if type(text) is float:  # its digits, which Decimal would otherwise get rounded
+            text = json.loads(line.decode().strip(_INVISIBLE), parse_float=str)[field]
+        if type(text) in (int, float):
+            text = str(text)
         try:
-            record[field] = convert(text)
+            record[field] = _TRUTH[text.lower()] if convert is bool else convert(text)
         except Exception as error:
             name = getattr(convert, "__name__", "its type")
             raise ValueError(
@@ -72,15 +77,20 @@ def _unusual_json(lines: Lines, line: bytes) -> Parsed:
     """Try the slower parser, which also accepts the NaN that Python and pandas write."""
     try:
         record = json.loads(line.decode().strip(_INVISIBLE))
+        json.dumps(record, ensure_ascii=False).encode()
         if isinstance(record, dict):
             return record
         reason = "each line must be one JSON object, and this is another value"
+    except UnicodeEncodeError:
+        reason = "it has half of a surrogate pair, which is not a character"
     except UnicodeError:
         reason = _NOT_UTF8
     except RecursionError:
         reason = "it is nested too deeply"
     except ValueError as error:
         reason = f"it is not valid JSON ({getattr(error, 'msg', error)}); each line must hold one whole object"
+        if b"{" not in line:
+            reason += ", or use read_csv"
     return BadLine(lines.name, lines.number, reason, line.decode(errors="backslashreplace"))
 
 
@@ -93,6 +103,7 @@ class _CsvFile:
         self._text = ""
         """The text of the current row, which may have several lines."""
         self._first_line = 0
+        self._is_utf8 = True
 
     def records(self, after: Position) -> Iterator[Parsed]:
         header = yield from self._header()
@@ -107,25 +118,40 @@ class _CsvFile:
                 if any(cells) and (cells != header or len(header) == 1):
                     yield self._record(header, cells)
             except ValueError as error:
+                if (
+                    self._lines.number > self._first_line
+                ):  # a stray quote may have swallowed good rows
+                    reason = f"a quote continues this row to line {self._lines.number}, and {error}"
+                    raise self._unusable(self._first_line, reason) from None
                 yield BadLine(self._lines.name, self._first_line, str(error), self._text)
 
     def _record(self, header: list[str], cells: list[str]) -> dict[str, Any]:
         if len(cells) != len(header) and (any(cells[len(header) :]) or any(header[len(cells) :])):
-            raise ValueError(f"the header has {len(header)} columns, but this row has {len(cells)}")
+            reason = f"the header has {len(header)} columns, but this row has {len(cells)}"
+            if len(header) == 1:
+                reason += f"; if {shown(header[0])} is a title, name any column in types="
+            raise ValueError(reason)
         record: dict[str, Any] = dict(zip(header, cells, strict=False))
-        if record.get("") == "":
-            del record[""]
+        if record.pop("", None) is not None:
+            for number, (name, cell) in enumerate(zip(header, cells, strict=False), start=1):
+                if cell and not name:
+                    record[f"(column {number})"] = cell
         return record
 
     def _row(self, line: bytes, separator: str) -> Generator[None, None, list[str]]:
         """Return the cells of the row that starts with this line. Raises ``ValueError``."""
         self._first_line = self._lines.number
         self._text = ""
+        self._is_utf8 = True
         self._append(line)
-        if '"' not in self._text:
-            return [cell.strip(_INVISIBLE) for cell in self._text.split(separator)]
-        while (cells := _split(self._text, separator)) is None:
-            yield from self._read_to_next_quote()
+        if '"' in self._text:
+            while (cells := _split(self._text, separator)) is None:
+                yield from self._read_to_next_quote()
+                self._lines.text = self._text.encode()
+        else:
+            cells = [cell.strip(_INVISIBLE) for cell in self._text.split(separator)]
+        if not self._is_utf8:  # only now, so that the rest of a quoted cell is not taken for a row
+            raise ValueError(_NOT_UTF8)
         return cells
 
     def _read_to_next_quote(self) -> Generator[None, None, None]:
@@ -152,7 +178,7 @@ class _CsvFile:
             self._text += line.decode().removeprefix("\ufeff")
         except UnicodeError:
             self._text += line.decode(errors="backslashreplace")
-            raise ValueError(_NOT_UTF8) from None
+            self._is_utf8 = False
 
     def _header(self) -> Generator[None, None, list[str]]:
         """Return the first row that has the columns which the source names. The rows above it are titles."""

@@ -32,7 +32,7 @@ def parse_time(value: Any, source: Source) -> int:
             time = _of_number(int(text) if text.isdigit() else Decimal(text), source.unit)
         else:
             time = _of_text(text, source)
-    elif type(value) in (int, Decimal):
+    elif type(value) is int or (isinstance(value, Decimal) and abs(float(value)) < 1e30):
         time = _of_number(value, source.unit)
     elif isinstance(value, float) and abs(value) < 1e30:
         # The shortest decimal form, because the float 0.3 is just below three tenths.
@@ -64,9 +64,9 @@ def _of_number(number: int | Decimal, unit: str | None) -> int:
     if unit is not None:
         return int(number * UNITS[unit]) // 1000
     for nanoseconds in UNITS.values():
-        # From 1973 to 2286. This excludes dates that are written as one number, such as 20300131120000.
-        if 10**17 <= number * nanoseconds < 10**19:
+        # From 1980 to 2286. This excludes dates that are written as one number, such as 203001311200.
+        if 315 * 10**15 <= number * nanoseconds < 10**19:
             return int(number * nanoseconds) // 1000
     raise ValueError(
-        f'the unit of the time {number} is unclear: add unit="s" or unit="ms" to the source'
+        f'the unit of the time {number} is unclear: add unit="s" or unit="ms", or let time= be a function'
     )

@@ -17,7 +17,9 @@ from distlab.grade.project.layout import root
 def import_file(file: Path) -> ModuleType:
     """Import the file under its own name, or as a module of its package. Raises ``click.UsageError``."""
     if file.suffix != ".py" or "." in file.stem or file.stem.startswith("__"):
-        usage(f"{file} cannot be imported: give it a name such as my_nodes.py")
+        usage(
+            f"{file} cannot be imported: if it is your Python file, give it a name such as my_program.py"
+        )
     directory = file.absolute().parent.resolve()
     names = [file.stem]
     is_in_labs = "labs" in sys.modules and directory.is_relative_to(root() / "labs")

@@ -31,7 +31,7 @@ from distlab.cli.extras import TAIL, require_extra
 from distlab.cli.hosts_file import hosts_option, read_hosts
 from distlab.cli.paths import Typed
 from distlab.cli.program import FAILED, INTERRUPTED, PASSED, NotReady, usage
-from distlab.cli.state_folder import own_folder
+from distlab.cli.state_folder import own_folder, require_project
 from distlab.cli.targets import single_option
 from distlab.cli.terminal.screen import Screen
 from distlab.cli.views.live_parts import whose_code
@@ -119,6 +119,7 @@ def live(
         usage("which lab? Add LAB=1, for example")
     if solution not in SOLUTIONS:
         raise NoSuchThing("solution", solution, SOLUTIONS)
+    require_project()
     name = find_lab_name(lab)
     if job:
         if part or keep or data or hosts or metrics:
