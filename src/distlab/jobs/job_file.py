@@ -54,7 +54,7 @@ class JobFile(Struct, frozen=True):
 
 
 def _imported_neighbors(file: Path) -> list[Path]:
-    """Return the files beside this one that it imports, because an import inside a function has not run yet."""
+    """Return the files next to this one that it imports, because an import inside a function has not run yet."""
     try:
         statements = ast.walk(ast.parse(file.read_bytes()))
     except (SyntaxError, ValueError):

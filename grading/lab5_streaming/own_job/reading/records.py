@@ -89,7 +89,9 @@ def _unusual_json(lines: Lines, line: bytes) -> Parsed:
         reason = "it is nested too deeply"
     except ValueError as error:
         reason = f"it is not valid JSON ({getattr(error, 'msg', error)}); each line must hold one whole object"
-        if b"{" not in line:
+        if line.lstrip().startswith(b"["):
+            reason = "it starts a JSON array, which jq -c '.[]' converts to JSON Lines"
+        elif b"{" not in line:
             reason += ", or use read_csv"
     return BadLine(lines.name, lines.number, reason, line.decode(errors="backslashreplace"))
 
