@@ -5,6 +5,7 @@ An SQLite store keeps its databases in the memory of the sandboxed process.
 
 from __future__ import annotations
 
+import sys
 from contextlib import closing
 
 import pytest
@@ -22,6 +23,13 @@ PARTS = [
     for lab in map(load_lab, lab_names(with_drafts=True))
     for part in lab.parts
 ]
+
+
+@pytest.fixture(autouse=True)
+def fresh_pipeline_fakes():
+    """Lab 12's fakes refer to the modules of labs 2 to 5, which an earlier test may have unloaded."""
+    for name in [n for n in sys.modules if n.startswith("grading.lab12_pipeline.system.fakes")]:
+        del sys.modules[name]
 
 
 def broken_unit_tests(
