@@ -96,6 +96,9 @@ def test_every_documented_command_is_valid(
     (tmp_path / "folder").mkdir()
     for name in ("FILE", "stale.edn", "history.edn", "history.jsonl"):
         (tmp_path / name).touch()
+    for name in ("job.py", *(path for path in tree if path.startswith("docs/examples/"))):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
     monkeypatch.chdir(tmp_path)
     for command, page in commands.items():
         for line in behind(command):
