@@ -21,6 +21,7 @@ nav:
           - labs/lab0-warmup.md
       - "1 MapReduce":
           - labs/lab1.md
+          - labs/lab1-jobs.md
           - labs/lab1-warmup.md
       - "2 Replicated log":
           - labs/lab2.md

@@ -1,8 +1,6 @@
 """Runs lab 1 as real processes, which count and index the words in real files while workers are killed and paused.
 
-Start it with ``make live LAB=1 INPUT=directory``. The workers read the input in place, through the store. Each
-file is one *document*, unless there are too many files; each directory then becomes one document. With one map
-task per small file, startup costs would dominate (the "small files problem").
+Start it with ``make live LAB=1 INPUT=directory``.
 
 The outputs are compared with those of :func:`alone`, which runs the same program in one process. That function
 reads the input in batches and keeps only the distinct words, so the input need not fit in memory.
@@ -10,27 +8,26 @@ reads the input in batches and keeps only the distinct words, so the input need 
 
 from __future__ import annotations
 
-import codecs
 import os
-import sysconfig
-from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from random import Random
-from typing import Any, BinaryIO, Final
+from typing import Any, Final
 
 from distlab.check import Verdict, broken, kept
 from distlab.core import MS, SECOND, Finished
 from distlab.core.cluster import Cluster, Member
 from distlab.core.errors import HarnessBug
 from distlab.grade.lab import Promise, Run
-from distlab.grade.live import LIMIT, BadInput, Judged, LiveStage, NotFit, killed, stopped
+from distlab.grade.live import LIMIT, Judged, LiveStage, killed, stopped
 from distlab.grade.solution import Solution
 from distlab.live import FolderStore, Line, as_event
 from distlab.trace import Kind
 from grading.lab1_mapreduce import LAB
 from grading.lab1_mapreduce.jobs.facts import Answer, jobs
 from grading.lab1_mapreduce.jobs.judges import commits, outputs, reexecution, work
+from grading.lab1_mapreduce.shared import corpus
 from labs.lab1_mapreduce.apps import find
 from labs.lab1_mapreduce.attempts import MapAttempt, ReduceAttempt
 from labs.lab1_mapreduce.client import Client
@@ -44,8 +41,6 @@ from labs.lab1_mapreduce.protocol import (
 )
 from labs.lab1_mapreduce.sequential import partitions, reduced
 
-DOCUMENTS: Final = 64
-"""The maximum number of input objects."""
 WORKERS: Final = 3
 REDUCES: Final = 6
 MAPS: Final = 24
@@ -73,14 +68,13 @@ FAULTS: Final = (
         stopped(STOPPED, "store", "out/", 1, 2 * LEASE),
 )  # fmt: skip
 
-JOBS: Final = {"words": "WordCount", "index": "InvertedIndex"}
+JOBS: Final = {"words": corpus.WORDS, "index": corpus.INDEX}
 """The program of each job, by job name."""
 
 
 def stage(solution: Solution, folder: Path | None, workspace: Path) -> LiveStage:
     """Set up jobs that count and index the words of all files under ``folder`` (by default, Python's own library)."""
-    documents = documents_in(folder or standard_library(), *([".py"] if folder is None else []))
-    shown, total = gather(documents, workspace / "input")
+    shown, total, about = corpus.pack(folder, workspace)
     split = max(1, min(total // MAPS, LARGEST_SPLIT))
     specs = [JobSpec(name, app, tuple(shown), REDUCES, split) for name, app in JOBS.items()]
     members = {
@@ -89,11 +83,10 @@ def stage(solution: Solution, folder: Path | None, workspace: Path) -> LiveStage
     }
     program = solution.module("worker").Worker
     members |= {f"worker-{n + 1}": Member(program, WORKER, "worker") for n in range(WORKERS)}
-    count = sum(map(len, documents.values()))
-    files = f"{count:,} files, {total / 1e6:.1f} MB, in {len(shown)} documents"
     return LiveStage(
         about=[
-            f"counts the words of {folder or 'the Python library'} ({files}), then indexes them",
+            f"counts the words of {folder or 'the Python library'}, then indexes them",
+            *about,
         ],
         dangers=[
             f"{KILLED} will be killed (SIGKILL) when it starts its second map task, and then restarted",
@@ -109,124 +102,6 @@ def stage(solution: Solution, folder: Path | None, workspace: Path) -> LiveStage
         judge=lambda run: judged(run, specs, shown),
         keep=lambda run: keep(run, specs, workspace),
     )
-
-
-# -- input ------------------------------------------------------------------------------------------------------------
-
-
-def standard_library() -> Path:
-    """Return the directory of Python's standard library, which provides input text on every machine."""
-    return Path(sysconfig.get_paths()["stdlib"])
-
-
-def documents_in(folder: Path, *suffixes: str) -> dict[str, list[Path]]:
-    """Return the files under ``folder``, grouped by document.
-
-    Raise ``BadInput`` if there are no files, and ``NotFit`` if some cannot be read.
-    """
-    if not folder.exists():
-        raise BadInput(
-            f"{folder} does not exist. Set INPUT to a text file or a directory of text files."
-        )
-    if folder.is_file():
-        files = [folder]
-    else:
-        files = sorted(_files_below(folder, suffixes))
-    if not files:
-        raise BadInput(
-            f"{folder} contains no files to read. Set INPUT to a directory of text files."
-        )
-    closed = [file for file in files if not os.access(file, os.R_OK)]
-    if closed:
-        names = ", ".join(str(file) for file in closed[:3])
-        raise NotFit(
-            f"{len(closed)} of {len(files)} files cannot be read ({names}{' ...' * (len(closed) > 3)}). "
-            "Run chmod +r on them, or choose another INPUT."
-        )
-    return _grouped(folder, files)
-
-
-def _files_below(folder: Path, suffixes: Sequence[str]) -> Iterator[Path]:
-    def refused(error: OSError) -> None:
-        raise NotFit(
-            f"{error.filename} cannot be read ({error.strerror}). Run chmod +rx on it, or choose another "
-            "INPUT."
-        )
-
-    for parent, folders, names in os.walk(folder, onerror=refused):
-        folders[:] = sorted(
-            f
-            for f in folders
-            if not f.startswith((".", "__pycache__")) and not f.endswith("-packages")
-        )
-        for name in names:
-            file = Path(parent, name)
-            wanted = not name.startswith(".") and (not suffixes or file.suffix in suffixes)
-            if wanted and file.is_file() and file.stat().st_size:
-                yield file
-
-
-def _grouped(folder: Path, files: list[Path]) -> dict[str, list[Path]]:
-    """Group the files into at most ``DOCUMENTS`` documents: one per file, or else one per directory.
-
-    Directories are taken at the deepest level that has few enough of them.
-    """
-    groups: dict[str, list[Path]] = {}
-    for depth in (None, *range(max(len(file.parts) for file in files), -1, -1)):
-        groups = defaultdict(list)
-        for file in files:
-            path = file.relative_to(folder) if file != folder else Path(file.name)
-            name = path if depth is None else Path(*path.parent.parts[:depth])
-            groups[name.as_posix()].append(file)
-        if len(groups) <= DOCUMENTS:
-            break
-    return dict(groups)
-
-
-def gather(documents: Mapping[str, list[Path]], folder: Path) -> tuple[dict[str, Path], int]:
-    """Return the path of one file for each document, by key, and the total size of those files.
-
-    A document with several files or a byte-order mark is first copied into a new UTF-8 file in ``folder``.
-    """
-    shown = {}
-    for number, (name, files) in enumerate(sorted(documents.items())):
-        key = f"input/{name}" if name != "." else "input"
-        shown[key] = files[0]
-        if len(files) > 1 or _marked_encoding(files[0]):
-            folder.mkdir(parents=True, exist_ok=True)
-            shown[key] = folder / f"{number:03}"
-            with shown[key].open("wb") as together:
-                for file in files:
-                    _append(file, together)
-    return shown, sum(path.stat().st_size for path in shown.values())
-
-
-def _marked_encoding(file: Path) -> str | None:
-    """Return the encoding that the file's byte-order mark indicates, or None if it has no such mark."""
-    with file.open("rb") as text:
-        head = text.read(4)
-    if head in (
-        codecs.BOM_UTF32_LE,
-        codecs.BOM_UTF32_BE,
-    ):  # test first: it starts like UTF-16's mark
-        return "utf-32"
-    if head.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return "utf-16"
-    return "utf-8-sig" if head.startswith(codecs.BOM_UTF8) else None
-
-
-def _append(file: Path, together: BinaryIO) -> None:
-    """Append a file, converted to UTF-8 if it has a byte-order mark, and make sure that it ends in a newline."""
-    encoding = _marked_encoding(file)
-    last = b"\n"
-    with file.open("rb") as text:
-        chunks: Iterator[bytes] = iter(lambda: text.read(1 << 20), b"")
-        if encoding:
-            chunks = (chunk.encode() for chunk in codecs.iterdecode(chunks, encoding, "replace"))
-        for last in chunks:
-            together.write(last)
-    if not last.endswith(b"\n"):
-        together.write(b"\n")
 
 
 # -- progress ---------------------------------------------------------------------------------------------------------

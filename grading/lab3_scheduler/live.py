@@ -35,8 +35,8 @@ from labs.lab3_scheduler.scheduling import Queue, Resources
 
 KEY: Final = b"cluster key"
 QUEUES: Final = (Queue("root"), Queue("search", "root", weight=2), Queue("reports", "root"))
-JOBS: Final = {"words": ("WordCount", "search"), "index": ("InvertedIndex", "reports")}
-"""Maps each job's name to its MapReduce program and its queue."""
+QUEUE_OF: Final = {"words": "search", "index": "reports"}
+"""The queue of each job."""
 REDUCES: Final = 6
 MAPS: Final = 24
 """The approximate number of map tasks per job."""
@@ -69,21 +69,20 @@ def stage(solution: Solution, folder: Path | None, workspace: Path) -> LiveStage
     """Return a live run of two jobs over all files under ``folder``, which defaults to Python's standard library."""
     missing = load_beside("lab1_mapreduce", solution.name)
     from grading.lab1_mapreduce import live as files  # This import needs lab 1 to be loaded.
+    from grading.lab1_mapreduce.shared import corpus
     from labs.lab1_mapreduce.protocol import JobSpec, RunJob
 
-    documents = files.documents_in(
-        folder or files.standard_library(), *([".py"] if folder is None else [])
-    )
-    shown, total = files.gather(documents, workspace / "input")
+    shown, total, about = corpus.pack(folder, workspace)
     split = max(1, min(total // MAPS, files.LARGEST_SPLIT))
-    specs = [JobSpec(name, app, tuple(shown), REDUCES, split) for name, (app, _) in JOBS.items()]
+    specs = [JobSpec(name, app, tuple(shown), REDUCES, split) for name, app in files.JOBS.items()]
     masters = {f"am-{n + 1}": spec for n, spec in enumerate(specs)}
     asked: list[tuple[str, Operation]] = [(am, RunJob(spec)) for am, spec in masters.items()]
     parts = ", ".join(part.code for part in missing)
     return LiveStage(
         about=[
-            f"two jobs from lab 1 read {folder or 'the Python library'} ({total / 1e6:.1f} MB) on "
+            f"two jobs from lab 1 read {folder or 'the Python library'} on "
             f"{len(NODES)} machines with room for three containers each",
+            *about,
             *(
                 [f"the reference solution replaces these unwritten parts of lab 1: {parts}"]
                 if missing
@@ -132,7 +131,7 @@ def _cast(solution: Solution, masters: Mapping[str, Any]) -> dict[str, Member]:
         told = NodeConfig(first, KEY, MACHINE, heartbeat=BEAT, standby=tuple(others))
         cast[name] = Member(node, told, "node")
     for am, spec in masters.items():
-        queue = JOBS[spec.name][1]
+        queue = QUEUE_OF[spec.name]
         config = jobs.JobMasterConfig(first, BEAT, tuple(others), queue=queue, container=CONTAINER)
         cast[am] = Member(jobs.JobMaster, config, "master")
     return cast
@@ -187,7 +186,7 @@ class Containers:
         """Return one status line for each queue, and one line for all machines."""
         lines = ["queue     weight  share  containers  job"]
         everywhere = [n for here in self.running.values() for n in here if n in self.leases]
-        for name, (_, queue) in JOBS.items():
+        for name, queue in QUEUE_OF.items():
             mine = sum(self.leases[number].app.split(".")[0] == name for number in everywhere)
             share = mine * CONTAINER.memory / (len(NODES) * MACHINE.memory)
             weight = next(each.weight for each in QUEUES if each.name == queue)

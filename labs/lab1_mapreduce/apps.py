@@ -13,6 +13,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from importlib import import_module
 from itertools import pairwise, repeat
 from random import Random
 from typing import Any, ClassVar
@@ -285,7 +286,11 @@ APPS: dict[str, type[App]] = {
 
 
 def find(name: str) -> type[App]:
-    """Return the program class called ``name``."""
+    """Return the program class called ``name``, which may also have the form ``module:Class``."""
+    module, _, name = name.rpartition(":")
+    if module:
+        app: type[App] = getattr(import_module(module), name)
+        return app
     if name not in APPS:
         from labs.lab1_mapreduce import my_app  # Imported here because my_app imports this module.
 

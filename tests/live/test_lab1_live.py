@@ -1,5 +1,7 @@
 """Run lab 1 as processes with real files, a kill and a pause. Check the judges' verdicts and the output."""
 
+import bz2
+import gzip
 import os
 import signal
 import subprocess
@@ -67,11 +69,11 @@ def test_the_streaming_sequential_run_agrees_with_the_simple_one(corpus: Path) -
     from labs.lab1_mapreduce.protocol import JobSpec
     from labs.lab1_mapreduce.sequential import run_sequentially
 
-    files, _ = live.gather(live.documents_in(corpus), corpus / "together")
+    files = live.corpus.pack(corpus, corpus / "together").mounts
     store = Objects()
     for key, path in files.items():
         store.put_if_absent(key, path.read_bytes())
-    for app in ("WordCount", "InvertedIndex"):
+    for app in live.JOBS.values():
         spec = JobSpec("job", app, tuple(files), 3, 1000)
         outputs, counters = run_sequentially(store, spec)
         answer = live.alone(spec, files, batch=700)
@@ -114,46 +116,37 @@ def test_words_are_counted_and_indexed_though_workers_are_killed_and_stopped(
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le"])
-@pytest.mark.parametrize("count", [1, 100])
-def test_input_with_a_byte_order_mark_is_read_as_its_text(
-    tmp_path: Path, encoding: str, count: int
-) -> None:
+@pytest.mark.parametrize("compress", [bytes, gzip.compress, bz2.compress])
+def test_the_index_names_each_of_many_files(tmp_path: Path, encoding: str, compress) -> None:
     from grading.lab1_mapreduce import live
 
-    for n in range(count):
-        (tmp_path / f"{n}.txt").write_bytes("\ufeffone café\ntwo".encode(encoding))
-    files, _ = live.gather(live.documents_in(tmp_path), tmp_path / "together")
-    assert [path.read_bytes() for path in files.values()] == ["one café\ntwo\n".encode() * count]
-
-
-def test_many_small_files_become_few_documents(tmp_path: Path) -> None:
-    from grading.lab1_mapreduce import live
-
-    for n in range(300):
-        file = tmp_path / f"part{n % 3}" / f"sub{n % 30}" / f"{n}.txt"
-        file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_text(f"{n}")
-    documents = live.documents_in(tmp_path)
-    assert len(documents) == 30
-    files, total = live.gather(documents, tmp_path / "together")
-    assert total == sum(path.stat().st_size for path in files.values())
-    numbers = sorted(int(x) for path in files.values() for x in path.read_text().split())
-    assert numbers == list(range(300))
+    names = [f"{folder}/_{n}.txt" for folder in ("a", "travel-packages") for n in range(40)]
+    for n, name in enumerate([*names, ".hidden"]):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_bytes(compress(f"\ufeffcafé{n:02}".encode(encoding)))
+    files, _, about = live.corpus.pack(tmp_path, tmp_path / "together")
+    (index,) = live.alone(
+        live.JobSpec("job", live.JOBS["index"], tuple(files), 1, 1), files
+    ).outputs
+    assert index.decode().splitlines() == [
+        f"café{n:02}\tinput/{name}" for n, name in enumerate(names)
+    ]
+    assert about[-1] == f"not read: {tmp_path / '.hidden'}"
 
 
 def test_input_that_cannot_be_read_is_named(corpus: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     from grading.lab1_mapreduce import live
 
     with pytest.raises(BadInput, match="does not exist"):
-        live.documents_in(corpus / "nothing")
+        live.corpus.pack(corpus / "nothing", corpus / "run")
     (corpus / "empty").mkdir()
-    with pytest.raises(BadInput, match="no files to read"):
-        live.documents_in(corpus / "empty")
+    with pytest.raises(BadInput, match="no input files"):
+        live.corpus.pack(corpus / "empty", corpus / "run")
     monkeypatch.setattr(
         os, "access", lambda path, mode: "c.txt" not in str(path)
     )  # root may read all
     with pytest.raises(NotFit, match=r"1 of 4 files cannot be read .*deep/c\.txt"):
-        live.documents_in(corpus)
+        live.corpus.pack(corpus, corpus / "run")
 
 
 def test_the_command_says_what_is_wrong_with_its_input(project: Path) -> None:

@@ -8,7 +8,7 @@ memory at a time. Each block is encoded and decoded with a single call, because 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from itertools import islice
+from itertools import chain, islice
 from typing import Any
 
 import msgspec
@@ -17,9 +17,7 @@ from msgspec import Struct
 from distlab.core import Disk
 
 Group = tuple[bytes, list[Any]]
-"""A key and its values. A value can be anything that MessagePack encodes: a number, bytes, a string or a list of
-these.
-"""
+"""A key and its values. A value is None, a number, bytes, a string, or a list, tuple, set or dict of these."""
 
 _LENGTH = 4
 
@@ -33,7 +31,43 @@ class Block(Struct, frozen=True, array_like=True):
 
 # distlab.core.codec is not used here because it limits sizes, and a single group can be arbitrarily large.
 _encode = msgspec.msgpack.Encoder().encode
-_decode = msgspec.msgpack.Decoder(Block).decode
+_SCALARS = {type(None), bool, int, float, str, bytes}
+_TAGGED = (tuple, set, frozenset)
+"""The types that MessagePack would turn into lists. A type's index is its extension code."""
+
+
+def _is_plain(lists: Iterable[Iterable[Any]]) -> bool:
+    """Return whether these lists hold only scalars and other such lists, usually without a Python-level loop."""
+    types = set(map(type, chain.from_iterable(lists))) - _SCALARS
+    if types == {list}:
+        return _is_plain([each for each in chain.from_iterable(lists) if type(each) is list])
+    return not types
+
+
+def _tagged(value: Any) -> Any:
+    if isinstance(value, list):
+        return [*map(_tagged, value)]
+    if isinstance(value, dict):
+        return {_checked(key): _tagged(each) for key, each in value.items()}
+    for code, cls in enumerate(_TAGGED):
+        if isinstance(value, cls):
+            return msgspec.msgpack.Ext(code, _encode([*map(_tagged, value)]))
+    return _checked(value)
+
+
+def _checked(value: Any) -> Any:
+    if isinstance(value, tuple):
+        return tuple(map(_checked, value))
+    if not isinstance(value, (*_SCALARS, bytearray)):
+        raise TypeError(f"a {type(value).__name__} would reach reduce as another type: convert it")
+    return value
+
+
+def _untagged(code: int, items: memoryview) -> Any:
+    return _TAGGED[code](msgspec.msgpack.decode(items, ext_hook=_untagged))
+
+
+_decode = msgspec.msgpack.Decoder(Block, ext_hook=_untagged).decode
 
 
 def write_run(disk: Disk, path: str, groups: Iterable[Group], block_size: int) -> Iterator[None]:
@@ -71,7 +105,10 @@ def _write_blocks(
     disk.append(path, b"")
     count = 16
     while columns := take(count):
-        body = _encode(columns)  # This tuple has the same encoding as a Block.
+        keys, values = columns
+        if not _is_plain(values):
+            values = [[*map(_tagged, each)] for each in values]
+        body = _encode((keys, values))  # This tuple has the same encoding as a Block.
         disk.append(path, len(body).to_bytes(_LENGTH, "little") + body)
         count = max(1, min(count * block_size // len(body), 4 * count))
         yield

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from typing import Any
 
-from distlab.jobs import JobFailed, failure_in_job, shown
+from distlab.jobs import JobFailed, failure_in_job, key_text, shown
 from distlab.streams.plan import Transform
-from grading.lab5_streaming.own_job.encoding import MAX_RECORD, json_line, key_text, pickled
+from grading.lab5_streaming.own_job.encoding import MAX_RECORD, json_line, pickled
 from grading.lab5_streaming.own_job.stages import JobStage
 from labs.lab5_streaming.stream import records_of
 

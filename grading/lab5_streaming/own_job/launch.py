@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from contextlib import closing
 from itertools import cycle
 from typing import Any
 
-from distlab.core import MS, Address, Store
+from distlab.core import MS, Store
 from distlab.core.cluster import Cluster
 from distlab.faults import Plan
 from distlab.grade.live import killed
 from distlab.jobs import InputFile, JobRequest, JobStatus, PreparedJob, UnusableJob
+from distlab.live import Live
 from distlab.streams import Stream, WindowedStream
 from grading.lab5_streaming.own_job import PARTS
 from grading.lab5_streaming.own_job.chain import BAD, LATE, RESULTS
@@ -35,18 +35,19 @@ MAX_TASKS = 64
 
 def prepare(request: JobRequest) -> PreparedJob:
     stream = _stream_in(request)
-    if request.follow:
+    parallelism = request.options.parallelism or 2
+    if request.options.follow:
         with closing(InputFile(request.files[0])) as file:
             if len(request.files) > 1 or file.is_compressed:
                 raise UnusableJob("FOLLOW=1 needs a single file that is not compressed")
-    settings = Settings(request.job, tuple(map(str, request.files)), request.follow)
-    members = members_of(settings, request.parallelism, JobTask, Coordinator)
+    settings = Settings(request.job, tuple(map(str, request.files)), request.options.follow)
+    members = members_of(settings, parallelism, JobTask, Coordinator)
     tasks = [address for address in members if address != COORDINATOR]
     if len(tasks) > MAX_TASKS:
         raise UnusableJob(
             f"the job needs {len(tasks)} tasks, and the limit is {MAX_TASKS}: lower its parallelism"
         )
-    vertices = graph_of(stages_of(stream), request.parallelism).vertices
+    vertices = graph_of(stages_of(stream), parallelism).vertices
     has_state = any(step.kind == "process" for step in stream.steps)
     return PreparedJob(
         about=[" -> ".join(f"{vertex.name} x{vertex.parallelism}" for vertex in vertices)],
@@ -85,7 +86,8 @@ class _Monitor:
         self._source: SourceView | None = None
         self._sink: SinkView | None = None
 
-    def poll(self, probes: Mapping[Address, Any], store: Store) -> JobStatus:
+    def poll(self, live: Live, store: Store) -> JobStatus:
+        probes = live.probes(200 * MS)
         # A busy task misses probes, so its last reply is kept.
         source = self._source = probes.get(SOURCE) or self._source
         sink = self._sink = probes.get(SINK) or self._sink
@@ -101,7 +103,7 @@ class _Monitor:
             if not sink.sizes[RESULTS]:
                 (self._request.out / RESULTS).touch()
             return JobStatus(self._summary(source, sink), None, is_done=True)
-        checkpoint = sink.checkpoint if self._request.follow else 0
+        checkpoint = sink.checkpoint if self._request.options.follow else 0
         return JobStatus(
             self._progress(source, sink),
             (source.bytes_read, source.records, sink.lines, checkpoint),
@@ -109,7 +111,9 @@ class _Monitor:
 
     def _progress(self, source: SourceView, sink: SinkView) -> list[str]:
         share = (
-            "following" if self._request.follow else f"{source.bytes_read / max(1, self._size):.0%}"
+            "following"
+            if self._request.options.follow
+            else f"{source.bytes_read / max(1, self._size):.0%}"
         )
         counts = f"read {source.records:,} ({share})  results {sink.lines[RESULTS]:,}  late {sink.lines[LATE]:,}"
         if sink.lines[BAD]:

@@ -1,23 +1,37 @@
 """What a lab needs to run a user's own job: ``make live LAB=n JOB=job.py INPUT=path OUT=directory``.
 
-Such a lab has a package ``own_job``. Its ``PARTS`` has the codes of the parts that jobs use, and its ``STORED_BY``
-names the solution's modules that decide the format of stored state. Once the solution is loaded, the command calls
-``own_job.launch.prepare`` with a :class:`JobRequest`, and runs the :class:`PreparedJob` that it returns.
+Such a lab has a package ``own_job`` with these constants:
+
+- ``PARTS``: the codes of the parts that jobs use.
+- ``ONLY_FOR_CRASHES``: the parts whose stubs may remain in other parts' files, unless the user asks for crashes.
+- ``OPTIONS``: the fields of :class:`JobOptions` that it accepts, apart from ``parallelism`` and ``crash``.
+- ``RESUMES``: whether an interrupted job continues from its stored state.
+- ``STORED_BY``: the solution's modules that decide the format of that state.
+
+Once the solution is loaded, the command calls ``own_job.launch.prepare`` with a :class:`JobRequest`, and runs the
+:class:`PreparedJob` that it returns.
 """
 
 from distlab.jobs.errors import JobFailed, UnusableJob, failure_in_job, shown
-from distlab.jobs.inputs import InputFile
+from distlab.jobs.inputs import InputFile, find_files, input_lines
 from distlab.jobs.job_file import JobFile
-from distlab.jobs.request import JobRequest, JobStatus, PreparedJob
+from distlab.jobs.keys import key_text
+from distlab.jobs.output import publish
+from distlab.jobs.request import JobOptions, JobRequest, JobStatus, PreparedJob
 
 __all__ = [
     "InputFile",
     "JobFailed",
     "JobFile",
+    "JobOptions",
     "JobRequest",
     "JobStatus",
     "PreparedJob",
     "UnusableJob",
     "failure_in_job",
+    "find_files",
+    "input_lines",
+    "key_text",
+    "publish",
     "shown",
 ]

@@ -10,7 +10,7 @@ import os
 import re
 import zipfile
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, BinaryIO
@@ -27,10 +27,12 @@ _UNREADABLE = {
 }
 
 
-def find_files(given: str, out: Path) -> tuple[list[Path], list[Path]]:
+def find_files(
+    given: str, out: Path, hidden: tuple[str, ...] = (".", "_")
+) -> tuple[list[Path], list[Path]]:
     """Return the files that a path or a pattern names, and the entries that were left out of its directories.
 
-    As in Hadoop, those are the names that start with a dot or an underscore. Raises ``UnusableJob``.
+    Those are the names with a ``hidden`` prefix; the default is Hadoop's. Raises ``UnusableJob``.
     """
     named = [given] if os.path.lexists(given) else glob.glob(given, recursive=True)  # noqa: PTH207
     if not named:
@@ -47,7 +49,7 @@ def find_files(given: str, out: Path) -> tuple[list[Path], list[Path]]:
         elif path.is_dir():
             with _reading(path):
                 for entry in sorted(path.iterdir(), reverse=True):
-                    (skipped if entry.name.startswith((".", "_")) else waiting).append(entry)
+                    (skipped if entry.name.startswith(hidden) else waiting).append(entry)
         elif path.is_file():
             files.append(path)
         else:
@@ -58,6 +60,16 @@ def find_files(given: str, out: Path) -> tuple[list[Path], list[Path]]:
     if not files:
         raise UnusableJob(f"{given} has no input files outside the output directory")
     return sorted(files, key=_numbers_in_order), skipped
+
+
+def input_lines(files: Sequence[Path], skipped: Sequence[Path]) -> list[str]:
+    """Describe the result of :func:`find_files`."""
+    size = sum(file.stat().st_size for file in files)
+    lines = [f"input: {files[0] if len(files) == 1 else f'{len(files):,} files'}, {size:,} bytes"]
+    if skipped:
+        more = f" and {len(skipped) - 3} more" if len(skipped) > 3 else ""
+        lines.append(f"not read: {', '.join(map(str, skipped[:3]))}{more}")
+    return lines
 
 
 def _numbers_in_order(path: Path) -> list[str | int]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
 import msgspec
@@ -16,6 +16,7 @@ from msgspec import Struct
 from distlab.jobs.errors import UnusableJob
 from distlab.live.system import durable
 from distlab.live.system.file_locks import exclusive
+from distlab.live.system.rename import rename_if_absent
 
 STATE = "_state"
 SUCCESS = "_SUCCESS"
@@ -47,8 +48,11 @@ class Identity(Struct, frozen=True):
 
 
 @contextlib.contextmanager
-def claimed(out: Path, identity: Identity) -> Iterator[Path]:
-    """Lock the directory for this job, and yield the folder for its cluster. Raises ``UnusableJob``."""
+def claimed(out: Path, identity: Identity | None) -> Iterator[Path]:
+    """Lock the directory for this job, and yield the folder for its cluster. Raises ``UnusableJob``.
+
+    A job without an identity cannot continue an earlier run, so only its nodes' logs are kept.
+    """
     state = out / STATE
     with contextlib.ExitStack() as stack:
         try:
@@ -60,12 +64,37 @@ def claimed(out: Path, identity: Identity) -> Iterator[Path]:
                 raise UnusableJob(f"{out} is not empty: name a new directory for the output")
             state.mkdir(parents=True, exist_ok=True)
             stack.enter_context(exclusive(state / _LOCK))
-            _match_or_reset(out, identity)
+            if identity:
+                _match_or_reset(out, identity)
+            else:
+                _reset(out, "this job never replaces output")
+                stack.callback(_keep_only_logs, cluster_folder(out))
         except BlockingIOError:
             raise UnusableJob(f"a running job writes to {out}: stop it, or wait for it") from None
         except OSError as error:
             raise UnusableJob(f"{out} cannot be the output directory: {error.strerror}") from None
-        yield state.absolute() / "cluster"
+        yield cluster_folder(out)
+
+
+def cluster_folder(out: Path) -> Path:
+    return out.absolute() / STATE / "cluster"
+
+
+def publish(out: Path, files: Mapping[str, Iterable[bytes]]) -> None:
+    """Give each named file its complete content in one step. Raises ``UnusableJob`` if the name is taken."""
+    drafts = cluster_folder(out)
+    for name, blocks in files.items():
+        _write(drafts / name, blocks)
+    for name in files:
+        if not rename_if_absent(str(drafts / name), str(out / name)):
+            raise UnusableJob(f"another program has created {out / name}. {START_AGAIN}")
+
+
+def _keep_only_logs(folder: Path) -> None:
+    for log in folder.glob("nodes/*/log"):
+        if log.stat().st_size:
+            log.replace(folder.parent / f"{log.parent.name}.log")
+    shutil.rmtree(folder, ignore_errors=True)
 
 
 def _is_content(entry: Path) -> bool:
@@ -78,17 +107,23 @@ def _match_or_reset(out: Path, identity: Identity) -> None:
         difference = identity.difference(msgspec.json.decode(file.read_bytes(), type=Identity))
     except (FileNotFoundError, msgspec.DecodeError):
         difference = f"{file} is missing or damaged"
-    if not difference:
-        return
+    if difference:
+        _reset(out, difference)
+        _write(file, [msgspec.json.encode(identity)])
+
+
+def _reset(out: Path, reason: str) -> None:
     if any(entry.name != STATE for entry in out.iterdir()):
-        raise UnusableJob(
-            f"{out} has the output of an earlier run, and {difference}. {START_AGAIN}"
-        )
+        raise UnusableJob(f"{out} has the output of an earlier run, and {reason}. {START_AGAIN}")
     # Nothing was published, which is usual while a user corrects the first mistakes in a job.
-    file.unlink(missing_ok=True)
+    for file in (out / STATE / "job.json", *(out / STATE).glob("*.log")):
+        file.unlink(missing_ok=True)
     with contextlib.suppress(FileNotFoundError):
-        shutil.rmtree(out / STATE / "cluster")
+        shutil.rmtree(cluster_folder(out))
+
+
+def _write(file: Path, blocks: Iterable[bytes]) -> None:
     with file.open("wb") as written:
-        written.write(msgspec.json.encode(identity))
+        written.writelines(blocks)
         written.flush()
         durable.sync(written.fileno())

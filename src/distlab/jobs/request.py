@@ -2,16 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 from distlab.core.cluster import Cluster
 from distlab.core.store import Store
-from distlab.core.values import Address
 from distlab.faults import Plan
 from distlab.jobs.job_file import JobFile
+from distlab.jobs.output import cluster_folder
+
+if TYPE_CHECKING:  # every task imports this package, and needs no supervisor
+    from distlab.live import Live
+
+
+@dataclass(frozen=True, kw_only=True)
+class JobOptions:
+    """The command's options of these names."""
+
+    parallelism: int | None = None
+    crash: bool = False
+    follow: bool = False
+    args: str = ""
+    reduces: int | None = None
+    skip: int = 0
+    check: bool = False
+
+    def given(self) -> list[str]:
+        return [name for name, value in vars(self).items() if value]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -19,9 +38,15 @@ class JobRequest:
     job: JobFile
     files: Sequence[Path]
     out: Path
-    parallelism: int
-    follow: bool
-    """Whether to wait for more lines at the end of the input."""
+    options: JobOptions
+    cores: int
+    unwritten: Sequence[str]
+    """The codes of the parts that the student has not written."""
+
+    @property
+    def scratch(self) -> Path:
+        """A directory for temporary files, which the lab may create once its cluster runs."""
+        return cluster_folder(self.out) / "scratch"
 
 
 @dataclass(frozen=True)
@@ -41,5 +66,5 @@ class PreparedJob:
     cluster: Cluster
     crashes: Plan
     """The faults of ``CRASH=1``."""
-    poll: Callable[[Mapping[Address, Any], Store], JobStatus]
-    """Publishes new output, given the nodes' probes and the shared store. It is called several times a second."""
+    poll: Callable[[Live, Store], JobStatus]
+    """Advances the job and publishes new output, given the cluster and its store. It is called repeatedly."""

@@ -17,6 +17,7 @@ from typing import Any, ClassVar, Self
 
 import msgspec
 
+from distlab.live.system.machine import usable_cores
 from distlab.ray import messages as m
 from distlab.ray import options as o
 from distlab.ray.client.connection import Connection, close_after_fork
@@ -234,7 +235,7 @@ class Cluster:
 
 def _default_cpus() -> float:
     if not (text := os.environ.get("DISTLAB_NUM_CPUS")):
-        return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
+        return usable_cores()
     if not text.isdecimal():
         raise ValueError(f"DISTLAB_NUM_CPUS must be a whole number, not {text!r}")
     return int(text)

@@ -11,6 +11,7 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from types import ModuleType
 
 from distlab.cli.clusters.preparation import why_not
 from distlab.cli.clusters.screens import Head, painter
@@ -24,12 +25,13 @@ from distlab.grade.live import Moment
 from distlab.grade.loading.withholding import latest
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.solution import load_whole, unwritten, withholding
-from distlab.jobs import JobFailed, JobFile, JobRequest, PreparedJob, UnusableJob
-from distlab.jobs.inputs import find_files
+from distlab.jobs import JobFailed, JobFile, JobOptions, JobRequest, PreparedJob, UnusableJob
+from distlab.jobs.inputs import find_files, input_lines
 from distlab.jobs.job_file import digest_of
 from distlab.jobs.output import SUCCESS, Identity, claimed
 from distlab.live import Failure, FolderStore, Live, ProgramError, as_event
 from distlab.live.records.follow import Follower
+from distlab.live.system.machine import usable_cores
 from distlab.trace import Kind
 
 _POLL = 100 * MS
@@ -38,61 +40,65 @@ _SHOWN_EVENTS = frozenset((Kind.FAULT, Kind.CRASH, Kind.STOP))
 
 
 @dataclass(frozen=True)
-class JobOptions:
+class JobCommand:
     job: Path
     source: str
     out: Path
-    parallelism: int
-    crash: bool
-    follow: bool
+    options: JobOptions
 
 
-def run_job(lab: Lab, solution: str, options: JobOptions) -> int:
+def run_job(lab: Lab, solution: str, command: JobCommand) -> int:
     """Run or continue the job, and return the exit code."""
     if importlib.util.find_spec(f"grading.{lab.name}.own_job") is None:
         usage(f"{lab.name} runs no jobs of your own: remove JOB")
+    package = importlib.import_module(f"grading.{lab.name}.own_job")
+    for name in command.options.given():
+        if name not in ("parallelism", "crash", *package.OPTIONS):
+            usage(f"the jobs of {lab.name} have no option {name.upper()}: remove it")
     screen = Screen()
     try:
-        return _run(screen, lab, solution, options)
+        return _run(screen, lab, package, solution, command)
     except (JobFailed, UnusableJob) as error:
         return _report(screen, type(error).__name__, str(error))
     except ProgramError as error:
         return _report_failure(screen, lab, error.failure)
     except KeyboardInterrupt:
-        screen.say("stopped. The same command continues from the last checkpoint.")
+        then = "continues from the last checkpoint" if package.RESUMES else "starts the job again"
+        screen.say(f"stopped. The same command {then}.")
         return INTERRUPTED
 
 
-def _run(screen: Screen, lab: Lab, solution: str, options: JobOptions) -> int:
-    files, skipped = find_files(options.source, options.out)
-    package = importlib.import_module(f"grading.{lab.name}.own_job")
-    loaded, replaced = load_whole(lab, solution, is_prior=True)
+def _run(screen: Screen, lab: Lab, package: ModuleType, solution: str, command: JobCommand) -> int:
+    files, skipped = find_files(command.source, command.out)
+    ignored = () if command.options.crash else package.ONLY_FOR_CRASHES
+    loaded, replaced = load_whole(lab, solution, is_prior=True, ignoring=ignored)
     try:
         launch = importlib.import_module(f"{package.__name__}.launch")
         stored_by = {name: loaded.module(name).__file__ or "" for name in package.STORED_BY}
     except Exception as error:
         raise JobFailed(f"{lab.name} cannot start: {why_not(error, lab)}") from None
     earlier = set(sys.modules)
-    job = JobFile.of(import_file(options.job), earlier)
+    job = JobFile.of(import_file(command.job), earlier)
     request = JobRequest(
         job=job,
         files=files,
-        out=options.out,
-        parallelism=options.parallelism,
-        follow=options.follow,
+        out=command.out,
+        options=command.options,
+        cores=usable_cores(),
+        unwritten=[part.code for part in unwritten(lab)] if solution == "own" else [],
     )
     prepared: PreparedJob = launch.prepare(request)
-    about = [*prepared.about, *_input_lines(files, skipped)]
+    about = [*prepared.about, *input_lines(files, skipped)]
     if solution == "own":
         about += _whose_code(lab, [lab.part(code) for code in prepared.parts], replaced)
     digests = {name: digest_of(text_of(Path(file)).encode()) for name, file in stored_by.items()}
     identity = Identity(lab.name, sorted(job.digests.values()), _relative_names(files), digests)
-    with claimed(options.out, identity) as folder:
-        screen.show(Head(f"{lab.name}: {options.job}", solution, about))
-        was_complete = (options.out / SUCCESS).exists()
+    with claimed(command.out, identity if package.RESUMES else None) as folder:
+        screen.show(Head(f"{lab.name}: {command.job}", solution, about))
+        was_complete = (command.out / SUCCESS).exists()
         began = time.monotonic()
-        summary = _watch(screen, lab, prepared, folder, options.crash)
-        (options.out / SUCCESS).touch()
+        summary = _watch(screen, lab, prepared, folder, command.options.crash)
+        (command.out / SUCCESS).touch()
     ending = (
         "this job had already finished"
         if was_complete
@@ -107,15 +113,6 @@ def _relative_names(files: Sequence[Path]) -> list[str]:
     paths = [os.path.abspath(file) for file in files]  # noqa: PTH100 - links keep their names
     top = os.path.commonpath([Path(path).parent for path in paths])
     return [os.path.relpath(path, top) for path in paths]
-
-
-def _input_lines(files: Sequence[Path], skipped: Sequence[Path]) -> list[str]:
-    size = sum(file.stat().st_size for file in files)
-    lines = [f"input: {files[0] if len(files) == 1 else f'{len(files):,} files'}, {size:,} bytes"]
-    if skipped:
-        more = f" and {len(skipped) - 3} more" if len(skipped) > 3 else ""
-        lines.append(f"not read: {', '.join(map(str, skipped[:3]))}{more}")
-    return lines
 
 
 def _whose_code(lab: Lab, used: Sequence[Part], replaced: Sequence[Part]) -> list[str]:
@@ -146,7 +143,7 @@ def _watch(screen: Screen, lab: Lab, job: PreparedJob, folder: Path, crash: bool
         progress: object = None
         progressed_at = 0.0
         while True:
-            status = job.poll(live.probes(2 * _POLL), store)
+            status = job.poll(live, store)
             if status.progress != progress:
                 progress = status.progress
                 progressed_at = live.seconds

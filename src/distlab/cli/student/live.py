@@ -13,12 +13,13 @@ import inspect
 import os
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import click
 
 from distlab.cli.clusters.data_directory import locked_data
 from distlab.cli.clusters.kept import keep_running
-from distlab.cli.clusters.own_job import JobOptions, run_job
+from distlab.cli.clusters.own_job import JobCommand, run_job
 from distlab.cli.clusters.preparation import forget_earlier, locked_folder, prepare_machine, why_not
 from distlab.cli.clusters.screens import Ending as Ending
 from distlab.cli.clusters.screens import FaultLine as FaultLine
@@ -54,6 +55,7 @@ from distlab.grade.project.layout import NoSuchThing, find_lab_name, root
 from distlab.grade.solution import SOLUTIONS, Solution, load_whole
 from distlab.grader.processes.runner import parts_of
 from distlab.grader.sandbox.confine import die_with_parent
+from distlab.jobs import JobOptions
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
 
@@ -91,14 +93,27 @@ _WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transact
 @click.option(
     "--job",
     type=Typed(exists=True, dir_okay=False, path_type=Path),
-    help="run your own job from this Python file (lab 5)",
+    help="run your own job from this Python file (labs 1 and 5)",
 )
 @click.option("--out", type=Typed(readable=False), default="", help="the job's output directory")
 @click.option(
-    "--parallelism", type=click.IntRange(1, 32), help="the job's tasks per keyed step (default: 2)"
+    "--parallelism",
+    type=click.IntRange(1, 32),
+    help="the job's workers (lab 1), or tasks per keyed step (lab 5)",
 )
 @click.option("--crash", is_flag=True, help="kill the job's processes while it runs")
-@click.option("--follow", is_flag=True, help="let the job wait for new lines until Ctrl-C")
+@click.option("--follow", is_flag=True, help="let the job wait for new lines until Ctrl-C (lab 5)")
+@click.option("--args", default="", help="the arguments of an mrjob program or an App (lab 1)")
+@click.option("--reduces", type=click.IntRange(1), help="the job's reduce tasks (lab 1)")
+@click.option(
+    "--skip",
+    type=click.IntRange(0, 100_000),
+    default=0,
+    help="skip up to this many bad records (lab 1)",
+)
+@click.option(
+    "--check", is_flag=True, help="compare the job's output with a sequential run (lab 1)"
+)
 def live(
     lab: str,
     part: str,
@@ -110,9 +125,7 @@ def live(
     metrics: bool = False,
     job: Path | None = None,
     out: str = "",
-    parallelism: int | None = None,
-    crash: bool = False,
-    follow: bool = False,
+    **job_options: Any,
 ) -> int:
     """Run a lab as real processes under real faults."""
     if not lab:
@@ -121,16 +134,16 @@ def live(
         raise NoSuchThing("solution", solution, SOLUTIONS)
     require_project()
     name = find_lab_name(lab)
+    options = JobOptions(**job_options)
     if job:
         if part or keep or data or hosts or metrics:
             usage("a job takes none of PART, KEEP, DATA, HOSTS and METRICS")
         if not (source and out):
-            usage("a job needs its input and an output directory: add INPUT=events.jsonl OUT=out")
+            usage("a job needs its input and an output directory: add INPUT=data OUT=out")
         prepare_machine()
-        options = JobOptions(job, source, Path(out), parallelism or 2, crash, follow)
-        return run_job(load_lab(name), solution, options)
-    if out or parallelism or crash or follow:
-        usage("OUT, PARALLELISM, CRASH and FOLLOW are for your own job: add JOB=job.py")
+        return run_job(load_lab(name), solution, JobCommand(job, source, Path(out), options))
+    if given := ["out"] if out else options.given():
+        usage(f"{given[0].upper()} is for your own job: add JOB=job.py")
     fleet = Fleet(read_hosts(hosts), name, root()) if hosts else None
     if fleet and load_lab(name).number not in _ON_HOSTS:
         labs = ", ".join(map(str, _ON_HOSTS))

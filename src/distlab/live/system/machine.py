@@ -49,3 +49,7 @@ def starting_background_threads() -> Iterator[None]:
                     os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
                     restore.callback(os.sched_setscheduler, 0, os.SCHED_OTHER, os.sched_param(0))
         yield
+
+
+def usable_cores() -> int:
+    return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1

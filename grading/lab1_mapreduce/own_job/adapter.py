@@ -1,0 +1,177 @@
+"""Presents any program to the solution as an ``App``.
+
+``App`` has no method for the end of a task, which a command such as ``wc -l`` needs. A map task therefore learns
+its number of lines from its split's header, and sends a last key to every partition. A reduce task saves its values
+on disk, and runs the reducer at that key.
+
+An attempt writes its output to a file of its own, and names that file in a :class:`Manifest`. The solution commits
+the manifests, and thereby decides whose output, counters and skipped records count.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import tempfile
+import zlib
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+from random import Random
+from typing import Any, BinaryIO, NamedTuple, cast
+
+import msgspec
+
+from distlab.jobs import JobFailed, UnusableJob, failure_in_job
+from grading.lab1_mapreduce.own_job.programs import program_of
+from grading.lab1_mapreduce.own_job.programs.program import Program, Settings
+from grading.lab1_mapreduce.own_job.programs.rows import terminated
+from grading.lab1_mapreduce.own_job.splits import Header
+from labs.lab1_mapreduce.apps import App
+from labs.lab1_mapreduce.blocks import Group
+
+MAX_REDUCES = 256
+"""A key's first byte is its partition, and its second is ``_DATA`` or ``_LAST``."""
+_DATA = 0
+_LAST = 1
+_SLICE = 8192
+"""The most bytes under one key. The solution's merge holds whole groups in memory, so they must be small."""
+
+
+class Manifest(NamedTuple):
+    """The result of one attempt."""
+
+    phase: str
+    task: int
+    file: str
+    counters: dict[str, int]
+    skipped: list[str]
+    records: int
+
+
+def runtime_bug(what: str) -> JobFailed:
+    return JobFailed(f"the MapReduce runtime {what}; make grade LAB=1 may show the bug")
+
+
+@contextlib.contextmanager
+def users_code() -> Iterator[None]:
+    """Make any exception end the job. The solution would retry the task, and then skip records."""
+    try:
+        yield
+    except (JobFailed, UnusableJob):
+        raise
+    except (Exception, SystemExit) as error:
+        raise failure_in_job(error, None, []) from None
+
+
+class Adapter(App):
+    """``params[0]`` has the step's settings. One instance can run several tasks, one after another."""
+
+    def __init__(self, params: Sequence[bytes], random: Random) -> None:
+        super().__init__(params, random)
+        self._settings = msgspec.msgpack.decode(params[0], type=Settings)
+        self._reset()
+
+    def _reset(self) -> None:
+        self._header: Header | None = None
+        self._expected = 0
+        self._lines: list[bytes] = []
+        self._values: BinaryIO | None = None
+        self._last_key = b""
+        self._checksum = 0
+
+    def map_batch(self, lines: list[bytes], source: str) -> Iterable[tuple[bytes, Any]]:
+        self._lines += lines
+        if self._header is None and lines:
+            try:
+                self._header = Header(*json.loads(self._lines.pop(0)))
+                self._expected = sum(count for _, _, count in self._header.ranges)
+            except (ValueError, TypeError):
+                raise runtime_bug("has read the wrong lines of a split") from None
+        if self._header is None or len(self._lines) < self._expected:
+            return ()
+        if len(self._lines) > self._expected:
+            raise runtime_bug("has read too many lines of a split")
+        with users_code():
+            return self._map(self._header)
+
+    def _map(self, header: Header) -> list[tuple[bytes, Any]]:
+        program = program_of(self._settings)
+        segments = header.segments(self._lines)
+        pairs: list[tuple[bytes, Any]] = []
+        with self._new_file() as out:
+            if program.has_reducer:
+                pairs += self._slices(program, header.task, program.map(header.task, segments))
+            else:
+                program.map_only(header.task, segments, out)
+        manifest = self._finish("map", header.task, out, program)
+        checksums = [0] * self._settings.reduces
+        for key, piece in pairs:
+            checksums[key[0]] += zlib.crc32(piece)
+        for part, checksum in enumerate(checksums):
+            pairs.append((bytes([part, _LAST]), [header.task, checksum, b"" if part else manifest]))
+        return pairs
+
+    def _slices(
+        self, program: Program, task: int, encoded: dict[bytes, bytes]
+    ) -> Iterator[tuple[bytes, bytes]]:
+        parts = program.partitions(list(encoded))
+        if encoded.keys() != set().union(*parts):
+            raise JobFailed("the partitioning function has lost or changed keys")
+        for part, keys in enumerate(parts):
+            prefix = bytes([part, _DATA])
+            for key in keys:
+                values = encoded[key]
+                name = prefix + terminated(key)
+                for start in range(0, len(values), _SLICE):
+                    yield name + (task << 40 | start).to_bytes(8), values[start : start + _SLICE]
+
+    def partitions(self, keys: list[bytes], parts: int) -> list[list[bytes]]:
+        found: list[list[bytes]] = [[] for _ in range(parts)]
+        for key in keys:
+            found[key[0]].append(key)
+        return found
+
+    def reduce(self, key: bytes, values: list[Any]) -> Iterable[bytes]:
+        return self.reduce_batch([(key, values)])
+
+    def reduce_batch(self, groups: list[Group]) -> list[bytes]:
+        with users_code():
+            if self._values is None:
+                self._values = cast(BinaryIO, tempfile.TemporaryFile(dir=self._settings.work))  # noqa: SIM115
+            for key, values in groups:
+                if key <= self._last_key:
+                    raise runtime_bug("has delivered keys out of order")
+                if key[1] == _LAST:
+                    return [*self._checked_manifests(values), self._reduce(key[0], self._values)]
+                self._last_key = key
+                for piece in values:
+                    self._checksum += zlib.crc32(piece)
+                    self._values.write(piece)
+        return []
+
+    def _checked_manifests(self, endings: list[Any]) -> Iterable[bytes]:
+        """Check that exactly the map tasks' values have arrived, because a student's runtime may be wrong."""
+        tasks, checksums, manifests = zip(*endings, strict=True)
+        if sorted(tasks) != list(range(self._settings.maps)) or sum(checksums) != self._checksum:
+            raise runtime_bug("has lost, repeated or changed values")
+        return filter(None, manifests)
+
+    def _reduce(self, task: int, values: BinaryIO) -> bytes:
+        program = program_of(self._settings)
+        with values, self._new_file() as out:
+            values.flush()
+            values.seek(0)
+            if program.has_reducer:
+                program.reduce(task, values, out)
+        return self._finish("reduce", task, out, program)
+
+    def _new_file(self) -> BinaryIO:
+        with tempfile.NamedTemporaryFile(dir=self._settings.work, delete=False) as file:
+            return Path(file.name).open("w+b")
+
+    def _finish(self, phase: str, task: int, out: BinaryIO, program: Program) -> bytes:
+        counters = {str(name): count for name, count in program.counters.items()}
+        manifest = Manifest(phase, task, out.name, counters, program.skipped, len(self._lines))
+        Path(self._settings.work, f"{phase}-{task}").touch()  # for the progress display
+        self._reset()
+        return json.dumps(manifest).encode()

@@ -1,0 +1,177 @@
+"""Submits a job's steps to its running cluster, checks their manifests, and publishes the output."""
+
+from __future__ import annotations
+
+import io
+import json
+import time
+from collections import Counter
+from collections.abc import Generator, Iterable, Iterator, Sequence
+from contextlib import redirect_stdout
+from itertools import chain, zip_longest
+from pathlib import Path
+
+import msgspec
+from msgspec import structs
+
+from distlab.core import SECOND, Ok, Store
+from distlab.jobs import JobFailed, JobRequest, JobStatus, UnusableJob, publish, shown
+from distlab.live import Live
+from grading.lab1_mapreduce.own_job.adapter import Adapter, Manifest, runtime_bug, users_code
+from grading.lab1_mapreduce.own_job.programs import program_of
+from grading.lab1_mapreduce.own_job.programs.program import Settings, too_many
+from grading.lab1_mapreduce.own_job.splits import splits_of
+from grading.lab1_mapreduce.shared.text import text_of
+from labs.lab1_mapreduce.protocol import JobSpec, RunJob, part_key
+from labs.lab1_mapreduce.sequential import run_sequentially
+
+CLIENT = "client"
+RESULTS = "part-00000"
+SKIPPED = "_skipped.txt"
+_MAPS_PER_WORKER = 2
+
+Files = Iterable[tuple[str, Iterable[bytes]]]
+
+
+class Driver:
+    def __init__(self, request: JobRequest, steps: Sequence[Settings], workers: int) -> None:
+        self._request = request
+        self._steps = steps
+        self._workers = workers
+        self._statuses: Iterator[JobStatus] | None = None
+        self._skipped: list[str] = []
+        self._summary: list[str] = []
+
+    def poll(self, live: Live, store: Store) -> JobStatus:
+        self._statuses = self._statuses or self._run(live, store)
+        try:
+            return next(self._statuses)
+        except OSError as error:
+            raise UnusableJob(f"the job's files cannot be written: {error}") from None
+
+    def _run(self, live: Live, store: Store) -> Iterator[JobStatus]:
+        files: Files = ((str(path), text_of(path)) for path in self._request.files)
+        paths = self._request.files
+        for settings in self._steps:
+            size = sum(path.stat().st_size for path in paths)
+            inputs = yield from self._copy(store, settings.step, files, size)
+            paths = yield from self._run_step(live, store, settings, inputs)
+            files = [(f"the output of step {settings.step + 1}", _blocks(paths))]
+        out = self._request.out
+        lines = sum(block.count(b"\n") for block in _blocks(paths))
+        outputs: dict[str, Iterable[bytes]] = {RESULTS: _blocks(paths)}
+        if self._skipped:
+            outputs[SKIPPED] = (f"{each}\n".encode(errors="replace") for each in self._skipped)
+            self._summary.append(f"skipped: {len(self._skipped):,}, listed in {out / SKIPPED}")
+        publish(out, outputs)
+        yield JobStatus([*self._summary, f"results: {lines:,} in {out / RESULTS}"], None, True)
+
+    def _copy(
+        self, store: Store, step: int, files: Files, size: int
+    ) -> Generator[JobStatus, None, tuple[str, ...]]:
+        keys: list[str] = []
+        copied = 0
+        shown_at = time.monotonic()
+        for split in splits_of(files, size // (_MAPS_PER_WORKER * self._workers)):
+            keys.append(f"in/{step}/{len(keys)}")
+            store.append(keys[-1], split)
+            copied += len(split)
+            if time.monotonic() > shown_at + 1:
+                yield JobStatus([f"splitting the input: {copied / 1e6:,.0f} MB"], copied)
+                shown_at = time.monotonic()
+        return tuple(keys)
+
+    def _run_step(
+        self, live: Live, store: Store, settings: Settings, inputs: tuple[str, ...]
+    ) -> Generator[JobStatus, None, list[Path]]:
+        name = f"step-{settings.step + 1}"
+        work = self._request.scratch / name
+        work.mkdir(parents=True)
+        skip = settings.skip - len(self._skipped)
+        spec = self._spec(store, name, structs.replace(settings, work=str(work), skip=skip), inputs)
+        label = f"step {settings.step + 1} of {len(self._steps)}: " if self._steps[1:] else ""
+        call = live.call(CLIENT, RunJob(spec))
+        while not live.wait(lambda: call.outcome is not None, SECOND // 2):
+            maps, reduces = (len(list(work.glob(f"{phase}-*"))) for phase in ("map", "reduce"))
+            line = f"{label}map {maps}/{len(inputs)}  reduce {reduces}/{spec.reduces}"
+            yield JobStatus([line], line)
+        if not isinstance(call.outcome, Ok):
+            raise JobFailed(f"the job was aborted: {getattr(call.outcome, 'reason', call.outcome)}")
+        keys = [part_key(name, part) for part in range(spec.reduces)]
+        manifests = _manifests(spec, map(store.get, filter(store.exists, keys)))
+        self._count(label, manifests)
+        if self._request.options.check:
+            yield JobStatus([f"{label}running sequentially, for comparison"], name)
+            _compare_with_sequential_run(store, spec, manifests)
+            self._summary.append(f"{label}a sequential run has the same output")
+        return _files(manifests)
+
+    def _spec(
+        self, store: Store, name: str, settings: Settings, inputs: tuple[str, ...]
+    ) -> JobSpec:
+        with users_code():
+            program = program_of(settings)
+            wanted = self._request.options.reduces or program.reduces
+            reduces = (wanted or min(self._workers, len(inputs))) if program.has_reducer else 1
+            app = f"{Adapter.__module__}:{Adapter.__name__}"
+            spec = JobSpec(name, app, inputs, reduces, split_size=max(map(store.size, inputs)))
+            params = program.prepare(store, spec)
+            settings = structs.replace(settings, maps=len(inputs), reduces=reduces, params=params)
+            return structs.replace(spec, params=(msgspec.msgpack.encode(settings),))
+
+    def _count(self, label: str, manifests: list[Manifest]) -> None:
+        records = sum(each.records for each in manifests)
+        skipped = [reason for each in manifests for reason in each.skipped]
+        self._skipped += skipped
+        limit = self._request.options.skip
+        if len(self._skipped) > limit:
+            raise JobFailed(f"{too_many(limit)}. The first is {self._skipped[0]}")
+        if skipped and len(skipped) == records:
+            raise JobFailed(f"every record is bad. The first is {skipped[0]}")
+        counters: Counter[str] = Counter()
+        for each in manifests:
+            counters.update(each.counters)
+        self._summary.append(f"{label}records read: {records:,}")
+        for name, count in sorted(counters.items()):
+            self._summary.append(f"  {name if name.isprintable() else shown(name)}: {count:,}")
+
+
+def _manifests(spec: JobSpec, outputs: Iterable[bytes]) -> list[Manifest]:
+    """Return the manifest of each task, in the order of the output."""
+    try:
+        found = sorted(
+            Manifest(*json.loads(line)) for text in outputs for line in text.splitlines()
+        )
+    except (ValueError, TypeError):
+        raise runtime_bug("has damaged an output") from None
+    tasks = [("map", task) for task in range(len(spec.inputs))]
+    tasks += [("reduce", task) for task in range(spec.reduces)]
+    if [(each.phase, each.task) for each in found] != tasks:
+        raise runtime_bug("has lost or repeated a task's output")
+    return found
+
+
+def _files(manifests: list[Manifest]) -> list[Path]:
+    return [Path(each.file) for each in manifests]
+
+
+def _lines(paths: Sequence[Path]) -> Iterator[bytes]:
+    return chain.from_iterable(map(io.BytesIO, _blocks(paths)))
+
+
+def _blocks(paths: Sequence[Path]) -> Iterator[bytes]:
+    for path in paths:
+        with path.open("rb") as file:
+            while block := file.read(1 << 16) + file.readline():
+                yield block
+
+
+def _compare_with_sequential_run(store: Store, spec: JobSpec, manifests: list[Manifest]) -> None:
+    with redirect_stdout(io.StringIO()):
+        expected = _manifests(spec, run_sequentially(store, spec)[0])
+    for line, right in zip_longest(_lines(_files(manifests)), _lines(_files(expected))):
+        if line != right:
+            raise JobFailed(
+                f"the output has {shown(line)} where a sequential run has {shown(right)}. "
+                "Does the job use random numbers, the order of a set, or global variables?"
+            )

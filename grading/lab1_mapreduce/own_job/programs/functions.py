@@ -1,0 +1,200 @@
+"""Programs that map a line to Python values: plain functions, and subclasses of ``App``."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+import os
+import pickle
+from abc import abstractmethod
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from itertools import groupby
+from operator import itemgetter
+from random import Random
+from types import ModuleType
+from typing import Any, BinaryIO
+
+from msgspec import structs
+
+from distlab.core import Store
+from distlab.jobs import JobFailed, UnusableJob, failure_in_job, shown
+from grading.lab1_mapreduce.own_job.programs.program import Program, Settings, refuse_names
+from grading.lab1_mapreduce.own_job.programs.rows import line_of, sort_key
+from grading.lab1_mapreduce.own_job.splits import Segment
+from labs.lab1_mapreduce.apps import App
+from labs.lab1_mapreduce.protocol import JobSpec
+
+
+class FunctionProgram(Program):
+    """Calls the user's functions, and pickles each key with its values."""
+
+    @abstractmethod
+    def pairs(self, file: str, line: bytes) -> list[Any]: ...
+
+    @abstractmethod
+    def sort_key(self, key: Any) -> bytes: ...
+
+    @abstractmethod
+    def combined(self, key: Any, values: list[Any]) -> list[Any]: ...
+
+    @abstractmethod
+    def rows(self, key: Any, values: list[Any]) -> Iterable[bytes]: ...
+
+    def _mapped(self, segments: Iterable[Segment]) -> Iterator[tuple[str, int, list[Any]]]:
+        pairs = self.pairs
+        for file, first, lines in segments:
+            for number, line in enumerate(lines, first):
+                try:
+                    # A complete list, so that a skipped record contributes nothing.
+                    yield file, number, pairs(file, line)
+                except (Exception, SystemExit) as error:
+                    self.reject(failure_in_job(error, None, []), file, number, line)
+
+    def map_only(self, task: int, segments: Iterable[Segment], out: BinaryIO) -> None:
+        for file, number, rows in self._mapped(segments):
+            try:
+                out.writelines(map(line_of, rows))
+            except (TypeError, ValueError) as error:
+                raise failure_in_job(error, None, [f"input: {file}, line {number}"]) from None
+
+    def map(self, task: int, segments: Iterable[Segment]) -> dict[bytes, bytes]:
+        groups: dict[Any, list[Any]] = defaultdict(list)
+        for file, number, pairs in self._mapped(segments):
+            for pair in pairs:
+                try:
+                    # A word of two letters would unpack too.
+                    key, value = () if type(pair) is str else pair
+                    groups[key].append(value)
+                except (TypeError, ValueError):
+                    raise JobFailed(
+                        f"map must yield pairs of a hashable key and a value, not {shown(pair)}\n"
+                        f"  input: {file}, line {number}"
+                    ) from None
+        encoded: dict[bytes, bytes] = defaultdict(bytes)
+        for key, values in groups.items():
+            try:
+                encoded[self.sort_key(key)] += pickle.dumps((key, self.combined(key, values)), 5)
+            except (Exception, SystemExit) as error:
+                raise _failure(error, key, values) from None
+        return encoded
+
+    def reduce(self, task: int, values: BinaryIO, out: BinaryIO) -> None:
+        for key, groups in groupby(_unpickled(values), itemgetter(0)):
+            joined: list[Any] = []
+            for _, some in groups:
+                joined += some
+            try:
+                out.writelines(self.rows(key, joined))
+            except (Exception, SystemExit) as error:
+                raise _failure(error, key, joined) from None
+
+
+def _failure(error: BaseException, key: Any, values: list[Any]) -> JobFailed:
+    return failure_in_job(error, None, [f"key: {shown(key)}", f"values: {shown(values)}"])
+
+
+def _unpickled(file: BinaryIO) -> Iterator[Any]:
+    while True:
+        try:
+            yield pickle.load(file)
+        except EOFError:
+            return
+
+
+class PlainProgram(FunctionProgram):
+    kind = "plain functions"
+
+    def __init__(self, settings: Settings, module: ModuleType) -> None:
+        super().__init__(settings)
+        refuse_names(module, {"reducer": "reduce", "Reduce": "reduce", "combiner": "combine"})
+        self._map = module.map
+        self._reduce: Any = getattr(module, "reduce", None)
+        self._combine = getattr(module, "combine", None)
+        self._encoding = getattr(module, "encoding", "utf-8")
+        self.has_reducer = self._reduce not in (None, functools.reduce)
+        if self._combine and not self.has_reducer:
+            raise UnusableJob("the file has combine, but no function called reduce: add it")
+        parameters = inspect.signature(self._map).parameters.values()
+        names = [each.name for each in parameters if each.default is each.empty]
+        self._takes_file = len(names) == 2
+        if len(names) not in (1, 2) or (self._takes_file and names[0] == "line"):
+            raise UnusableJob("define map as map(line) or map(file, line)")
+        if isinstance(getattr(module, "counters", None), dict):
+            self.counters = module.counters
+
+    def pairs(self, file: str, line: bytes) -> list[Any]:
+        try:
+            text = line.decode(self._encoding)
+        except UnicodeError:
+            raise UnicodeError(
+                f'the line is not {self._encoding}; name its encoding in the job, as in encoding = "cp1252"'
+            ) from None
+        pairs = self._map(file, text) if self._takes_file else self._map(text)
+        if pairs is None or type(pairs) in (str, bytes, tuple, dict):
+            raise TypeError(f"map must yield its results or return a list, not {shown(pairs)}")
+        return list(pairs)
+
+    def sort_key(self, key: Any) -> bytes:
+        return sort_key(key)
+
+    def combined(self, key: Any, values: list[Any]) -> list[Any]:
+        if self._combine is None:
+            return values
+        rows = list(_rows("combine", key, self._combine(key, values)))
+        for row in rows:
+            if not (isinstance(row, tuple) and len(row) == 2 and row[0] == key):
+                raise TypeError(f"combine must yield its own key with a value, not {shown(row)}")
+        return [value for _, value in rows]
+
+    def rows(self, key: Any, values: list[Any]) -> Iterable[bytes]:
+        return map(line_of, _rows("reduce", key, self._reduce(key, values))) if values else ()
+
+
+def _rows(name: str, key: Any, result: Any) -> Iterable[Any]:
+    if result is None:
+        raise TypeError(f"{name} returned nothing: return a value, or yield pairs")
+    return result if inspect.isgenerator(result) else [(key, result)]
+
+
+class AppProgram(FunctionProgram):
+    def __init__(self, settings: Settings, cls: type[App]) -> None:
+        super().__init__(settings)
+        if cls.spreads:
+            raise UnusableJob(
+                f"{cls.__name__} sets spreads, which is not supported in your own job"
+            )
+        self.kind = f"the App {cls.__name__}"
+        self.has_reducer = (cls.reduce, cls.reduce_batch) != (App.reduce, App.reduce_batch)
+        self._cls = cls
+
+    @functools.cached_property
+    def _app(self) -> App:
+        """The instance, which can be created only after ``prepare`` has computed its parameters."""
+        app = self._cls(self.settings.params, Random())
+        self.counters = app.counters
+        return app
+
+    def prepare(self, store: Store, spec: JobSpec) -> tuple[bytes, ...]:
+        params = tuple(map(os.fsencode, self.settings.args))
+        return self._cls.prepare(store, structs.replace(spec, params=params))
+
+    def pairs(self, file: str, line: bytes) -> list[Any]:
+        return list(self._app.map_batch([line], file))
+
+    def sort_key(self, key: Any) -> bytes:
+        if not isinstance(key, bytes):
+            raise TypeError(f"an App's keys must be bytes, not {type(key).__name__}")
+        return key
+
+    def partitions(self, keys: list[bytes]) -> list[list[bytes]]:
+        return self._app.partitions(sorted(keys), self.settings.reduces) or super().partitions(keys)
+
+    def combined(self, key: Any, values: list[Any]) -> list[Any]:
+        return self._app.combine(key, values) if self._cls.combines else values
+
+    def rows(self, key: Any, values: list[Any]) -> Iterable[bytes]:
+        for line in self._app.reduce_batch([(key, values)]):
+            if not isinstance(line, bytes):
+                raise TypeError(f"an App's reduce must yield bytes, not {type(line).__name__}")
+            yield line + b"\n"

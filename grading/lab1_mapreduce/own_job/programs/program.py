@@ -1,0 +1,89 @@
+"""The interface that every kind of program has."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections import Counter
+from collections.abc import Iterable
+from types import ModuleType
+from typing import BinaryIO
+
+from msgspec import Struct
+
+from distlab.core import Store
+from distlab.jobs import JobFailed, JobFile, UnusableJob, shown
+from grading.lab1_mapreduce.own_job.splits import Segment
+from labs.lab1_mapreduce import partition
+from labs.lab1_mapreduce.protocol import JobSpec
+
+
+class Settings(Struct, frozen=True):
+    """All that a task knows about its job."""
+
+    job: JobFile
+    args: tuple[str, ...]
+    skip: int
+    """The number of bad records that the step may skip."""
+    work: str = ""
+    """The directory for the attempts' files."""
+    step: int = 0
+    maps: int = 1
+    reduces: int = 1
+    params: tuple[bytes, ...] = ()
+
+
+class Program(ABC):
+    """One step of a job, in one attempt. The solution only sorts and moves its bytes, so no value changes type."""
+
+    kind: str
+    steps = 1
+    has_reducer = True
+    reduces: int | None = None
+    """The number of reduce tasks, if the program needs a particular one."""
+
+    def __init__(self, settings: Settings) -> None:
+        self.settings = settings
+        self.counters: Counter[str] = Counter()
+        self.skipped: list[str] = []
+
+    def prepare(self, store: Store, spec: JobSpec) -> tuple[bytes, ...]:
+        """Return the step's ``Settings.params``, before any of its tasks runs."""
+        return ()
+
+    @abstractmethod
+    def map_only(self, task: int, segments: Iterable[Segment], out: BinaryIO) -> None:
+        """Write the output of a map task in a step that has no reducer."""
+
+    @abstractmethod
+    def map(self, task: int, segments: Iterable[Segment]) -> dict[bytes, bytes]:
+        """Return a map task's encoded values for each key."""
+
+    def partitions(self, keys: list[bytes]) -> list[list[bytes]]:
+        return partition.by_hash(keys, self.settings.reduces)
+
+    @abstractmethod
+    def reduce(self, task: int, values: BinaryIO, out: BinaryIO) -> None:
+        """Write a reduce task's output. ``values`` has the results of ``map``, ordered by key and then by task."""
+
+    def reject(self, failure: JobFailed, file: str, number: int, line: bytes) -> None:
+        """Skip a bad record if the limit allows it, and otherwise end the job."""
+        limit = self.settings.skip
+        if len(self.skipped) >= limit:
+            advice = too_many(limit) if limit else "SKIP=10 would skip up to ten bad records"
+            place = f"input: {file}, line {number}: {shown(line[:300].decode(errors='replace'))}"
+            raise JobFailed(f"{failure}\n  {place}\n{advice}") from None
+        self.skipped.append(f"{file}, line {number}: {str(failure).splitlines()[0]}")
+
+
+def too_many(limit: int) -> str:
+    return f"there are more bad records than SKIP={limit} allows"
+
+
+def refuse_names(module: ModuleType, expected: dict[str, str]) -> None:
+    """Refuse a name that this kind of program would silently ignore. ``expected`` maps it to the right name."""
+    for name, right in expected.items():
+        if hasattr(module, name) and not hasattr(module, right):
+            raise UnusableJob(f"this kind of job has no {name}: call it {right}")
+    for name in ("partition", "partitioner", "inputformat", "outputformat", "jobconf"):
+        if hasattr(module, name):
+            raise UnusableJob(f"{name} is not supported in this kind of job: remove or rename it")

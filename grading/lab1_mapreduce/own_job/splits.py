@@ -1,0 +1,66 @@
+"""Packs a job's input into one object per map task, so that small files share a task and large ones are divided.
+
+An object's first line is its :class:`Header`, which tells the task where each of the other lines came from.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+SMALLEST = 256 << 10
+LARGEST = 8 << 20
+_FILE_COST = 1024
+"""The bytes that count for each file, so that many tiny files also reach several workers."""
+
+
+class Segment(NamedTuple):
+    """Consecutive lines of one file. ``first`` is the number of the first, counted from 1."""
+
+    file: str
+    first: int
+    lines: list[bytes]
+
+
+class Header(NamedTuple):
+    task: int
+    ranges: list[tuple[str, int, int]]
+    """The file, the first line's number and the number of lines of each segment."""
+
+    def segments(self, lines: list[bytes]) -> Iterator[Segment]:
+        start = 0
+        for file, first, count in self.ranges:
+            yield Segment(file, first, lines[start : start + count])
+            start += count
+
+
+def splits_of(files: Iterable[tuple[str, Iterable[bytes]]], size: int) -> Iterator[bytes]:
+    """Yield at least one object, given each file's name and its blocks of whole lines."""
+    header = Header(0, [])
+    held: list[bytes] = []
+    used = total = 0
+    for name, blocks in files:
+        first = 1
+        count = 0
+        for block in blocks:
+            # Splits grow with the total, because the size of compressed input is not known in advance.
+            if used >= min(LARGEST, max(SMALLEST, size, total // 8)):
+                if count:
+                    header.ranges.append((name, first, count))
+                yield _object(header, held)
+                header = Header(header.task + 1, [])
+                held = []
+                first += count
+                used = count = 0
+            held.append(block)
+            count += block.count(b"\n")
+            used += len(block)
+            total += len(block)
+        header.ranges.append((name, first, count))
+        used += _FILE_COST
+    yield _object(header, held)
+
+
+def _object(header: Header, blocks: list[bytes]) -> bytes:
+    return b"".join([json.dumps(header).encode(), b"\n", *blocks])

@@ -1,0 +1,205 @@
+"""``distlab live --lab 1 --job``, in a project in which a student has written 1A and 1B."""
+
+import os
+import re
+import signal
+import subprocess
+
+import pytest
+
+from distlab.cli.program import FAILED, USAGE
+from distlab.grade.solution import root
+from tests.cli.kept_log import until
+from tests.cli.mapreduce_jobs import MAPPERS, REDUCERS, counted, write_input
+from tests.command_line import COMMAND, output_of
+from tests.half_finished import project_with
+from tests.live.listing import below, listing
+
+PAGE = (root() / "docs/labs/lab1-jobs.md").read_text()
+RUN = ("live", "--lab=1", "--job=job.py", "--input=in", "--out=out", "--parallelism=2")
+MRJOB = "from mrjob.job import MRJob\nfrom mrjob.step import *\nclass Job(MRJob):\n"
+DIVIDERS = {
+    "plain": "def map(line):\n    yield 6 // int(line)\n",
+    "streaming": "mapper = '''perl -lne 'print 6 / $_' '''",
+    "mrjob": MRJOB + "    def mapper(self, _, line):\n        yield 0, 6 // int(line)\n",
+}
+
+
+def at_night(*values):
+    return pytest.param(*values, marks=pytest.mark.nightly)
+
+
+@pytest.fixture
+def project(tmp_path):
+    return project_with(tmp_path, ["1A", "1B"])
+
+
+def run(project, job, *options, code=0):
+    if not (project / "in").exists():
+        (project / "in").write_text("1\n2\n0\n3\n0\n")
+    (project / "job.py").write_text(job)
+    said = output_of(project, *RUN, *options, code=code)
+    assert "own_job/" not in said
+    assert "src/distlab" not in said
+    return " ".join(said.split())
+
+
+def results(project):
+    assert (project / "out/_SUCCESS").exists()
+    return (project / "out/part-00000").read_bytes().splitlines()
+
+
+def test_the_examples_give_the_output_on_the_page(project):
+    (project / "docs").symlink_to(root() / "docs")
+    for name, source in re.findall(r'title="(.+?)"\n(.*?)```', PAGE, re.DOTALL):
+        assert (project / name).read_text().endswith(source)
+    for words in re.findall(r"\$ make (live .*)", PAGE):
+        assert "your code in this run: 1A, 1B" in output_of(project, "from-make", *words.split())
+    shown = dict(re.findall(r"\$ cat (.*)\n([^`]*)", PAGE))
+    assert len(shown) == 2
+    assert "never replaces output" in " ".join(
+        output_of(project, "from-make", *words.split(), code=USAGE).split()
+    )
+    assert {file: (project / file).read_text() for file in shown} == shown
+
+
+@pytest.mark.parametrize(
+    ("kind", "solution", "sizes"),
+    [
+        *zip(MAPPERS, ["reference", "alternative"] * 2, [()] * 4, strict=True),
+        *(
+            at_night(kind, solution, (10_000, 50_000_000))
+            for kind in MAPPERS
+            for solution in ("reference", "alternative")
+        ),
+    ],
+)
+def test_each_kind_gives_the_plain_answer_although_workers_are_killed(
+    project, kind, solution, sizes
+):
+    words = write_input(project / "in", *sizes)
+    said = run(project, MAPPERS[kind] + REDUCERS[kind], f"--solution={solution}", "--crash")
+    assert "kill -9" in said
+    assert sorted(results(project)) == counted(words)
+
+
+@pytest.mark.repetitive
+@pytest.mark.parametrize("solution", ["reference", "alternative"])
+@pytest.mark.parametrize("kind", MAPPERS)
+def test_without_a_reducer_the_output_is_in_input_order(project, kind, solution):
+    words = write_input(project / "in")
+    said = run(project, MAPPERS[kind], f"--solution={solution}", "--check")
+    assert "a sequential run has the same output" in said
+    assert results(project) == [word + b"\t1" for word in words]
+
+
+@pytest.mark.repetitive
+@pytest.mark.parametrize("solution", ["reference", "alternative"])
+@pytest.mark.parametrize("kind", MAPPERS)
+def test_empty_input_gives_empty_output(project, kind, solution):
+    (project / "in").touch()
+    run(project, MAPPERS[kind] + REDUCERS[kind], f"--solution={solution}")
+    assert results(project) == []
+
+
+@pytest.mark.parametrize("kind", ["plain", "streaming", at_night("mrjob")])
+def test_a_bad_record_is_named_and_can_be_skipped(project, kind):
+    said = run(project, DIVIDERS[kind], code=FAILED)
+    assert "input: in, line 3: '0'" in said
+    assert ("division by zero" if kind == "streaming" else "6 // int(line)") in said
+    assert [each.name for each in (project / "out").iterdir()] == ["_state"]
+    assert "skipped: 2" in run(project, DIVIDERS[kind], "--skip=2")
+    assert [line.split()[-1] for line in results(project)] == [b"6", b"3", b"2"]
+    assert re.findall(r"in, line (\d)", (project / "out/_skipped.txt").read_text()) == ["3", "5"]
+
+
+def test_the_limit_on_skipping_holds_across_tasks(project):
+    (project / "in").write_text("0\n" + f"{1:1000}\n" * 900 + "0\n")
+    assert "more bad records than" in run(project, DIVIDERS["plain"], "--skip=1", code=FAILED)
+
+
+def test_keys_and_values_keep_their_types_and_counters_add_up(project):
+    job = """
+from collections import Counter
+from decimal import Decimal
+counters = Counter(seen=0)
+def map(line):
+    print("mapping", line)
+    for key in (10, 9, -2.5, "9", (9,)):
+        yield key, (Decimal(line), {1})
+def reduce(key, values):
+    counters["seen"] += len(values)
+    yield f"{key!r} {max(values)!r}"
+"""
+    assert "seen: 25" in run(project, job)
+    keys = [b"-2.5", b"9", b"10", b"'9'", b"(9,)"]
+    assert results(project) == [key + b" (Decimal('3'), {1})" for key in keys]
+    assert any("mapping 3" in log.read_text() for log in project.glob("out/_state/*.log"))
+
+
+def test_an_mrjob_program_has_steps_files_arguments_and_sorted_values(project):
+    (project / "name.txt").write_text("all")
+    job = """
+    FILES = ["name.txt"]
+    SORT_VALUES = True
+    def configure_args(self):
+        super().configure_args()
+        self.add_passthru_arg("--glue")
+    def spread(self, _, line):
+        yield open("name.txt").read(), line
+    def join(self, key, values):
+        self.increment_counter("keys", "joined")
+        yield key, self.options.glue.join(values) + "."
+    def steps(self):
+        first = MRStep(mapper_pre_filter="grep -v 2", mapper=self.spread, reducer=self.join)
+        return [first, MRStep(reducer=self.join)]
+"""
+    assert run(project, MRJOB + job, "--args=--glue +", "--reduces=3").count("keys: joined: 1") == 2
+    assert results(project) == [b'"all"\t"0+0+1+3.."']
+
+
+@pytest.mark.repetitive
+@pytest.mark.parametrize(
+    ("job", "options", "code", "message"),
+    [
+        ("def map(line): yield lien", ["--skip=9"], FAILED, "every record is bad"),
+        ("def map(line): yield 'ab'\nreduce = max", [], FAILED, "must yield pairs"),
+        ("def map(line): yield 1, 1\ndef reduce(k, v): sum(v)", [], FAILED, "returned nothing"),
+        ("def map(line): yield 'a\\nb'", [], FAILED, "line break"),
+        ("import os\ndef map(line): os._exit(3)", [], FAILED, "aborted"),
+        ("import os\ndef map(line): yield os.getpid()", ["--check"], FAILED, "sequential run has"),
+        ("mapper = 'no-such-command | cat'", [], FAILED, "also fails without input"),
+        ("def map(line): yield 1, 1\nreducer = max", [], USAGE, "call it reduce"),
+        ("mapper = 'cat'\nreducer = 'aggregate'", [], USAGE, "aggregate is not supported"),
+        ("mapper = 'cat'", ["--follow"], USAGE, "no option FOLLOW"),
+        (MRJOB + "    def spark(self, a, b): pass", [], USAGE, "a spark step"),
+        ("x = 1", [], USAGE, "must define"),
+    ],
+)
+def test_a_mistake_gets_a_message_and_no_output(project, job, options, code, message):
+    assert message in run(project, job, *options, code=code)
+    assert not (project / "out/part-00000").exists()
+
+
+def test_a_runtime_that_loses_values_is_noticed(project):
+    file = project / "labs/lab1_mapreduce/reduce_side.py"
+    file.write_text(file.read_text().replace("reduce_batch(groups)", "reduce_batch(groups[1:])"))
+    assert "lost, repeated or changed" in run(
+        project, MAPPERS["app"] + REDUCERS["app"], code=FAILED
+    )
+
+
+@pytest.mark.parametrize("number", [signal.SIGKILL, at_night(signal.SIGINT)])
+def test_an_interrupted_job_leaves_no_process_and_can_start_again(project, number):
+    (project / "in").write_text("a\nb\n")
+    (project / "job.py").write_text("mapper = 'sleep 600 | (touch started; cat)'")
+    environment = os.environ | {"DISTLAB_ROOT": str(project)}
+    with subprocess.Popen([*COMMAND, *RUN], cwd=project, env=environment) as process:
+        try:
+            until((project / "started").exists)
+            children = below(process.pid)
+        finally:
+            process.send_signal(number)
+    until(lambda: all(row.state[0] == "Z" for row in listing() if row.pid in children))
+    run(project, "mapper = 'cat'\nreducer = 'wc -l'")
+    assert [*map(int, results(project))] == [2]
