@@ -7,6 +7,7 @@ memory at a time. Each block is encoded and decoded with a single call, because 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from itertools import chain, islice
 from typing import Any
@@ -32,8 +33,8 @@ class Block(Struct, frozen=True, array_like=True):
 # distlab.core.codec is not used here because it limits sizes, and a single group can be arbitrarily large.
 _encode = msgspec.msgpack.Encoder().encode
 _SCALARS = {type(None), bool, int, float, str, bytes}
-_TAGGED = (tuple, set, frozenset)
-"""The types that MessagePack would turn into lists. A type's index is its extension code."""
+_TAGGED = (tuple, set, frozenset, Counter)
+"""The types that MessagePack would turn into lists or dicts. A type's index is its extension code."""
 
 
 def _is_plain(lists: Iterable[Iterable[Any]]) -> bool:
@@ -45,20 +46,23 @@ def _is_plain(lists: Iterable[Iterable[Any]]) -> bool:
 
 
 def _tagged(value: Any) -> Any:
-    if isinstance(value, list):
-        return [*map(_tagged, value)]
+    plain: Any
     if isinstance(value, dict):
-        return {_checked(key): _tagged(each) for key, each in value.items()}
+        plain = {_checked(key): _tagged(each) for key, each in value.items()}
+    elif isinstance(value, (list, *_TAGGED)):
+        plain = [*map(_tagged, value)]
+    else:
+        return _checked(value)
     for code, cls in enumerate(_TAGGED):
         if isinstance(value, cls):
-            return msgspec.msgpack.Ext(code, _encode([*map(_tagged, value)]))
-    return _checked(value)
+            return msgspec.msgpack.Ext(code, _encode(plain))
+    return plain
 
 
 def _checked(value: Any) -> Any:
     if isinstance(value, tuple):
         return tuple(map(_checked, value))
-    if not isinstance(value, (*_SCALARS, bytearray)):
+    if type(value) not in _SCALARS and msgspec.msgpack.decode(_encode(value)) != value:
         raise TypeError(f"a {type(value).__name__} would reach reduce as another type: convert it")
     return value
 

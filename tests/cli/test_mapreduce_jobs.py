@@ -9,6 +9,7 @@ import pytest
 
 from distlab.cli.program import FAILED, USAGE
 from distlab.grade.solution import root
+from distlab.jobs import find_files
 from tests.cli.kept_log import until
 from tests.cli.mapreduce_jobs import MAPPERS, REDUCERS, counted, write_input
 from tests.command_line import COMMAND, output_of
@@ -35,6 +36,8 @@ def project(tmp_path):
 
 
 def run(project, job, *options, code=0):
+    if "mrjob" in job:
+        pytest.importorskip("mrjob")
     if not (project / "in").exists():
         (project / "in").write_text("1\n2\n0\n3\n0\n")
     (project / "job.py").write_text(job)
@@ -173,12 +176,35 @@ def test_an_mrjob_program_has_steps_files_arguments_and_sorted_values(project):
         ("mapper = 'cat'\nreducer = 'aggregate'", [], USAGE, "aggregate is not supported"),
         ("mapper = 'cat'", ["--follow"], USAGE, "no option FOLLOW"),
         (MRJOB + "    def spark(self, a, b): pass", [], USAGE, "a spark step"),
+        ("mapper = 'kill -9 $$'", ["--skip=9"], FAILED, "was killed"),
+        ("mapper = 'yes | head'", [], FAILED, "stopped reading"),
+        ("def map(x): yield x, 1\ndef reduce(k, v): return k, 1", [], FAILED, "appear twice"),
         ("x = 1", [], USAGE, "must define"),
     ],
 )
 def test_a_mistake_gets_a_message_and_no_output(project, job, options, code, message):
     assert message in run(project, job, *options, code=code)
     assert not (project / "out/part-00000").exists()
+
+
+def test_a_command_may_reopen_its_output(project):
+    job = "mapper = 'while read x; do echo $x >/dev/stdout; echo reporter:counter:a,b,1 >/dev/stderr; done'"
+    assert "a: b: 5" in run(project, job)
+    assert len(results(project)) == 5
+    assert find_files(f"{project}/out/*", project / "next")[0] == [project / "out/part-00000"]
+
+
+def test_an_app_prepares_with_its_input_and_has_its_own_partitions(project):
+    job = """
+from labs.lab1_mapreduce.apps import Sort
+class Checked(Sort):
+    @classmethod
+    def prepare(cls, store, spec):
+        assert (store.get(spec.inputs[0], 2, 1), store.size(spec.inputs[0])) == (b"2", 10)
+        return super().prepare(store, spec)
+"""
+    run(project, job, "--reduces=3")
+    assert b"".join(results(project)) == b"00123"
 
 
 def test_a_runtime_that_loses_values_is_noticed(project):

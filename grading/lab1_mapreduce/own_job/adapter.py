@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import sys
 import tempfile
 import zlib
 from collections.abc import Iterable, Iterator, Sequence
@@ -56,7 +57,8 @@ def runtime_bug(what: str) -> JobFailed:
 def users_code() -> Iterator[None]:
     """Make any exception end the job. The solution would retry the task, and then skip records."""
     try:
-        yield
+        with contextlib.redirect_stderr(sys.stdout):  # only printed text reaches a worker's log
+            yield
     except (JobFailed, UnusableJob):
         raise
     except (Exception, SystemExit) as error:

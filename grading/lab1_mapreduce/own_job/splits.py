@@ -9,6 +9,8 @@ import json
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from distlab.core import Store
+
 SMALLEST = 256 << 10
 LARGEST = 8 << 20
 _FILE_COST = 1024
@@ -64,3 +66,22 @@ def splits_of(files: Iterable[tuple[str, Iterable[bytes]]], size: int) -> Iterat
 
 def _object(header: Header, blocks: list[bytes]) -> bytes:
     return b"".join([json.dumps(header).encode(), b"\n", *blocks])
+
+
+class WithoutHeaders:
+    """The splits as ``App.prepare`` reads them."""
+
+    def __init__(self, store: Store) -> None:
+        self._store = store
+        self._starts: dict[str, int] = {}
+
+    def get(self, key: str, start: int = 0, length: int | None = None) -> bytes:
+        return self._store.get(key, self._start(key) + start, length)
+
+    def size(self, key: str) -> int:
+        return self._store.size(key) - self._start(key)
+
+    def _start(self, key: str) -> int:
+        if key not in self._starts:
+            self._starts[key] = self._store.get(key).index(b"\n") + 1
+        return self._starts[key]

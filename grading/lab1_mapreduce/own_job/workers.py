@@ -11,5 +11,5 @@ class JobWorker(Worker):
     """The unchanged worker."""
 
 
-class WorkerWithoutRecovery(without_recovery.Worker, Worker):
+class WorkerWithoutRecovery(without_recovery.Worker, Worker):  # type: ignore[misc]
     """The worker of a student who has not written part 1C."""

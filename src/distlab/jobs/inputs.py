@@ -12,6 +12,7 @@ import zipfile
 import zlib
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any, BinaryIO
 
@@ -41,11 +42,14 @@ def find_files(
     skipped: list[Path] = []
     seen = {os.path.realpath(out)}
     waiting = sorted(map(Path, named), reverse=True)
+    unwanted = {path for path in waiting if _is_hidden_from(given, path, hidden)}
     while waiting:
         path = waiting.pop()
         real = os.path.realpath(path)
         if real in seen or Path(real).is_relative_to(os.path.realpath(out)):
             skipped.append(path)  # the job's own output, or a second link to something
+        elif path in unwanted:
+            skipped.append(path)
         elif path.is_dir():
             with _reading(path):
                 for entry in sorted(path.iterdir(), reverse=True):
@@ -60,6 +64,13 @@ def find_files(
     if not files:
         raise UnusableJob(f"{given} has no input files outside the output directory")
     return sorted(files, key=_numbers_in_order), skipped
+
+
+def _is_hidden_from(pattern: str, path: Path, hidden: tuple[str, ...]) -> bool:
+    """Return whether only a wildcard has matched a hidden name, as ``out/*`` matches ``out/_state``."""
+    explicit = [part for part in Path(pattern).parts if part.startswith(hidden)]
+    names = (name for name in path.parts if name.startswith(hidden) and name not in explicit)
+    return not all(any(fnmatchcase(name, part) for part in explicit) for name in names)
 
 
 def input_lines(files: Sequence[Path], skipped: Sequence[Path]) -> list[str]:

@@ -8,6 +8,7 @@ import importlib
 import importlib.util
 import io
 import sys
+import sysconfig
 import tokenize
 from collections.abc import Collection
 from pathlib import Path
@@ -32,8 +33,10 @@ class JobFile(Struct, frozen=True):
         for name in sorted({module.__name__, *sys.modules.keys() - set(earlier)}):
             file = Path(getattr(sys.modules[name], "__file__", None) or "")
             package = name.partition(".")[0]
-            is_library = package in (*sys.stdlib_module_names, "distlab") or any(
-                part.endswith("-packages") for part in file.parts
+            is_library = (
+                package == "distlab"
+                or file.is_relative_to(sysconfig.get_path("stdlib"))
+                or any(part.endswith("-packages") for part in file.parts)
             )
             if file.suffix == ".py" and not is_library:
                 files.append(file)

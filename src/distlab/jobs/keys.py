@@ -6,6 +6,7 @@ from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
 from fractions import Fraction
+from math import inf
 from typing import Any
 from uuid import UUID
 
@@ -17,7 +18,7 @@ def key_text(key: Any) -> str:
     if isinstance(key, str):
         return str.__repr__(key)
     if isinstance(key, int | float | Decimal | Fraction):
-        return str(Fraction(key))
+        return str(float(key) if key in (inf, -inf) else Fraction(key))
     if isinstance(key, tuple):
         return f"({','.join(map(key_text, key))})"
     if isinstance(key, datetime) and key.tzinfo is not None:

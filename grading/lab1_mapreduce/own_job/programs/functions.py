@@ -13,7 +13,7 @@ from itertools import groupby
 from operator import itemgetter
 from random import Random
 from types import ModuleType
-from typing import Any, BinaryIO
+from typing import Any, BinaryIO, cast
 
 from msgspec import structs
 
@@ -21,7 +21,7 @@ from distlab.core import Store
 from distlab.jobs import JobFailed, UnusableJob, failure_in_job, shown
 from grading.lab1_mapreduce.own_job.programs.program import Program, Settings, refuse_names
 from grading.lab1_mapreduce.own_job.programs.rows import line_of, sort_key
-from grading.lab1_mapreduce.own_job.splits import Segment
+from grading.lab1_mapreduce.own_job.splits import Segment, WithoutHeaders
 from labs.lab1_mapreduce.apps import App
 from labs.lab1_mapreduce.protocol import JobSpec
 
@@ -64,7 +64,7 @@ class FunctionProgram(Program):
             for pair in pairs:
                 try:
                     # A word of two letters would unpack too.
-                    key, value = () if type(pair) is str else pair
+                    key, value = [] if type(pair) is str else pair
                     groups[key].append(value)
                 except (TypeError, ValueError):
                     raise JobFailed(
@@ -122,6 +122,8 @@ class PlainProgram(FunctionProgram):
             raise UnusableJob("define map as map(line) or map(file, line)")
         if isinstance(getattr(module, "counters", None), dict):
             self.counters = module.counters
+            for name in self.counters:  # every task imports the file
+                self.counters[name] = 0
 
     def pairs(self, file: str, line: bytes) -> list[Any]:
         try:
@@ -154,6 +156,8 @@ class PlainProgram(FunctionProgram):
 def _rows(name: str, key: Any, result: Any) -> Iterable[Any]:
     if result is None:
         raise TypeError(f"{name} returned nothing: return a value, or yield pairs")
+    if isinstance(key, str) and isinstance(result, tuple) and result[1:] and result[0] is key:
+        raise TypeError(f"{name} returned its key, which would appear twice: use yield instead")
     return result if inspect.isgenerator(result) else [(key, result)]
 
 
@@ -177,7 +181,9 @@ class AppProgram(FunctionProgram):
 
     def prepare(self, store: Store, spec: JobSpec) -> tuple[bytes, ...]:
         params = tuple(map(os.fsencode, self.settings.args))
-        return self._cls.prepare(store, structs.replace(spec, params=params))
+        return self._cls.prepare(
+            cast(Store, WithoutHeaders(store)), structs.replace(spec, params=params)
+        )
 
     def pairs(self, file: str, line: bytes) -> list[Any]:
         return list(self._app.map_batch([line], file))

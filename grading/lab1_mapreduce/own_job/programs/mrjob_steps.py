@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import codecs
 import contextlib
 import os
 import re
@@ -88,6 +89,8 @@ class MRJobProgram(StreamingProgram):
                 run_command(how["pre_filter"], stdin, filtered, stderr, accepted=1)
                 stdin = filtered
                 stdin.seek(0)
+            as_text: Any = codecs.getwriter("utf-8")(stderr)
+            stack.enter_context(contextlib.redirect_stderr(as_text))
             try:
                 job = self._cls([f"--{role}", f"--step-num={self.settings.step}", *self._args])
                 job.sandbox(stdin, stdout, stderr).execute()

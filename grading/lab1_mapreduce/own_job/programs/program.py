@@ -83,7 +83,7 @@ def refuse_names(module: ModuleType, expected: dict[str, str]) -> None:
     """Refuse a name that this kind of program would silently ignore. ``expected`` maps it to the right name."""
     for name, right in expected.items():
         if hasattr(module, name) and not hasattr(module, right):
-            raise UnusableJob(f"this kind of job has no {name}: call it {right}")
+            raise UnusableJob(f"the file defines {name}; in this kind of job, call it {right}")
     for name in ("partition", "partitioner", "inputformat", "outputformat", "jobconf"):
         if hasattr(module, name):
             raise UnusableJob(f"{name} is not supported in this kind of job: remove or rename it")

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import json
+import math
 import struct
+import sys
+from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
 from fractions import Fraction
 from typing import Any
@@ -22,11 +25,26 @@ def sort_key(key: Any) -> bytes:
         return b"s" + key.encode(errors="surrogatepass")
     if isinstance(key, tuple):
         return b"t" + b"".join(terminated(sort_key(each)) for each in key)
+    if isinstance(key, bytes):
+        return b"b" + key
+    if isinstance(key, datetime) and key.tzinfo is not None:
+        key = key.astimezone(UTC)
+    if isinstance(key, date | time):
+        return b"d" + key.isoformat().encode()
+    if isinstance(key, timedelta):
+        return b"e" + sort_key(key // timedelta.resolution)
     text = key_text(key).encode()
     if not isinstance(key, int | float | Decimal | Fraction):
         return b"o" + text
     # The bits of a float sort like its magnitude, so those of a negative one are inverted.
-    bits = int.from_bytes(struct.pack(">d", min(abs(Fraction(key)), 10**308)))
+    bits = int.from_bytes(
+        struct.pack(
+            ">d",
+            math.inf
+            if key in (math.inf, -math.inf)
+            else min(abs(Fraction(key)), sys.float_info.max),
+        )
+    )
     return b"n" + ((1 << 63) + (-bits if key < 0 else bits)).to_bytes(8) + text
 
 

@@ -9,7 +9,7 @@ import shutil
 import sys
 import tempfile
 from abc import abstractmethod
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 from types import ModuleType
@@ -153,17 +153,27 @@ class StreamingProgram(Program):
 
     def _run(self, role: str, stdin: BinaryIO, stdout: BinaryIO) -> None:
         with self.temporary() as stderr:
-            self.execute(role, stdin, stdout, stderr)
-            stderr.seek(0)
-            for line in stderr:
-                if found := _COUNTER.fullmatch(line):
-                    name = b"%b: %b" % (found[1], found[2])
-                    self.counters[name.decode(errors="replace")] += int(found[3])
-                else:
-                    sys.stdout.write(line.decode(errors="replace"))  # to the worker's log
+            try:
+                self.execute(role, stdin, stdout, stderr)
+            except JobFailed:
+                self._read_reports(stderr)
+                raise
+            self.counters.update(self._read_reports(stderr))
         size = stdout.seek(0, os.SEEK_END)
         if size and os.pread(stdout.fileno(), 1, size - 1) != b"\n":
             stdout.write(b"\n")
+
+    def _read_reports(self, stderr: BinaryIO) -> Counter[str]:
+        """Return the counters in a command's standard error, and copy its other lines to the worker's log."""
+        counters: Counter[str] = Counter()
+        stderr.seek(0)
+        for line in stderr:
+            if found := _COUNTER.fullmatch(line):
+                name = b"%b: %b" % (found[1], found[2])
+                counters[name.decode(errors="replace")] += int(found[3])
+            else:
+                sys.stdout.write(line.decode(errors="replace"))
+        return counters
 
 
 class CommandProgram(StreamingProgram):

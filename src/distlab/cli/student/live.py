@@ -142,8 +142,8 @@ def live(
             usage("a job needs its input and an output directory: add INPUT=data OUT=out")
         prepare_machine()
         return run_job(load_lab(name), solution, JobCommand(job, source, Path(out), options))
-    if given := ["out"] if out else options.given():
-        usage(f"{given[0].upper()} is for your own job: add JOB=job.py")
+    if names := ["out"] if out else options.given():
+        usage(f"{names[0].upper()} is for your own job: add JOB=job.py")
     fleet = Fleet(read_hosts(hosts), name, root()) if hosts else None
     if fleet and load_lab(name).number not in _ON_HOSTS:
         labs = ", ".join(map(str, _ON_HOSTS))

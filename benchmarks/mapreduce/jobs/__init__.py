@@ -1,0 +1,1 @@
+"""Word count as users write it."""
