@@ -15,6 +15,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.solution import load_solution
 from distlab.jobs import UnusableJob
 from distlab.sim import Simulation
+from distlab.trace import Kind
 
 
 @pytest.fixture
@@ -43,7 +44,7 @@ def run(lab):
         simulation = Simulation(Cluster(members, store={"in": b"a\n"}))
         simulation.call(0, "client", p.RunJob(p.JobSpec("job", "Own", ("in",), 1, 100)))
         simulation.run(2 * SECOND)
-        return str(simulation.trace.history[0].outcome), seen
+        return str([event.what for event in simulation.trace.of(Kind.RETURN)]), seen
 
     return run
 
