@@ -116,7 +116,9 @@ def test_words_are_counted_and_indexed_though_workers_are_killed_and_stopped(
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le"])
-@pytest.mark.parametrize("compress", [bytes, gzip.compress, bz2.compress])
+@pytest.mark.parametrize(
+    "compress", [bytes, gzip.compress, bz2.compress], ids=["plain", "gz", "bz2"]
+)
 def test_the_index_names_each_of_many_files(tmp_path: Path, encoding: str, compress) -> None:
     from grading.lab1_mapreduce import live
 
