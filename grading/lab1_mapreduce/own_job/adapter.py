@@ -18,7 +18,7 @@ import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from random import Random
-from typing import Any, BinaryIO, NamedTuple, cast
+from typing import Any, BinaryIO, NamedTuple
 
 import msgspec
 
@@ -139,7 +139,7 @@ class Adapter(App):
     def reduce_batch(self, groups: list[Group]) -> list[bytes]:
         with users_code():
             if self._values is None:
-                self._values = cast(BinaryIO, tempfile.TemporaryFile(dir=self._settings.work))  # noqa: SIM115
+                self._values = self._settings.temporary_file()
             for key, values in groups:
                 if key <= self._last_key:
                     raise runtime_bug("has delivered keys out of order")

@@ -84,7 +84,7 @@ class MRJobProgram(StreamingProgram):
                 run_command(how["command"], stdin, stdout, stderr)
                 return
             if "pre_filter" in how:
-                filtered = stack.enter_context(self.temporary())
+                filtered = stack.enter_context(self.settings.temporary_file())
                 # Such a filter is usually grep, whose exit code is 1 if nothing matches.
                 run_command(how["pre_filter"], stdin, filtered, stderr, accepted=1)
                 stdin = filtered

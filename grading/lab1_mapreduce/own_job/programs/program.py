@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import tempfile
 from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Iterable
 from types import ModuleType
-from typing import BinaryIO
+from typing import BinaryIO, cast
 
 from msgspec import Struct
 
@@ -30,6 +31,9 @@ class Settings(Struct, frozen=True):
     maps: int = 1
     reduces: int = 1
     params: tuple[bytes, ...] = ()
+
+    def temporary_file(self) -> BinaryIO:
+        return cast(BinaryIO, tempfile.TemporaryFile(dir=self.work))
 
 
 class Program(ABC):

@@ -36,16 +36,19 @@ def sort_key(key: Any) -> bytes:
     text = key_text(key).encode()
     if not isinstance(key, int | float | Decimal | Fraction):
         return b"o" + text
-    # The bits of a float sort like its magnitude, so those of a negative one are inverted.
-    bits = int.from_bytes(
-        struct.pack(
-            ">d",
-            math.inf
-            if key in (math.inf, -math.inf)
-            else min(abs(Fraction(key)), sys.float_info.max),
-        )
-    )
-    return b"n" + ((1 << 63) + (-bits if key < 0 else bits)).to_bytes(8) + text
+    return b"n" + _ordered_bits(key) + text
+
+
+def _ordered_bits(number: float | Decimal | Fraction) -> bytes:
+    if number in (math.inf, -math.inf):
+        magnitude = math.inf
+    else:
+        magnitude = float(min(abs(Fraction(number)), Fraction(sys.float_info.max)))
+    # The bits of a float sort like its magnitude, so those of a negative one are negated.
+    bits = int.from_bytes(struct.pack(">d", magnitude))
+    if number < 0:
+        bits = -bits
+    return ((1 << 63) + bits).to_bytes(8)
 
 
 def line_of(row: Any) -> bytes:

@@ -7,13 +7,12 @@ import os
 import re
 import shutil
 import sys
-import tempfile
 from abc import abstractmethod
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 from types import ModuleType
-from typing import BinaryIO, cast
+from typing import BinaryIO
 
 from distlab.jobs import JobFailed, UnusableJob
 from grading.lab1_mapreduce.own_job.programs.commands import run_command
@@ -33,9 +32,6 @@ class StreamingProgram(Program):
     @abstractmethod
     def execute(self, role: str, stdin: BinaryIO, stdout: BinaryIO, stderr: BinaryIO) -> None:
         """Run the mapper, combiner or reducer. Raises ``JobFailed``."""
-
-    def temporary(self) -> BinaryIO:
-        return cast(BinaryIO, tempfile.TemporaryFile(dir=self.settings.work))
 
     def map_only(self, task: int, segments: Iterable[Segment], out: BinaryIO) -> None:
         if "combiner" in self.roles:
@@ -140,7 +136,7 @@ class StreamingProgram(Program):
 
     @contextlib.contextmanager
     def _output(self, role: str, blocks: Iterable[bytes]) -> Iterator[BinaryIO]:
-        with self.temporary() as stdin, self.temporary() as stdout:
+        with self.settings.temporary_file() as stdin, self.settings.temporary_file() as stdout:
             stdin.writelines(blocks)
             stdin.flush()
             stdin.seek(0)
@@ -152,7 +148,7 @@ class StreamingProgram(Program):
             yield stdout
 
     def _run(self, role: str, stdin: BinaryIO, stdout: BinaryIO) -> None:
-        with self.temporary() as stderr:
+        with self.settings.temporary_file() as stderr:
             try:
                 self.execute(role, stdin, stdout, stderr)
             except JobFailed:
