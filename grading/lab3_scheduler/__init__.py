@@ -17,6 +17,7 @@ LAB = Lab(
     title="Cluster scheduler",
     parts=(PART_A, PART_B, PART_C, PART_D, PART_E1, PART_E2, PART_F),
     needs=(1,),
+    keeps_data=True,
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={"A": "containers.live"},

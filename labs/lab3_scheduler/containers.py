@@ -14,6 +14,7 @@ from __future__ import annotations
 import hashlib
 
 from distlab.core import Allowance, Job, JobContext, Steps
+from distlab.core.errors import BadValue
 from labs.lab3_scheduler.cluster import Lease, Task
 
 PROCESSOR_TIME = 600
@@ -30,6 +31,11 @@ class RunContainer(Job, frozen=True):
 
     def run(self, io: JobContext) -> Steps:
         if self.task.command:
+            # An ordinary exception would only fail the container, which the AM would retry forever.
+            if len(self.task.command) != 3 or self.task.command[0] not in ("map", "reduce"):
+                raise BadValue(
+                    f"{self.task.command} is not a MapReduce task. To run other commands, see docs/labs/lab3-jobs.md"
+                )
             # Imported here because only MapReduce commands require lab 1.
             from labs.lab3_scheduler import mapreduce
 

@@ -43,7 +43,13 @@ FOR_USERS = (
 
 FOR_LAB_AUTHORS = (
     "distlab.core.errors",
+    "distlab.batch.client",
+    "distlab.batch.job_array",
+    "distlab.batch.notation",
+    "distlab.batch.protocol",
+    "distlab.batch.tables",
     "distlab.jobs",
+    "distlab.live.system.process_tree",
     "distlab.streams.plan",
     "distlab.grade.sheets",
     "distlab.grade.costs",

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import io
 import json
+import shlex
 import time
 from collections import Counter
-from collections.abc import Generator, Iterable, Iterator, Sequence
-from contextlib import redirect_stdout
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
+from contextlib import closing, redirect_stdout
+from functools import partial
 from itertools import chain, zip_longest
 from pathlib import Path
 
@@ -17,7 +19,13 @@ from msgspec import structs
 from distlab.core import SECOND, Ok, Store
 from distlab.jobs import JobFailed, JobRequest, JobStatus, UnusableJob, publish, shown
 from distlab.live import Live
-from grading.lab1_mapreduce.own_job.adapter import Adapter, Manifest, runtime_bug, users_code
+from grading.lab1_mapreduce.own_job.adapter import (
+    MAX_REDUCES,
+    Adapter,
+    Manifest,
+    runtime_bug,
+    users_code,
+)
 from grading.lab1_mapreduce.own_job.programs import program_of
 from grading.lab1_mapreduce.own_job.programs.program import Settings, too_many
 from grading.lab1_mapreduce.own_job.splits import splits_of
@@ -31,31 +39,37 @@ SKIPPED = "_skipped.txt"
 _MAPS_PER_WORKER = 2
 
 Files = Iterable[tuple[str, Iterable[bytes]]]
+Runtime = Callable[[Store, JobSpec], Generator[str, None, None]]
+"""Runs one step, and yields notes for the progress display meanwhile."""
 
 
 class Driver:
-    def __init__(self, request: JobRequest, steps: Sequence[Settings], workers: int) -> None:
+    def __init__(self, request: JobRequest, workers: int) -> None:
         self._request = request
-        self._steps = steps
+        self.kind, self._steps = _kind_and_steps(request)
         self._workers = workers
         self._statuses: Iterator[JobStatus] | None = None
         self._skipped: list[str] = []
         self._summary: list[str] = []
 
     def poll(self, live: Live, store: Store) -> JobStatus:
-        self._statuses = self._statuses or self._run(live, store)
+        """Advance the job on the solution's own master and workers."""
+        self._statuses = self._statuses or self.run(partial(_on_workers, live), store)
+        return next(self._statuses)
+
+    def run(self, runtime: Runtime, store: Store) -> Generator[JobStatus, None, None]:
         try:
-            return next(self._statuses)
+            yield from self._run(runtime, store)
         except OSError as error:
             raise UnusableJob(f"the job's files cannot be written: {error}") from None
 
-    def _run(self, live: Live, store: Store) -> Iterator[JobStatus]:
+    def _run(self, runtime: Runtime, store: Store) -> Iterator[JobStatus]:
         files: Files = ((str(path), text_of(path)) for path in self._request.files)
         paths = self._request.files
         for settings in self._steps:
             size = sum(path.stat().st_size for path in paths)
             inputs = yield from self._copy(store, settings.step, files, size)
-            paths = yield from self._run_step(live, store, settings, inputs)
+            paths = yield from self._run_step(runtime, store, settings, inputs)
             files = [(f"the output of step {settings.step + 1}", _blocks(paths))]
         out = self._request.out
         lines = sum(block.count(b"\n") for block in _blocks(paths))
@@ -82,7 +96,7 @@ class Driver:
         return tuple(keys)
 
     def _run_step(
-        self, live: Live, store: Store, settings: Settings, inputs: tuple[str, ...]
+        self, runtime: Runtime, store: Store, settings: Settings, inputs: tuple[str, ...]
     ) -> Generator[JobStatus, None, list[Path]]:
         name = f"step-{settings.step + 1}"
         work = self._request.scratch / name
@@ -90,13 +104,11 @@ class Driver:
         skip = settings.skip - len(self._skipped)
         spec = self._spec(store, name, structs.replace(settings, work=str(work), skip=skip), inputs)
         label = f"step {settings.step + 1} of {len(self._steps)}: " if self._steps[1:] else ""
-        call = live.call(CLIENT, RunJob(spec))
-        while not live.wait(lambda: call.outcome is not None, SECOND // 2):
-            maps, reduces = (len(list(work.glob(f"{phase}-*"))) for phase in ("map", "reduce"))
-            line = f"{label}map {maps}/{len(inputs)}  reduce {reduces}/{spec.reduces}"
-            yield JobStatus([line], line)
-        if not isinstance(call.outcome, Ok):
-            raise JobFailed(f"the job was aborted: {getattr(call.outcome, 'reason', call.outcome)}")
+        with closing(runtime(store, spec)) as notes:
+            for note in notes:
+                maps, reduces = (len(list(work.glob(f"{phase}-*"))) for phase in ("map", "reduce"))
+                line = f"{label}map {maps}/{len(inputs)}  reduce {reduces}/{spec.reduces}  {note}"
+                yield JobStatus([line.rstrip()], line)
         keys = [part_key(name, part) for part in range(spec.reduces)]
         manifests = _manifests(spec, map(store.get, filter(store.exists, keys)))
         self._count(label, manifests)
@@ -134,6 +146,29 @@ class Driver:
         self._summary.append(f"{label}records read: {records:,}")
         for name, count in sorted(counters.items()):
             self._summary.append(f"  {name if name.isprintable() else shown(name)}: {count:,}")
+
+
+def _kind_and_steps(request: JobRequest) -> tuple[str, list[Settings]]:
+    options = request.options
+    try:
+        first = Settings(request.job, tuple(shlex.split(options.args)), options.skip)
+    except ValueError as error:
+        raise UnusableJob(f"ARGS cannot be divided into words: {error}") from None
+    with users_code():
+        program = program_of(first)
+        steps = [structs.replace(first, step=step) for step in range(program.steps)]
+        for step in map(program_of, steps):  # refuses an unsupported step before any runs
+            if not 0 <= (options.reduces or step.reduces or 0) <= MAX_REDUCES:
+                raise UnusableJob(f"a job has at most {MAX_REDUCES} reduce tasks: add REDUCES=8")
+    return program.kind, steps
+
+
+def _on_workers(live: Live, store: Store, spec: JobSpec) -> Generator[str, None, None]:
+    call = live.call(CLIENT, RunJob(spec))
+    while not live.wait(lambda: call.outcome is not None, SECOND // 2):
+        yield ""
+    if not isinstance(call.outcome, Ok):
+        raise JobFailed(f"the job was aborted: {getattr(call.outcome, 'reason', call.outcome)}")
 
 
 def _manifests(spec: JobSpec, outputs: Iterable[bytes]) -> list[Manifest]:

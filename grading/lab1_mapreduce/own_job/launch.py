@@ -2,20 +2,13 @@
 
 from __future__ import annotations
 
-import shlex
-
-from msgspec import structs
-
 from distlab.core import MS, SECOND
 from distlab.core.cluster import Cluster, Member
 from distlab.faults import Plan
 from distlab.grade.live import killed, patient
-from distlab.jobs import JobRequest, PreparedJob, UnusableJob
+from distlab.jobs import JobRequest, PreparedJob
 from grading.lab1_mapreduce.own_job import PARTS
-from grading.lab1_mapreduce.own_job.adapter import MAX_REDUCES, users_code
 from grading.lab1_mapreduce.own_job.driver import CLIENT, Driver
-from grading.lab1_mapreduce.own_job.programs import program_of
-from grading.lab1_mapreduce.own_job.programs.program import Settings
 from grading.lab1_mapreduce.own_job.workers import JobWorker, WorkerWithoutRecovery
 from labs.lab1_mapreduce.client import Client
 from labs.lab1_mapreduce.master import Master
@@ -37,24 +30,15 @@ _WORKER = WorkerConfig(
 
 def prepare(request: JobRequest) -> PreparedJob:
     options = request.options
-    try:
-        first = Settings(request.job, tuple(shlex.split(options.args)), options.skip)
-    except ValueError as error:
-        raise UnusableJob(f"ARGS cannot be divided into words: {error}") from None
-    with users_code():
-        program = program_of(first)
-        steps = [structs.replace(first, step=step) for step in range(program.steps)]
-        for step in map(program_of, steps):  # refuses an unsupported step before any runs
-            if not 0 <= (options.reduces or step.reduces or 0) <= MAX_REDUCES:
-                raise UnusableJob(f"a job has at most {MAX_REDUCES} reduce tasks: add REDUCES=8")
     workers = [f"worker-{n + 1}" for n in range(options.parallelism or request.cores)]
+    driver = Driver(request, len(workers))
     recovers = options.crash or "C" not in request.unwritten or "B" in request.unwritten
     return PreparedJob(
-        about=[f"{program.kind}; workers: {len(workers)}"],
+        about=[f"{driver.kind}; workers: {len(workers)}"],
         parts=PARTS,
         cluster=_cluster(workers, recovers),
         crashes=_crashes(workers),
-        poll=Driver(request, steps, len(workers)).poll,
+        poll=driver.poll,
     )
 
 

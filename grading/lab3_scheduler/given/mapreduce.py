@@ -10,6 +10,8 @@ container is wrongly reported as lost. The first attempt that commits to the sto
 The store holds these objects:
 
 * ``jobs/<job>``: the job and its input splits.
+* ``attempts/<job>/<task>/<number>``: the start of an attempt, and with the suffix ``.error``, its exception.
+* ``failed/<job>``: the reason why the job was given up.
 * ``shuffle/<job>/<map>``: the winning attempt of a map task, with its output sizes and counters.
 * ``private/<attempt>/<part>``: one partition of a map attempt's output.
 * ``out/<job>/part-<reduce>``: the output of a finished reduce task, as in lab 1.
@@ -43,6 +45,7 @@ MAP, REDUCE = "map", "reduce"
 """The names of the two commands. A command has the form ``("map", job, task number)``."""
 PIECE = 1 << 20
 """The number of bytes that are copied at a time."""
+MAX_ATTEMPTS = 6
 
 
 class CutJob(Struct, frozen=True):
@@ -61,6 +64,10 @@ def job_key(job: str) -> str:
 
 def map_key(job: str, task: int) -> str:
     return f"shuffle/{job}/{task:05}"
+
+
+def failure_key(job: str) -> str:
+    return f"failed/{job}"
 
 
 def cut_job(store: Store, spec: JobSpec) -> CutJob:
@@ -108,9 +115,15 @@ def counted(store: Store, job: CutJob) -> tuple[tuple[str, int], ...]:
 
 
 def run(command: tuple[str, ...], lease: Lease, io: JobContext) -> Steps:
-    """Run one map or reduce task of a stored job."""
+    """Run one map or reduce task of a stored job.
+
+    The ApplicationMaster retries a failed container forever. After the last attempt, the container therefore
+    records the job's failure, and ends normally.
+    """
     phase, name, task = command
-    job = read_job(io.store, name)
+    claim = _claim_attempt(io.store, name, f"{phase}-{task}")
+    if claim is None:
+        return
     # Container IDs are never reused, so this attempt's name is unique.
     attempt = Attempt(
         name,
@@ -122,7 +135,32 @@ def run(command: tuple[str, ...], lease: Lease, io: JobContext) -> Steps:
     )
     memory = lease.resources.memory << 20
     limits = Limits(batch=1 << 20, memory=memory // 8, ways=64)
-    if phase == MAP:
+    try:
+        yield from run_attempt(attempt, limits, io)
+    except Exception as error:
+        reason = f"{type(error).__name__}: {error}"[:500]
+        io.store.put_if_absent(f"{claim}.error", reason.encode(errors="replace"))
+        raise
+
+
+def _claim_attempt(store: Store, job: str, task: str) -> str | None:
+    """Return the key of the task's next attempt, or None if the job has failed."""
+    if store.exists(failure_key(job)):
+        return None
+    error = b"its container was killed or lost"
+    for number in range(MAX_ATTEMPTS):
+        key = f"attempts/{job}/{task}/{number + 1}"
+        if store.put_if_absent(key, b""):
+            return key
+        if store.exists(f"{key}.error"):
+            error = store.get(f"{key}.error")
+    store.put_if_absent(failure_key(job), f"{task} failed {MAX_ATTEMPTS} times: ".encode() + error)
+    return None
+
+
+def run_attempt(attempt: Attempt, limits: Limits, io: JobContext) -> Steps:
+    job = read_job(io.store, attempt.job)
+    if attempt.phase == MAP:
         yield from _map(job, attempt, limits, io)
     else:
         yield from _reduce(job, attempt, limits, io)

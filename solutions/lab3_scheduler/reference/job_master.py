@@ -104,6 +104,9 @@ class JobMaster(ApplicationMaster):
         if not tasks:
             self.end(timer.job)
             return
+        if self.store.exists(key := mapreduce.failure_key(timer.job)):
+            self.fail_job(timer.job, self.store.get(key).decode())
+            return
         self.begun += 1
         app = f"{timer.job}.{phase}.{self.begun}"
         self.disk.append("applications", Begun(app))
@@ -142,5 +145,8 @@ class JobMaster(ApplicationMaster):
         if isinstance(outcome, Ok):
             self.set_timer(GoOn(name), 0)
         else:
-            for waiting in self.jobs.pop(name).tickets:
-                self.finish(waiting, Fail(f"{name}: {outcome!r}"))
+            self.fail_job(name, repr(outcome))
+
+    def fail_job(self, name: str, reason: str) -> None:
+        for waiting in self.jobs.pop(name).tickets:
+            self.finish(waiting, Fail(f"{name}: {reason}"))

@@ -1,15 +1,10 @@
 """Reads the file that ``HOSTS=`` names."""
 
-import json
-import re
-import tomllib
-from pathlib import Path
-
 import click
 import msgspec
 
 from distlab.cli.paths import Typed
-from distlab.cli.program import usage
+from distlab.cli.toml_file import read_toml
 from distlab.live.hosts.host import Host
 
 hosts_option = click.option("--hosts", type=Typed(), default="", help="a TOML file of machines")
@@ -27,17 +22,8 @@ class _File(msgspec.Struct, forbid_unknown_fields=True):
 
 def read_hosts(path: str) -> list[Host]:
     """Return the hosts in a file, or raise a usage error."""
-    try:
-        if not Path(path).is_file():
-            raise ValueError("there is no such file")
-        data = Path(path).read_bytes()
-        text = data.decode(json.detect_encoding(data), "replace").lstrip("\ufeff")
-        hosts = msgspec.convert(tomllib.loads(re.sub(r"\r+\n?", "\n", text)), _File).host
-        if "\ufffd" in repr(hosts):  # only comments may have another encoding
-            raise ValueError("save the file with the encoding UTF-8")
-    except (OSError, ValueError, RecursionError, msgspec.ValidationError) as error:
-        usage(
-            f'{path}: {error}.\n  Each machine needs a line [[host]] and a line name = "pc1". '
-            f"The optional keys are {', '.join(Host.__struct_fields__[1:])}."
-        )
-    return hosts
+    advice = (
+        'Each machine needs a line [[host]] and a line name = "pc1". '
+        f"The optional keys are {', '.join(Host.__struct_fields__[1:])}."
+    )
+    return read_toml(path, _File, advice).host

@@ -58,6 +58,7 @@ COMMANDS = {
     "plot": "run a lab's experiments on your code and plot the results",
     "drill": "diagnose and repair an outage of a live cluster (lab 9)",
     "log": "use lab 2's log while it runs: topics, produce, consume",
+    "jobs": "run commands on lab 3's scheduler: submit, status, logs",
     "check": "check a recorded history from any system",
     "record": "record a history of any Kafka-compatible broker",
     "maelstrom": "test a Maelstrom node in any language",
@@ -87,6 +88,7 @@ INSTRUCTORS = (
 """Commands for instructors."""
 
 _PACKAGES = dict.fromkeys(("check", "record", "maelstrom"), "histories") | {
+    "jobs": "jobs_tool",
     "log": "log_tool",
     "play": "play",
     "quiz": "instructor",

@@ -81,14 +81,21 @@ def load_mutant(lab: Lab, mutant: Mutant) -> Solution:
 
 
 def load_whole(
-    lab: Lab, name: str, is_prior: bool = False, *, ignoring: Collection[str] = ()
+    lab: Lab,
+    name: str,
+    is_prior: bool = False,
+    *,
+    ignoring: Collection[str] = (),
+    optional: Collection[str] = (),
 ) -> tuple[Solution, list[Part]]:
     """Make solution ``name`` importable for the whole lab, using the reference for the student's incomplete modules.
 
     Return the solution and the parts that the reference supplies. Raise ``NotImplementedError`` if every part is
     incomplete, unless ``is_prior`` indicates that this lab is loaded only as a dependency of another lab.
-    ``ignoring`` has the codes of the parts whose stubs may remain in another part's files.
+    ``ignoring`` has the codes of the parts whose stubs may remain in another part's files. The ``optional`` parts
+    are ignored too, and their fakes replace them while they are unwritten.
     """
+    ignoring = {*ignoring, *optional}
     missing = unusable(lab, ignoring) if name == "own" else []
     held = withholding(lab)
     embargo = held.of_lab()
@@ -106,8 +113,10 @@ def load_whole(
         pins = {module: file for module, file in pins.items() if module not in own}
         for module in sorted(modules - own):
             pins[module] = solutions_folder(lab.name) / "reference" / f"{module}.py"
-        lacking = held.modules()
+        left_out = [part for part in missing if part.code in optional]
+        lacking = held.modules(idle=[part.code for part in left_out])
         pins = {module: file for module, file in pins.items() if module not in lacking}
+        pins |= held.fakes_of(left_out)
         missing = [part for part in missing if part.code not in held.withheld]
     overlay(lab.package, [given, *folders], pins, keep=[file.stem for file in given.glob("*.py")])
     return Solution(lab, name, folders, pins.values()), missing

@@ -7,9 +7,10 @@ Such a lab has a package ``own_job`` with these constants:
 - ``OPTIONS``: the fields of :class:`JobOptions` that it accepts, apart from ``parallelism`` and ``crash``.
 - ``RESUMES``: whether an interrupted job continues from its stored state.
 - ``STORED_BY``: the solution's modules that decide the format of that state.
+- ``SOLUTION_OF``, optionally: another lab, to whose solution these parts and modules belong.
 
 Once the solution is loaded, the command calls ``own_job.launch.prepare`` with a :class:`JobRequest`, and runs the
-:class:`PreparedJob` that it returns.
+:class:`PreparedJob` or :class:`SubmittedJob` that it returns.
 """
 
 from distlab.jobs.errors import JobFailed, UnusableJob, failure_in_job, shown
@@ -17,7 +18,7 @@ from distlab.jobs.inputs import InputFile, find_files, input_lines
 from distlab.jobs.job_file import JobFile
 from distlab.jobs.keys import key_text
 from distlab.jobs.output import publish
-from distlab.jobs.request import JobOptions, JobRequest, JobStatus, PreparedJob
+from distlab.jobs.request import JobOptions, JobRequest, JobStatus, PreparedJob, SubmittedJob
 
 __all__ = [
     "InputFile",
@@ -27,6 +28,7 @@ __all__ = [
     "JobRequest",
     "JobStatus",
     "PreparedJob",
+    "SubmittedJob",
     "UnusableJob",
     "failure_in_job",
     "find_files",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Generator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -28,6 +28,7 @@ class JobOptions:
     reduces: int | None = None
     skip: int = 0
     check: bool = False
+    queue: str = ""
 
     def given(self) -> list[str]:
         return [name for name, value in vars(self).items() if value]
@@ -44,9 +45,14 @@ class JobRequest:
     """The codes of the parts that the student has not written."""
 
     @property
+    def folder(self) -> Path:
+        """The folder of the run, which has its store."""
+        return cluster_folder(self.out)
+
+    @property
     def scratch(self) -> Path:
         """A directory for temporary files, which the lab may create once its cluster runs."""
-        return cluster_folder(self.out) / "scratch"
+        return self.folder / "scratch"
 
 
 @dataclass(frozen=True)
@@ -68,3 +74,13 @@ class PreparedJob:
     """The faults of ``CRASH=1``."""
     poll: Callable[[Live, Store], JobStatus]
     """Advances the job and publishes new output, given the cluster and its store. It is called repeatedly."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class SubmittedJob:
+    """A job for a cluster that is already running."""
+
+    about: Sequence[str]
+    parts: Sequence[str]
+    run: Callable[[Store], Generator[JobStatus, None, None]]
+    """Runs the job, and finally yields its summary. Closing the generator cancels the job."""

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from distlab.live.supervision.slot import Failure
     from distlab.live.supervision.support import unsupported
     from distlab.live.system.file_locks import lockable_folder
+    from distlab.live.system.machine import usable_cores
     from distlab.live.system.parent_death import tie_to_parent
     from distlab.live.system.rlimits import allow_many_files
 
@@ -51,6 +52,7 @@ __all__ = [
     "mailbox_of",
     "tie_to_parent",
     "unsupported",
+    "usable_cores",
 ]
 
 _HOMES = {
@@ -67,6 +69,7 @@ _HOMES = {
     "mailbox_of": "process.mailbox",
     "lockable_folder": "system.file_locks",
     "tie_to_parent": "system.parent_death",
+    "usable_cores": "system.machine",
     "Call": "supervision.run",
     "Failure": "supervision.slot",
     "Live": "supervision.run",

@@ -11,19 +11,9 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any, BinaryIO
 
 from distlab.jobs import JobFailed
+from distlab.live.system.process_tree import start_group_leader
 
-
-@functools.cache
-def _group_leader() -> subprocess.Popen[bytes]:
-    """Start a process that kills its group when its input closes, which happens even if this process is killed."""
-    return subprocess.Popen(
-        "read _; kill -s KILL 0",
-        shell=True,
-        stdin=subprocess.PIPE,
-        stdout=subprocess.DEVNULL,
-        stderr=subprocess.DEVNULL,
-        process_group=0,
-    )
+_group_leader = functools.cache(start_group_leader)
 
 
 def _drain(pipe: Any, file: BinaryIO) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import importlib.util
 import os
@@ -16,16 +17,24 @@ from types import ModuleType
 from distlab.cli.clusters.preparation import why_not
 from distlab.cli.clusters.screens import Head, painter
 from distlab.cli.clusters.user_file import import_file
-from distlab.cli.program import FAILED, INTERRUPTED, PASSED, USAGE, NotReady, usage
+from distlab.cli.program import FAILED, INTERRUPTED, PASSED, USAGE, usage
 from distlab.cli.terminal.screen import Screen, styled
+from distlab.cli.views.live_parts import whose_parts
 from distlab.core.overlay import text_of
 from distlab.core.values import MS
-from distlab.grade.lab import Lab, Part
+from distlab.grade.lab import Lab
 from distlab.grade.live import Moment
-from distlab.grade.loading.withholding import latest
 from distlab.grade.project.commands import adapt_commands
-from distlab.grade.solution import load_whole, unwritten, withholding
-from distlab.jobs import JobFailed, JobFile, JobOptions, JobRequest, PreparedJob, UnusableJob
+from distlab.grade.solution import load_definition, load_whole, unwritten
+from distlab.jobs import (
+    JobFailed,
+    JobFile,
+    JobOptions,
+    JobRequest,
+    PreparedJob,
+    SubmittedJob,
+    UnusableJob,
+)
 from distlab.jobs.inputs import find_files, input_lines
 from distlab.jobs.job_file import digest_of
 from distlab.jobs.output import SUCCESS, Identity, claimed
@@ -35,6 +44,7 @@ from distlab.live.system.machine import usable_cores
 from distlab.trace import Kind
 
 _POLL = 100 * MS
+_PROGRESS_SECONDS = 2
 _STALLED_SECONDS = 20
 _SHOWN_EVENTS = frozenset((Kind.FAULT, Kind.CRASH, Kind.STOP))
 
@@ -55,6 +65,7 @@ def run_job(lab: Lab, solution: str, command: JobCommand) -> int:
     for name in command.options.given():
         if name not in ("parallelism", "crash", *package.OPTIONS):
             usage(f"the jobs of {lab.name} have no option {name.upper()}: remove it")
+    lab = load_definition(getattr(package, "SOLUTION_OF", lab.name))
     screen = Screen()
     try:
         return _run(screen, lab, package, solution, command)
@@ -87,17 +98,20 @@ def _run(screen: Screen, lab: Lab, package: ModuleType, solution: str, command: 
         cores=usable_cores(),
         unwritten=[part.code for part in unwritten(lab)] if solution == "own" else [],
     )
-    prepared: PreparedJob = launch.prepare(request)
+    prepared: PreparedJob | SubmittedJob = launch.prepare(request)
     about = [*prepared.about, *input_lines(files, skipped)]
     if solution == "own":
-        about += _whose_code(lab, [lab.part(code) for code in prepared.parts], replaced)
+        about += whose_parts(lab, prepared.parts, replaced, "job")
     digests = {name: digest_of(text_of(Path(file)).encode()) for name, file in stored_by.items()}
     identity = Identity(lab.name, sorted(job.digests.values()), _relative_names(files), digests)
     with claimed(command.out, identity if package.RESUMES else None) as folder:
         screen.show(Head(f"{lab.name}: {command.job}", solution, about))
         was_complete = (command.out / SUCCESS).exists()
         began = time.monotonic()
-        summary = _watch(screen, lab, prepared, folder, command.options.crash)
+        if isinstance(prepared, SubmittedJob):
+            summary = _follow(screen, prepared, folder)
+        else:
+            summary = _watch(screen, lab, prepared, folder, command.options.crash)
         (command.out / SUCCESS).touch()
     ending = (
         "this job had already finished"
@@ -115,22 +129,17 @@ def _relative_names(files: Sequence[Path]) -> list[str]:
     return [os.path.relpath(path, top) for path in paths]
 
 
-def _whose_code(lab: Lab, used: Sequence[Part], replaced: Sequence[Part]) -> list[str]:
-    """Return the lines that say whose code runs. Raises ``NotReady`` if a part has neither the student's nor ours."""
-
-    def names(parts: Sequence[Part]) -> str:
-        return ", ".join(map(lab.name_of, parts)) or "none"
-
-    withheld = withholding(lab).withheld
-    if missing := [part for part in unwritten(lab) if part in used and part.code in withheld]:
-        raise NotReady(
-            f"this job needs {names(missing)}, which you have not written, and which this release withholds. "
-            f"Our code becomes available with {latest(withheld[part.code] for part in missing)}"
-        )
-    lines = [f"your code in this run: {names([part for part in used if part not in replaced])}"]
-    if ours := [part for part in used if part in replaced]:
-        lines.append(f"not written yet, so our solution is used: {names(ours)}")
-    return lines
+def _follow(screen: Screen, job: SubmittedJob, folder: Path) -> Sequence[str]:
+    """Show the job's progress until it is done, and return its summary."""
+    shown: Sequence[str] = ()
+    shown_at = time.monotonic()
+    with contextlib.closing(job.run(FolderStore(folder / "store"))) as statuses:
+        while not (status := next(statuses)).is_done:
+            if status.lines != shown and time.monotonic() > shown_at + _PROGRESS_SECONDS:
+                screen.lines(styled(f"  {line}") for line in status.lines)
+                shown = status.lines
+                shown_at = time.monotonic()
+    return status.lines
 
 
 def _watch(screen: Screen, lab: Lab, job: PreparedJob, folder: Path, crash: bool) -> Sequence[str]:

@@ -9,16 +9,14 @@ from __future__ import annotations
 import contextlib
 import importlib
 import importlib.util
-import inspect
 import os
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import click
 
 from distlab.cli.clusters.data_directory import locked_data
-from distlab.cli.clusters.kept import keep_running
+from distlab.cli.clusters.kept_lab import KeptLab
 from distlab.cli.clusters.own_job import JobCommand, run_job
 from distlab.cli.clusters.preparation import forget_earlier, locked_folder, prepare_machine, why_not
 from distlab.cli.clusters.screens import Ending as Ending
@@ -28,6 +26,7 @@ from distlab.cli.clusters.screens import Table as Table
 from distlab.cli.clusters.screens import fault_words as fault_words
 from distlab.cli.clusters.screens import judged_lines as judged_lines
 from distlab.cli.clusters.screens import painter, stopped_text
+from distlab.cli.clusters.surroundings import CONNECTING, placement, status_page
 from distlab.cli.extras import TAIL, require_extra
 from distlab.cli.hosts_file import hosts_option, read_hosts
 from distlab.cli.paths import Typed
@@ -47,19 +46,14 @@ from distlab.grade.live import (
     staged,
 )
 from distlab.grade.loading.live_coverage import LiveRuns
-from distlab.grade.playground import HOST, with_host_ports
-from distlab.grade.playground.metrics import prometheus
-from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, find_lab_name, root
 from distlab.grade.solution import SOLUTIONS, Solution, load_whole
 from distlab.grader.processes.runner import parts_of
-from distlab.grader.sandbox.confine import die_with_parent
 from distlab.jobs import JobOptions
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
 
-_CONNECTING = "  connecting to the hosts, and copying the code"
 _ON_HOSTS = (0, 2, 4, 6, 9, 10, 13)
 """The labs whose nodes share no files, so that they can run on several machines."""
 _WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transactions.twophase.live"}
@@ -88,12 +82,18 @@ _WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transact
     default="",
     help="like --keep, and the cluster keeps its data in this directory between runs",
 )
+@click.option(
+    "--config",
+    type=Typed(),
+    default="",
+    help="like --keep, with the settings in this TOML file (lab 3)",
+)
 @hosts_option
 @click.option("--metrics", is_flag=True, help="serve the counters, and start Prometheus on them")
 @click.option(
     "--job",
     type=Typed(exists=True, dir_okay=False, path_type=Path),
-    help="run your own job from this Python file (labs 1 and 5)",
+    help="run your own job from this Python file (labs 1, 3 and 5)",
 )
 @click.option("--out", type=Typed(readable=False), default="", help="the job's output directory")
 @click.option(
@@ -114,6 +114,7 @@ _WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transact
 @click.option(
     "--check", is_flag=True, help="compare the job's output with a sequential run (lab 1)"
 )
+@click.option("--queue", default="", help="the job's queue in the running cluster (lab 3)")
 def live(
     lab: str,
     part: str,
@@ -125,6 +126,7 @@ def live(
     metrics: bool = False,
     job: Path | None = None,
     out: str = "",
+    config: str = "",
     **job_options: Any,
 ) -> int:
     """Run a lab as real processes under real faults."""
@@ -136,8 +138,8 @@ def live(
     name = find_lab_name(lab)
     options = JobOptions(**job_options)
     if job:
-        if part or keep or data or hosts or metrics:
-            usage("a job takes none of PART, KEEP, DATA, HOSTS and METRICS")
+        if part or keep or data or config or hosts or metrics:
+            usage("a job takes none of PART, KEEP, DATA, CONFIG, HOSTS and METRICS")
         if not (source and out):
             usage("a job needs its input and an output directory: add INPUT=data OUT=out")
         prepare_machine()
@@ -152,7 +154,7 @@ def live(
         usage("each run on HOSTS starts with empty disks: remove DATA or HOSTS")
     if data and not load_lab(name).keeps_data:
         usage(f"{name} keeps no data between runs: run it without DATA")
-    keep = keep or bool(data)
+    keep = keep or bool(data or config)
     if (root() / "grading" / name / "playground" / "endpoints.py").exists():
         require_extra(f"running {name} live", "tail", {"aiohttp": TAIL["aiohttp"]})
     prepare_machine()
@@ -173,12 +175,13 @@ def live(
         raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
     runs = own_folder() / "live"
     with locked_folder(runs, name) as folder:
+        kept = KeptLab(known, solution, folder, fleet, metrics, config)
         if data:
             with locked_data(Path(data), name, solution, runs) as nodes:
-                return _keep(module, known, solution, folder, None, metrics, data=nodes)
+                return kept.run(nodes)
         try:
             if keep:
-                return _keep(module, known, solution, folder, fleet, metrics)
+                return kept.run()
             given = Path(source) if source else None
             return _run(module, known, solution, given, folder, fleet, metrics)
         except HostError as error:
@@ -230,13 +233,13 @@ def _run(
     if fleet and stage.needs_one_machine:
         usage("this run needs all its nodes on one machine: remove HOSTS")
     stage = on_hosts(stage, fleet) if fleet else stage
-    about = [*stage.head, *authors, *_placement(fleet)]
+    about = [*stage.head, *authors, *placement(fleet)]
     forget_earlier(folder)
     try:
-        with _status_page(known, folder, stage.has_status_page, metrics) as (page, addresses):
+        with status_page(known, folder, stage.has_status_page, metrics) as (page, addresses):
             screen.show(Head(f"{known.name} live", solution, about + addresses))
             if fleet:
-                screen.say(_CONNECTING, "dim")
+                screen.say(CONNECTING, "dim")
             with painter(screen) as paint:
                 paint.page, paint.repeats = page, True
                 serving = page.serving if page else contextlib.nullcontext
@@ -248,65 +251,3 @@ def _run(
         return INTERRUPTED
     screen.show(Ending(report, folder))
     return PASSED if report.is_passed else FAILED
-
-
-def _placement(fleet: Fleet | None) -> Iterator[str]:
-    if fleet:
-        for host in fleet.hosts:
-            yield f"on {host.name}: {', '.join(fleet.nodes_on(host)) or 'no node'}"
-
-
-def _keep(
-    module: str,
-    known: Lab,
-    solution: str,
-    folder: Path,
-    fleet: Fleet | None,
-    metrics: bool,
-    **options: object,
-) -> int:
-    screen = Screen()
-    try:
-        loaded, authors = _load(known, solution, module)
-        create = importlib.import_module(f"{module}.cluster").playground
-        if fleet and "is_remote" in inspect.signature(create).parameters:
-            options["is_remote"] = True
-        playground = create(loaded, **options)
-    except Exception as error:
-        screen.say(f"{known.name} cannot start: {adapt_commands(why_not(error, known))}", "bad")
-        return FAILED
-    has_page = playground.has_status_page or bool(fleet)
-    try:
-        with contextlib.ExitStack() as stack:
-            if fleet:
-                stack.callback(fleet.close)
-                fleet.place(playground.live_cluster)
-                screen.say(_CONNECTING, "dim")
-                fleet.open(folder)
-                playground = with_host_ports(lambda: create(loaded, **options), fleet)
-            about = [*playground.about, *authors, *_placement(fleet)]
-            if playground.data:
-                about.insert(1, f"the data stays in {os.path.relpath(playground.data)}")
-            forget_earlier(folder)
-            page, addresses = stack.enter_context(_status_page(known, folder, has_page, metrics))
-            head = Head(f"{known.name} running", solution, about + addresses)
-            return keep_running(playground, head, folder, page, fleet)
-    except KeyboardInterrupt:
-        screen.say(stopped_text(fleet))
-        return INTERRUPTED
-
-
-@contextlib.contextmanager
-def _status_page(
-    lab: Lab, folder: Path, is_wanted: bool, metrics: bool
-) -> Iterator[tuple[StatusPage | None, list[str]]]:
-    """Yield the run's status page, which also serves its metrics, and the lines that give the addresses."""
-    with contextlib.ExitStack() as stack:
-        page, lines = None, []
-        if is_wanted or metrics:
-            page = stack.enter_context(StatusPage(HOST, f"Lab {lab.number}: {lab.title}"))
-            lines.append(f"status page: {page.url}")
-        if page and metrics:
-            server = stack.enter_context(prometheus(f"{page.url}metrics", folder, die_with_parent))
-            lines += [f"metrics: {page.url}metrics", f"Prometheus: {server}"]
-        yield page, lines

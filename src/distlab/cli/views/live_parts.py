@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from distlab.course.errors import NotReady
 from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.live_coverage import LiveRuns
-from distlab.grade.loading.withholding import withholding
+from distlab.grade.loading.withholding import latest, withholding
 from distlab.grade.project.layout import lab_argument
 from distlab.grade.solution import unwritten
 
@@ -41,6 +42,22 @@ def whose_code(runs: LiveRuns, run: str, replaced: Sequence[Part]) -> list[str]:
         )
     if is_measured:
         lines += _other_runs(runs, run, own, [part for part in lab.parts if part not in missing])
+    return lines
+
+
+def whose_parts(lab: Lab, codes: Sequence[str], replaced: Sequence[Part], what: str) -> list[str]:
+    """Describe a job or a cluster that uses these parts. Raises ``NotReady`` if one is unwritten and withheld."""
+    used = list(map(lab.part, codes))
+    withheld = withholding(lab).withheld
+    if missing := [part for part in unwritten(lab) if part in used and part.code in withheld]:
+        raise NotReady(
+            f"this {what} needs {_names(lab, missing)}, which you have not written, and which this release withholds. "
+            f"Our code becomes available with {latest(withheld[part.code] for part in missing)}"
+        )
+    own = [part for part in used if part not in replaced]
+    lines = [f"your code in this run: {_names(lab, own) or 'none'}"]
+    if ours := [part for part in used if part in replaced]:
+        lines.append(f"not written yet, so our solution is used: {_names(lab, ours)}")
     return lines
 
 

@@ -61,14 +61,16 @@ class Withholding:
         parts = self._lab.parts
         return next((part for part in parts if self.of_reference(part) is None), parts[0])
 
-    def modules(self, part: Part | None = None) -> set[str]:
+    def modules(self, part: Part | None = None, idle: Iterable[str] = ()) -> set[str]:
         """Return the modules for which the release's reference cannot be used to grade ``part``, or the whole lab.
 
-        A module that several parts share is packed without the withheld blocks. It can be used if they do not run.
+        A module that several parts share is packed without the withheld blocks. It can be used if they do not run,
+        as is known of the ``idle`` parts.
         """
         if not self.withheld:
             return set()
         running = self.withheld if part is None else needs_of(self._project, self._lab, part).parts
+        active = set(running).difference(idle)
         owners: dict[str, set[str]] = {}
         for each in self._lab.parts:
             for module in each.modules:
@@ -77,7 +79,7 @@ class Withholding:
             module
             for module, codes in owners.items()
             if codes <= self.withheld.keys()
-            or not (codes & self.withheld.keys()).isdisjoint(running)
+            or not (codes & self.withheld.keys()).isdisjoint(active)
         }
 
     def fakes(self, part: Part, *, is_own: bool) -> dict[str, Path]:
@@ -90,7 +92,10 @@ class Withholding:
         faked = [self._lab.part(code) for code in codes]
         if all(p.code not in self.withheld or (is_own and self._is_written(p)) for p in faked):
             return {}
-        files = (fake_of(self._project, self._lab, m) for each in faked for m in each.modules)
+        return self.fakes_of(faked)
+
+    def fakes_of(self, parts: Iterable[Part]) -> dict[str, Path]:
+        files = (fake_of(self._project, self._lab, m) for each in parts for m in each.modules)
         return {file.stem: file for file in files if file.exists()}
 
     def required(self, part: Part) -> list[Part]:

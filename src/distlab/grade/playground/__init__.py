@@ -2,6 +2,10 @@
 
 A lab defines its playground in ``grading/labN_name/playground/cluster.py``, as ``playground(solution) ->
 Playground``. A playground that serves HTTP has a module ``endpoints.py``, and ``make live`` then installs aiohttp.
+
+The function may also take the run's ``folder``, its ``data`` directory, and ``settings``. These come from the TOML file
+that ``CONFIG`` names, as an instance of the module's Struct ``Settings``, whose docstring is shown after a mistake.
+The package's ``OPTIONAL_PARTS`` are left out while they are unwritten, so that they do not displace finished parts.
 """
 
 from __future__ import annotations
@@ -50,6 +54,8 @@ class Playground(Struct, kw_only=True):
     """An absolute path at which the nodes' directories outlast the run."""
     ports: Mapping[str, Sequence[int]] = {}
     """The loopback ports of each node that serves external programs, to be forwarded if it runs on another host."""
+    parts: Sequence[str] = ()
+    """The codes of the parts that this cluster uses, if they are known."""
     has_status_page: bool = False
     """Whether to serve a page with the processes, buttons that kill or pause them, and the lines of ``table``.
 
@@ -113,6 +119,8 @@ def serve(
     this call.
     """
     cluster = playground.live_cluster
+    folder.mkdir(parents=True, exist_ok=True)
+    folder.chmod(0o700)  # it has the user's own data
     if playground.data:
         _link_nodes(cluster, folder / "nodes", playground.data)
     live = Live(

@@ -120,11 +120,11 @@ def _next_word(channel: protocol.Channel) -> Any:
             os._exit(0)
 
 
-def _set_up_imports(spec: protocol.StartNode) -> None:
+def set_up_imports(program: protocol.Program) -> None:
     """Give this process the supervisor's search path and overlays. This discards the overlays' imported modules."""
-    sys.path[:] = spec.program.search
-    os.chdir(spec.program.cwd)
-    for package, layers in spec.program.overlays.items():
+    sys.path[:] = program.search
+    os.chdir(program.cwd)
+    for package, layers in program.overlays.items():
         pins = {name: Path(path) for name, path in layers.pins.items()}
         overlay(package, [Path(folder) for folder in layers.folders], pins)
         inherited.add(package)
@@ -159,7 +159,7 @@ class NodeLoop:
             if spec.locks_disk:
                 lock_until_exit(Path(spec.folder) / "lock")
             if is_first:
-                _set_up_imports(spec)
+                set_up_imports(spec.program)
             program = _program(spec)
             config = spec.config and decoder(found(spec.config_class)).decode(spec.config)
             host = None

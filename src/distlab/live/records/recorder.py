@@ -76,11 +76,14 @@ class Recorder:
         self._node = node
         self._incarnation = incarnation
         self._id = process << _PROCESS_BITS
-        self._file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC, 0o644)
+        self._path = path.absolute()
+        self._file: int | None = None
+        """Opened at the first event. A kept cluster runs thousands of jobs that record none."""
 
     def close(self) -> None:
         """Close the file."""
-        os.close(self._file)
+        if self._file is not None:
+            os.close(self._file)
 
     def now(self) -> int:
         """Return the microseconds since the run began."""
@@ -127,6 +130,8 @@ class Recorder:
         self._line(Line(event, self.now(), self._node, self._incarnation, kind, cause, peer, what))
 
     def _line(self, line: Line) -> None:
+        if self._file is None:
+            self._file = os.open(self._path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
         os.write(self._file, _encode(line) + b"\n")
 
 

@@ -70,8 +70,10 @@ class FolderStore:
         return os.path.isfile(self._readable(key))
 
     def keys(self, prefix: str = "") -> list[str]:
+        start = _file_name(prefix)  # unquoting every name would cost far more than the listing
         with _translated(prefix):
-            names = [unquote(name) for name in os.listdir(self._folder) if name[0] != _HIDDEN]
+            files = [name for name in os.listdir(self._folder) if name.startswith(start)]
+        names = [unquote(name) for name in files if name[0] != _HIDDEN]
         names += self._mounted()
         return sorted(name for name in names if name.startswith(prefix))
 
@@ -136,10 +138,10 @@ class FolderStore:
     def _path(self, key: str) -> str:
         if not key:
             raise BadPath("a key must be a non-empty string")
-        name = quote(key, safe=" +,=@()")
+        name = _file_name(key)
         if len(name) > 255:
             raise BadPath(f"the key {key[:40]!r}... is too long for this store")
-        return f"{self._folder}/{_FIRST.get(name[0], name[0]) + name[1:]}"
+        return f"{self._folder}/{name}"
 
     def _writable(self, key: str) -> str:
         checked_key(key)
@@ -185,6 +187,11 @@ class FolderStore:
             durable.sync(folder)
         finally:
             os.close(folder)
+
+
+def _file_name(key: str) -> str:
+    name = quote(key, safe=" +,=@()")
+    return _FIRST.get(name[:1], name[:1]) + name[1:]
 
 
 def _write_whole(file: int, data: bytes) -> None:

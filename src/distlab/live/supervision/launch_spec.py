@@ -60,7 +60,7 @@ class LaunchSpec:
             role=live.cluster.role(address),
             incarnation=slot.incarnation,
             process=process,
-            program=_program(member),
+            program=program_of(member.program),
             config=None if member.config is None else encode(member.config),
             config_class="" if member.config is None else class_path(type(member.config)),
             transport=self._transport(str(process), proxy),
@@ -104,10 +104,10 @@ class LaunchSpec:
         return protocol.TransportConfig(self.key, members, bind, proxy, *self.keys)
 
 
-def _program(member: Member) -> protocol.Program:
-    """Describe how another process can import the node's class, using this process's overlays and ``sys.path``."""
+def program_of(cls: type) -> protocol.Program:
+    """Describe how another process can import the class, using this process's overlays and ``sys.path``."""
     search = [str(Path(path).absolute()) for path in sys.path]
-    return protocol.Program(class_path(member.program), overlays(), search, str(Path.cwd()))
+    return protocol.Program(class_path(cls), overlays(), search, str(Path.cwd()))
 
 
 def overlays() -> dict[str, protocol.Layers]:

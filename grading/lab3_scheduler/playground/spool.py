@@ -1,0 +1,96 @@
+"""The spool directory, which holds all that must survive a restart. The master and the containers share it.
+
+    7.json          job 7's submission
+    7/3.1.json      the start of attempt 1 of task 3
+    7/3.1.log       that attempt's output
+    7/3.result      the task's result
+    7/3.cancel      a request to cancel the task; all.cancel is for the whole job
+
+All files but the logs are created atomically and never change. No process therefore holds a lock that a pause could
+prolong, and if two attempts overlap, the first result counts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import TypeVar
+
+import msgspec
+from msgspec import Struct
+
+from distlab.batch.protocol import Submit, TaskInfo
+from distlab.core.errors import DistlabError
+from distlab.live import FolderStore
+
+_Record = TypeVar("_Record")
+
+
+class Attempt(Struct, frozen=True):
+    run: str
+    """The ID of the cluster's run."""
+    app: str
+    container: int
+    node: str
+    started: float
+
+
+class DamagedFile(DistlabError):
+    """A file of the spool cannot be decoded."""
+
+
+def stored_jobs(spool: Path) -> list[int]:
+    return sorted(int(file.stem) for file in spool.glob("*.json") if file.stem.isdecimal())
+
+
+class JobFiles:
+    """The files of one job. A write that fails raises ``OSError`` or ``StoreUnavailable``."""
+
+    def __init__(self, spool: Path, job: int) -> None:
+        self.directory = spool / str(job)
+
+    def create(self, submission: Submit) -> None:
+        self.directory.mkdir(exist_ok=True)
+        _create(self.directory.with_suffix(".json"), submission)
+
+    def submission(self) -> Submit:
+        return _read(self.directory.with_suffix(".json"), Submit)
+
+    def attempts(self, task: int) -> list[Attempt]:
+        found: list[Attempt] = []
+        while (file := self.directory / f"{task}.{len(found) + 1}.json").exists():
+            found.append(_read(file, Attempt))
+        return found
+
+    def claim(self, task: int, number: int, attempt: Attempt) -> bool:
+        return _create(self.directory / f"{task}.{number}.json", attempt)
+
+    def result(self, task: int) -> TaskInfo | None:
+        file = self.directory / f"{task}.result"
+        return _read(file, TaskInfo) if file.exists() else None
+
+    def results(self) -> Iterator[TaskInfo]:
+        for file in self.directory.glob("[0-9]*.result"):
+            yield _read(file, TaskInfo)
+
+    def record(self, result: TaskInfo) -> TaskInfo:
+        """Store the result unless the task has one, and return the one that counts."""
+        file = self.directory / f"{result.task}.result"
+        return result if _create(file, result) else _read(file, TaskInfo)
+
+    def cancel(self, task: int | None) -> None:
+        _create(self.directory / f"{'all' if task is None else task}.cancel", None)
+
+    def is_cancelled(self, task: int) -> bool:
+        return any((self.directory / f"{name}.cancel").exists() for name in ("all", task))
+
+
+def _create(file: Path, record: object) -> bool:
+    return FolderStore(file.parent).put_if_absent(file.name, msgspec.json.encode(record))
+
+
+def _read(file: Path, kind: type[_Record]) -> _Record:
+    try:
+        return msgspec.json.decode(file.read_bytes(), type=kind)
+    except ValueError as error:
+        raise DamagedFile(f"{file} is damaged ({error}): restore or delete it") from None

@@ -1,0 +1,1 @@
+"""``distlab jobs``: the command-line client of lab 3's scheduler."""

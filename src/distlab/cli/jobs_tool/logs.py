@@ -1,0 +1,72 @@
+"""``distlab jobs logs``. It copies the files itself, because a log may be far larger than any message."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+import click
+
+from distlab.batch.client import Client, Rejected
+from distlab.batch.protocol import JobInfo, TaskInfo, log_file
+from distlab.batch.tables import progress_text, task_name
+from distlab.cli.jobs_tool.selection import Selection, selections
+from distlab.cli.program import usage
+
+
+@click.command()
+@selections(required=True)
+@click.option("-f", "--follow", is_flag=True, help="print new output until the job ends")
+@click.option("--attempt", type=click.IntRange(1, 10**6), help="print an earlier attempt's output")
+def logs(selected: Sequence[Selection], follow: bool, attempt: int | None) -> None:
+    """Print the output of each task, in the order of the array."""
+    if follow and attempt:
+        usage("--follow prints the current attempt: remove it or --attempt")
+    client = Client()
+    for each in selected:
+        job = client.show(*each)
+        files = [log_file(job.log_directory, t.task, attempt or t.attempt) for t in job.tasks]
+        if attempt and not any(map(Path.exists, files)):
+            raise Rejected(f"there is no attempt {attempt}: see distlab jobs status {job.job}")
+        for task, file in zip(job.tasks, files, strict=True):
+            if follow and not task.state.is_final:
+                _follow(client, job, task)
+            else:
+                _copy(file, 0)
+        if not follow and not job.state.is_final:
+            click.echo(f"distlab: {progress_text(job)}", err=True)
+
+
+def _follow(client: Client, job: JobInfo, task: TaskInfo) -> None:
+    attempt = position = 0
+    polls = client.watch(job.job, task.task)
+    while not task.state.is_final:
+        next(polls, None)
+        (task,) = client.show(job.job, task.task).tasks
+        if attempt and task.attempt != attempt:
+            click.echo(f"distlab: attempt {task.attempt} of {task_name(job, task)}", err=True)
+            position = 0
+        attempt = task.attempt
+        position = _copy(log_file(job.log_directory, task.task, attempt), position)
+
+
+def _copy(log: Path, start: int) -> int:
+    """Print the log from ``start``, and return the position of its end."""
+    if not log.exists():  # the task has not started
+        return 0
+    with log.open("rb") as file:
+        file.seek(start)
+        shutil.copyfileobj(file, sys.stdout.buffer)
+        sys.stdout.buffer.flush()
+        return file.tell()
+
+
+def last_lines(log: Path) -> list[str]:
+    if not log.exists():
+        return []
+    with log.open("rb") as file:
+        file.seek(max(0, file.seek(0, os.SEEK_END) - 1000))
+        return file.read(1000).decode(errors="replace").splitlines()[-5:]
