@@ -35,6 +35,7 @@ nav:
           - labs/lab3.md
           - labs/lab3-allocation.md
           - labs/lab3-offers.md
+          - labs/lab3-jobs.md
           - labs/lab3-warmup.md
       - "4 Transactions":
           - labs/lab4.md

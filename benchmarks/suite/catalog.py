@@ -35,6 +35,7 @@ BENCHMARKS = {
     "explorer": Benchmark("benchmarks.suite.framework:explorer", 90),
     "famous-bugs": Benchmark("benchmarks.suite.famous_bugs:famous_bugs", 900),
     "scheduler": Benchmark("benchmarks.suite.labs:scheduler", 120, lab=3),
+    "commands": Benchmark("benchmarks.suite.commands:commands", 200, lab=3),
     "log": Benchmark("benchmarks.suite.labs:log", 200, lab=2),
     "streaming": Benchmark("benchmarks.suite.labs:streaming", 200, lab=5),
     "streaming-job": Benchmark("benchmarks.suite.streaming_job:streaming_job", 400, lab=5),

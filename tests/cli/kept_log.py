@@ -34,7 +34,8 @@ class Project:
 
     def __init__(self, folder: Path) -> None:
         for name in ("labs", "grading"):
-            (folder / name).symlink_to(ROOT / name)
+            if not (folder / name).exists():
+                (folder / name).symlink_to(ROOT / name)
         self.folder = folder
         self.run = folder / ".distlab" / "live" / self.lab
         self.environment = {

@@ -93,3 +93,39 @@ def test_a_container_may_use_what_its_lease_says() -> None:
     lease = cluster.Lease(1, "app", 1, "node-1", 1, size, "", 0, 1)
     container = solution.module("containers").RunContainer(lease, cluster.Task("task"))
     assert container.allowance() == Allowance(memory=768 * 2**20, processor=1200)
+
+
+def one_node_cluster(solution) -> Simulation:
+    cluster = solution.module("cluster")
+    jobs = solution.module("job_master")
+    members = {
+        "rm": Member(solution.module("manager").ResourceManager, cluster.ManagerConfig(KEY)),
+        "node": Member(solution.module("node_manager").NodeManager, cluster.NodeConfig("rm", KEY)),
+        "am": Member(jobs.JobMaster, jobs.JobMasterConfig("rm")),
+    }
+    return Simulation(Cluster(members, {"in": TEXT}))
+
+
+@pytest.mark.parametrize("phase", ["map", "reduce"])
+def test_a_job_that_always_raises_fails_with_its_error(phase, monkeypatch) -> None:
+    first, _ = load_whole(load_lab("1"), "reference", is_prior=True)
+    simulation = one_node_cluster(load_whole(load_lab("3"), "reference")[0])
+    monkeypatch.setattr(first.module(f"{phase}_side"), "run", lambda *_: 1 / 0)
+    protocol = first.module("protocol")
+    simulation.call(
+        MS, "am", protocol.RunJob(protocol.JobSpec("job", "WordCount", ("in",), 2, 900))
+    )
+    simulation.run(2_500 * MS)
+    (entry,) = History.of(simulation.trace.events).of_type(protocol.RunJob)
+    assert entry.outcome.reason.startswith(f"job: {phase}-")
+    assert "failed 6 times: ZeroDivisionError" in entry.outcome.reason
+
+
+def test_another_command_is_an_error_outside_the_kept_cluster() -> None:
+    solution, _ = load_whole(load_lab("3"), "reference")
+    simulation = one_node_cluster(solution)
+    cluster = solution.module("cluster")
+    task = cluster.Task("task", command=("echo", "hello"))
+    simulation.call(MS, "am", cluster.RunApp(cluster.AppSpec("app", (task,))))
+    with pytest.raises(Exception, match="not a MapReduce task"):
+        simulation.run(500 * MS)
