@@ -27,6 +27,7 @@ PLOTS = {
 BLOCK = re.compile(r"(<!-- BEGIN GENERATED: ([\w-]+) -->\n).*?(<!-- END GENERATED -->)", re.DOTALL)
 MAIN_TABLES = {
     "class": ("class",),
+    "commands": ("total", "start"),
     "famous-bugs": ("found", "walks"),
     "log": ("produce", "p50"),
     "tasks": ("rate",),

@@ -92,10 +92,11 @@ def test_no_process_survives_a_tasks_end_time_limit_or_cancellation(cluster):
     polite = cluster.submit(f"(trap 'sleep 0.3; echo saved' TERM; {sleepers.command} & wait); true")
     sleepers.wait_for(3)
     limited = cluster.submit(stubborn, time_limit=1)
+    stopped = cluster.submit("kill -STOP 0", time_limit=1)
     careless = cluster.submit(f"{stubborn} &")
     cluster.cancel(cancelled, polite)
-    states = [cluster.ended(job).state for job in (cancelled, limited, careless)]
-    assert states == ["CANCELLED", "TIMEOUT", "COMPLETED"]
+    states = [cluster.ended(job).state for job in (cancelled, limited, stopped, careless)]
+    assert states == ["CANCELLED", "TIMEOUT", "TIMEOUT", "COMPLETED"]
     assert not sleepers.pids()
     assert "saved" in cluster.jobs("logs", str(polite))
 

@@ -152,6 +152,18 @@ def test_part_3a_alone_runs_the_pages_examples_and_survives_its_managers_death(
     assert ("first come, first served" in cluster.shown) == is_withheld
 
 
+def test_deleted_stubs_do_not_count_as_failover_and_a_manager_may_read_its_scheduler(tmp_path):
+    lab = project_with(tmp_path, ["3A", "3E1"]) / "labs/lab3_scheduler"
+    for name, old, new in (
+        ("master.py", "def on_master_unknown", "def unused"),
+        ("manager.py", "self.machines = {}", "self.machines = dict(self.scheduler.nodes)"),
+    ):
+        (lab / name).write_text((lab / name).read_text().replace(old, new))
+    with scheduler(tmp_path, "own") as cluster:
+        assert cluster.ended(cluster.submit("true")).state == "COMPLETED"
+    assert "your code in this run: 3A\n" in cluster.shown
+
+
 def test_a_master_that_skips_tasks_or_raises_is_reported(tmp_path):
     master = project_with(tmp_path, ["3A"]) / "labs/lab3_scheduler/master.py"
     master.write_text(master.read_text().replace("in spec.tasks}", "in [spec.tasks[1]]}"))

@@ -21,7 +21,7 @@ from labs.lab3_scheduler.mapreduce import CutJob, job_key
 def prepare(request: JobRequest) -> SubmittedJob:
     if request.options.crash or request.options.parallelism:
         raise UnusableJob(
-            "the running cluster decides where tasks run: remove CRASH and PARALLELISM"
+            "the running cluster decides where tasks run: remove CRASH=1 and PARALLELISM="
         )
     client = Client()
     cpus = sum(node.cpus for node in client.cluster().nodes)

@@ -93,7 +93,8 @@ class RunAttempt(Job, frozen=True):
 
     def _why_give_up(self, job: Submit, earlier: list[Attempt], store: Store) -> str:
         if earlier and not job.requeue:
-            return "it was interrupted, and was submitted with --no-requeue"
+            cause = "preempted" if _is_preempted(earlier[-1], store) else "interrupted"
+            return f"it was {cause}, and was submitted with --no-requeue"
         # A task is not to blame for preemption, or for a restart of the whole cluster.
         lost = [one for one in earlier if one.run == self.run_id and not _is_preempted(one, store)]
         return f"its container was lost {len(lost)} times" if len(lost) >= MAX_LOSSES else ""
@@ -104,9 +105,9 @@ class RunAttempt(Job, frozen=True):
             "DISTLAB_TASK_ID": self.task,
             "DISTLAB_ATTEMPT": attempt,
             "DISTLAB_NODE": self.container.lease.node,
+            "SLURM_JOB_ID": self.job,
             "SLURM_CPUS_PER_TASK": job.cpus,
         }
-        # Not SLURM_JOB_ID, from which programs conclude that they can call Slurm.
         if job.array:
             variables |= {"SLURM_ARRAY_JOB_ID": self.job, "SLURM_ARRAY_TASK_ID": self.task}
         return variables

@@ -25,6 +25,7 @@ from grading.lab3_scheduler.playground.master import KeptMaster, KeptMasterConfi
 from grading.lab3_scheduler.playground.node import KeptNode, KeptNodeConfig
 from grading.lab3_scheduler.playground.settings import QueueSettings, Settings, size_text
 from grading.lab3_scheduler.playground.spool import DamagedFile
+from labs.lab3_scheduler.failover import MasterUnknown
 
 
 def playground(
@@ -62,7 +63,8 @@ def _parts(solution: Solution, settings: Settings) -> list[str]:
         parts.append("B")
         if "C" not in unavailable and any(queue.min_cpus for queue in settings.queues.values()):
             parts.append("C")
-    if "E1" not in missing:
+    # A student who skips 3E1 may have deleted its stubs.
+    if "E1" not in missing and MasterUnknown in KeptMaster.handlers:
         parts.append("E1")
     return parts
 
@@ -74,7 +76,7 @@ def _policy(parts: list[str]) -> str:
 
 
 def _prepare_spool(spool: Path, settings: Settings) -> None:
-    """Create or check the directory. Whoever can write to it can run commands, and it holds users' environments."""
+    """Create or check the directory. Write access to it allows running commands, and it holds users' environments."""
     spool.mkdir(mode=0o700, exist_ok=True)
     found = spool.lstat()
     if found.st_uid != os.getuid() or found.st_mode & 0o077:

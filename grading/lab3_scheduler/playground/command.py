@@ -109,7 +109,9 @@ class _Monitor:
             self._log.write(f"distlab: {ending.reason}\n".encode())
         else:
             ending = self._supervise(process.pid)
-        self._leader.communicate()  # closes its input, so it kills the group
+        with contextlib.suppress(OSError):  # the command may have killed its own group
+            os.killpg(self._leader.pid, signal.SIGKILL)
+        self._leader.wait()
         process_tree.kill_descendants()
         self._copy_output()
         return ending

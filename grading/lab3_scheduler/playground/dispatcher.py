@@ -99,12 +99,14 @@ class Dispatcher:
     def report(self, node: str, report: KeptReport) -> bool:
         """Record a report, and return whether it has any news."""
         self._reported_at[node] = time.monotonic()
-        if report.ended:
+        # A job is unknown if its files were deleted before this master started.
+        running = tuple(task for task in report.running if task.job in self.jobs)
+        if report.ended and report.ended[0] in self.jobs:
             number, result = report.ended
             self.jobs[number].end(result)
-        elif self.running.get(node) == report.running:
+        elif self.running.get(node) == running:
             return False
-        self._set_running(self.running | {node: report.running})
+        self._set_running(self.running | {node: running})
         return True
 
     def forget_silent_nodes(self) -> None:

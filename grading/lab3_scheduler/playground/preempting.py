@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
+from typing import Any
 
 from msgspec import structs
 
@@ -29,6 +30,14 @@ class PreemptingScheduler(Scheduler):
         self._limits = {queue.name: queue.limits[0].max for queue in queues}
         self._mirror = Pool(queues, make_plan)
         """A copy of the scheduler's state in which every container is preemptible. It supplies the policy's view."""
+
+    # A solution may use its scheduler's fields.
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._fair, name)
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        object.__setattr__(self if name.startswith("_") else self._fair, name, value)
 
     def allocate(self, node: str, now: int) -> list[Grant]:
         mirror = self._mirror

@@ -30,7 +30,7 @@ class QueueSettings(Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Settings(Struct, forbid_unknown_fields=True):
-    """The keys are nodes, cpus and memory, and under a line [queues.NAME], weight, min_cpus and max_cpus."""
+    """The keys are nodes, cpus and memory (such as "4G"), and under [queues.NAME], weight, min_cpus and max_cpus."""
 
     nodes: Annotated[int, Meta(ge=1, le=16)] = 2
     cpus: _Count | None = None
@@ -45,8 +45,8 @@ class Settings(Struct, forbid_unknown_fields=True):
             machine = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
             self.memory = (machine >> 20) // self.nodes
         self.memory = parse_memory(str(self.memory))
-        if not self.memory:
-            raise ValueError("a node needs some memory")
+        if self.memory < 256:
+            raise ValueError("a node needs at least 256M of memory")
         if sum(queue.min_cpus for queue in self.queues.values()) > self.total_cpus:
             raise ValueError(f"the queues' min_cpus must add up to at most {self.total_cpus}")
 

@@ -72,8 +72,8 @@ class Status:
     def _why_waiting(self, job: Job) -> str:
         settings = self._settings
         up = self._dispatcher.running.keys()
-        if reason := settings.why_impossible(job.queue, job.size):  # the configuration has changed
-            return reason
+        if reason := settings.why_impossible(job.queue, job.size):
+            return f"the cluster was restarted with another configuration: {reason}"
         if MANAGER not in up:
             return "the resource manager is down: see the cluster's terminal"
         if up == {MANAGER}:

@@ -34,6 +34,7 @@ def keep_running(
     try:
         with painter(screen) as paint:
             paint.shows_reports = True
+            paint.shows_pids = True
             serve(playground, folder, paint, page, fleet, announce)
     except ProgramError as error:
         screen.say(f"the cluster cannot start, because {error.failure.address} has failed:", "bad")

@@ -7,6 +7,7 @@ import importlib
 import importlib.util
 import os
 import re
+import signal
 import sys
 import time
 from collections.abc import Sequence
@@ -131,6 +132,10 @@ def _relative_names(files: Sequence[Path]) -> list[str]:
 
 def _follow(screen: Screen, job: SubmittedJob, folder: Path) -> Sequence[str]:
     """Show the job's progress until it is done, and return its summary."""
+    if (
+        signal.getsignal(signal.SIGHUP) == signal.SIG_DFL
+    ):  # closing the terminal cancels the job too
+        signal.signal(signal.SIGHUP, signal.default_int_handler)
     shown: Sequence[str] = ()
     shown_at = time.monotonic()
     with contextlib.closing(job.run(FolderStore(folder / "store"))) as statuses:

@@ -122,9 +122,20 @@ class _Painter:
         """Whether to print unchanged progress too, so that a stalled run is not silent."""
         self.shows_reports = False
         """Whether to show where a node raised an exception. A judged run shows that at its end instead."""
+        self.shows_pids = False
+        """Whether to print new process IDs if there is no terminal for the table."""
+        self._pids: dict[str, int | None] = {}
         self._screen = screen
         self._said_at = time.monotonic()
         self._said: Sequence[str] = ()
+
+    def _print_new_pids(self, moment: Moment) -> None:
+        rows = [row for row in moment.rows if row.pid and row.pid != self._pids.get(row.address)]
+        self._pids |= {row.address: row.pid for row in rows}
+        if rows:
+            self._screen.say(
+                f"  pids: {' '.join(f'{row.address}={row.pid}' for row in rows)}", "dim"
+            )
 
     def __call__(self, moment: Moment) -> None:
         for event in moment.news:
@@ -134,6 +145,8 @@ class _Painter:
                 self._screen.show(FaultLine(event, self.shows_reports))
         if self.page:
             self.page.show(moment)
+        if self.shows_pids and self.alive is None:
+            self._print_new_pids(moment)
         table = Table(moment)
         if self.alive is not None:
             self.alive.update(Text("\n").join(table.render(self._screen.width)), refresh=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 import click
@@ -14,13 +15,17 @@ from distlab.cli.jobs_tool.logs import logs
 from distlab.cli.jobs_tool.selection import Selection, selections
 from distlab.cli.jobs_tool.submit import submit
 from distlab.cli.jobs_tool.wait import wait, wait_with_progress
-from distlab.cli.program import INTERRUPTED
+from distlab.cli.program import INTERRUPTED, usage
 
 _json_option = click.option("--json", "as_json", is_flag=True, help="print JSON")
 
 
 class _Group(click.Group):
     def invoke(self, ctx: click.Context) -> Any:
+        try:
+            Path.cwd()
+        except FileNotFoundError:
+            usage("the current directory has been deleted: change to another one")
         try:
             return super().invoke(ctx)
         except KeyboardInterrupt:
@@ -60,7 +65,7 @@ def cancel(selected: Sequence[Selection]) -> None:
     for each in reversed(selected):  # a later job must not start in the place of an earlier one
         client.cancel(*each)
     for job in wait_with_progress(client, selected):
-        click.echo(f"job {job.job}: {tables.counts_text(job)}")
+        click.echo(tables.summary_text(job))
 
 
 @jobs.command()

@@ -9,7 +9,7 @@ import click
 
 from distlab.batch.client import Client
 from distlab.batch.protocol import JobInfo, State, log_file
-from distlab.batch.tables import counts_text, printable, progress_text, task_name
+from distlab.batch.tables import printable, progress_text, summary_text, task_name
 from distlab.cli.jobs_tool.logs import last_lines
 from distlab.cli.jobs_tool.selection import Selection, selections
 from distlab.cli.program import FAILED, PASSED
@@ -32,7 +32,7 @@ def wait_and_report(client: Client, selected: Sequence[Selection]) -> int:
         client.show(*each, with_tasks=False)
     code = PASSED
     for job in wait_with_progress(client, selected):
-        click.echo("\n".join([f"job {job.job}: {counts_text(job)}", *_failures(job)]), err=True)
+        click.echo("\n".join([summary_text(job), *_failures(job)]), err=True)
         if job.state is not State.COMPLETED:
             code = FAILED
     return code

@@ -56,6 +56,7 @@ def terminate_descendants(group: int) -> None:
     others = descendants()
     with contextlib.suppress(OSError):
         os.killpg(group, signal.SIGTERM)
+        os.killpg(group, signal.SIGCONT)
     for pid in others:
         with contextlib.suppress(OSError):
             if os.getpgid(pid) != group:
