@@ -141,7 +141,9 @@ def refusal(tmp_path, monkeypatch, capsys):
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("distlab.cli.student.live.prepare_machine", lambda: None)
-    monkeypatch.setattr("distlab.cli.student.live._keep", lambda *_, **__: pytest.fail("started"))
+    monkeypatch.setattr(
+        "distlab.cli.student.live.KeptLab.run", lambda *_, **__: pytest.fail("started")
+    )
     return lambda data, lab="6": (
         run(["live", "--lab", lab, "--data", data]),
         " ".join(capsys.readouterr().err.split()),
