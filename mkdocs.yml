@@ -41,6 +41,7 @@ nav:
           - labs/lab4.md
           - labs/lab4-patterns.md
           - labs/lab4-log.md
+          - labs/lab4-sql.md
           - labs/lab4-warmup.md
       - "5 Streaming runtime":
           - labs/lab5.md

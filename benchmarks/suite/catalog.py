@@ -40,6 +40,7 @@ BENCHMARKS = {
     "streaming": Benchmark("benchmarks.suite.labs:streaming", 200, lab=5),
     "streaming-job": Benchmark("benchmarks.suite.streaming_job:streaming_job", 400, lab=5),
     "transactions": Benchmark("benchmarks.suite.labs:transactions", 200, lab=4),
+    "sql": Benchmark("benchmarks.suite.sql:sql", 120, lab=4),
     "quorum": Benchmark("benchmarks.suite.labs:quorum", 200, lab=2),
     "tasks": Benchmark("benchmarks.suite.tasks:tasks", 90, lab=7),
     "ray-paper": Benchmark("benchmarks.suite.ray_paper:experiments", 200, lab=7),

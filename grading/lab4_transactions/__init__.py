@@ -20,6 +20,7 @@ LAB = Lab(
         *xts.PARTS,
         *logtx.PARTS,
     ),
+    keeps_data=True,
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={

@@ -18,7 +18,7 @@ from distlab.core import MS, SECOND, Address, EnvironmentFault, Operation
 from distlab.core.cluster import Cluster, Member
 from distlab.faults import Crash, Doing, Fault, Noise, Survival
 from distlab.grade.lab import Run
-from distlab.grade.live import Judged, LiveStage, killed
+from distlab.grade.live import Judged, LiveStage, NotFit, killed
 from distlab.grade.solution import Solution
 from distlab.live import lockable_folder
 from grading.lab4_transactions import LAB
@@ -159,7 +159,10 @@ def _with_server(home: Path, ask: Asking) -> Asking:
         try:
             server = postgres.start(home)
         except postgres.NoServer as error:
-            return broken(f"PostgreSQL did not restart after it was killed: {error}")
+            raise NotFit(
+                f"the run cannot be judged, because this machine keeps PostgreSQL from restarting: {error}\n"
+                "PART=a needs no database server"
+            ) from None
         try:
             return ask(databases, found)
         finally:

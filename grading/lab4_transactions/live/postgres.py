@@ -11,6 +11,7 @@ log.
 from __future__ import annotations
 
 import atexit
+import contextlib
 import os
 import pwd
 import shutil
@@ -81,6 +82,7 @@ def start(folder: Path) -> subprocess.Popen[bytes]:
     psql, me = _program("psql"), os.getpid()
     deadline = time.monotonic() + PATIENCE
     while time.monotonic() < deadline:
+        _unlock_after_zombie(folder)
         with (folder / "log").open("w") as log:
             server = subprocess.Popen(
                 command,
@@ -98,6 +100,14 @@ def start(folder: Path) -> subprocess.Popen[bytes]:
     raise NoServer(
         f"the server did not accept connections in time: {(folder / 'log').read_text()[-200:]}"
     )
+
+
+def _unlock_after_zombie(folder: Path) -> None:
+    """In a container without an init process, a killed server stays a zombie, which PostgreSQL takes to be running."""
+    for lock in (folder / "data" / "postmaster.pid", folder / f".s.PGSQL.{PORT}.lock"):
+        with contextlib.suppress(OSError, IndexError):
+            if "State:\tZ" in Path("/proc", lock.read_text().split()[0], "status").read_text():
+                lock.unlink()
 
 
 def stop(server: subprocess.Popen[bytes]) -> None:

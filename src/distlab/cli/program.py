@@ -59,6 +59,7 @@ COMMANDS = {
     "drill": "diagnose and repair an outage of a live cluster (lab 9)",
     "log": "use lab 2's log while it runs: topics, produce, consume",
     "jobs": "run commands on lab 3's scheduler: submit, status, logs",
+    "sql": "commit SQL in several databases with lab 4's coordinator",
     "check": "check a recorded history from any system",
     "record": "record a history of any Kafka-compatible broker",
     "maelstrom": "test a Maelstrom node in any language",
@@ -93,6 +94,7 @@ _PACKAGES = dict.fromkeys(("check", "record", "maelstrom"), "histories") | {
     "play": "play",
     "quiz": "instructor",
     "serve": "clusters",
+    "sql": "sql_tool",
 }
 """The package of each command that is neither in ``cli.student`` nor only for instructors."""
 

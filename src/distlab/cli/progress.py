@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 from msgspec import Struct
 
-from distlab.cli.graded_files import note_graded_files
+from distlab.cli.graded_files import have_changed, note_graded_files
 from distlab.cli.state_folder import own_folder, write
 from distlab.cli.views.failure import Evidence
 from distlab.cli.views.progress_page import progress_page
@@ -18,7 +18,7 @@ from distlab.course.assignments.document import FILE_NAME
 from distlab.course.assignments.loading import load_course, load_lab
 from distlab.course.pages.states import BROKEN
 from distlab.course.teaching import hints
-from distlab.grade.lab import Lab
+from distlab.grade.lab import Lab, Part
 from distlab.grade.project.layout import TUTORIAL, lab_names, root
 from distlab.grade.solution import load_definition
 from distlab.grader.engine.points import result_with_points
@@ -46,6 +46,17 @@ def last_report(lab_name: str = "") -> Report | None:
     except (OSError, msgspec.DecodeError):
         return None
     return _with_points(report, load_lab)
+
+
+def has_passed(lab: Lab, part: Part) -> bool:
+    """Return whether the student's current files of the part have kept all its promises."""
+    report = last_report()
+    for graded in report.labs if report and report.solution == "own" else ():
+        for result in graded.parts:
+            if (graded.name, result.code) == (lab.name, part.code):
+                is_whole = len(result.promises) == len(part.promises)
+                return is_whole and result.is_passed and not have_changed([result])
+    return False
 
 
 def _with_points(report: Report, load: Callable[[str], Lab]) -> Report:

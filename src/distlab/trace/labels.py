@@ -329,3 +329,8 @@ def known_fault(action: Any, message: str = "a message") -> str:
         "Flip": f"The network flips a bit of {message}",
     }
     return sentences.get(name_of(known), "")
+
+
+def printable(text: str) -> str:
+    """Escape control characters, so that a name or a line of output cannot control the terminal."""
+    return "".join(char if char.isprintable() else ascii(char)[1:-1] for char in text)

@@ -43,3 +43,5 @@ def keep_running(
     except KeyboardInterrupt:
         screen.say(f"{stopped_text(fleet)}. Kept until the next run: {os.path.relpath(folder)}")
         return INTERRUPTED
+    finally:
+        screen.lines(map(styled, playground.epilogue()))

@@ -7,16 +7,20 @@ import importlib
 import importlib.util
 import inspect
 import os
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
+
+import click
 
 from distlab.cli.clusters.kept import keep_running
 from distlab.cli.clusters.preparation import forget_earlier, why_not
 from distlab.cli.clusters.screens import Head, stopped_text
 from distlab.cli.clusters.surroundings import CONNECTING, placement, status_page
 from distlab.cli.program import FAILED, INTERRUPTED, NotReady, usage
+from distlab.cli.progress import has_passed
 from distlab.cli.terminal.screen import Screen
 from distlab.cli.toml_file import read_toml
 from distlab.cli.views.live_parts import whose_code, whose_parts
@@ -39,6 +43,7 @@ class KeptLab:
     fleet: Fleet | None
     metrics: bool
     config: str
+    accepts_risk: bool
 
     @property
     def _package(self) -> str:
@@ -59,6 +64,10 @@ class KeptLab:
             screen.say(f"{lab.name} cannot start: {adapt_commands(why_not(error, lab))}", "bad")
             return FAILED
         authors = self._authors(playground, replaced)
+        if playground.risk and self.solution == "own" and not self.accepts_risk:
+            for part in map(lab.part, playground.parts):
+                if part not in replaced and not has_passed(lab, part):
+                    _confirm(lab.name_of(part), playground.risk)
         try:
             with contextlib.ExitStack() as stack:
                 if self.fleet:
@@ -104,3 +113,9 @@ class KeptLab:
         with status_page(self.lab, self.folder, has_page, self.metrics) as (page, addresses):
             head = Head(f"{self.lab.name} running", self.solution, about + addresses)
             return keep_running(playground, head, self.folder, page, self.fleet)
+
+
+def _confirm(part: str, risk: str) -> None:
+    warning = f"your {part} has not passed the grader in its current form, and {risk}"
+    if not (sys.stdin.isatty() and click.confirm(f"{warning}. Continue?", err=True)):
+        usage(f"{warning}. Run make grade PART={part.lower()}, or add YES=1")

@@ -12,11 +12,11 @@ import click
 from distlab.batch.client import Client, submission
 from distlab.batch.notation import Array, parse_array, parse_memory, parse_time
 from distlab.batch.protocol import MAX_NUMBER
-from distlab.batch.tables import printable
 from distlab.cli.jobs_tool.selection import Selection
 from distlab.cli.jobs_tool.wait import wait_and_report, wait_with_progress
 from distlab.cli.paths import Typed
 from distlab.cli.program import INTERRUPTED, PASSED, usage
+from distlab.trace.labels import printable
 
 
 # Everything after the program's name belongs to the program, even "--help".

@@ -9,10 +9,11 @@ import click
 
 from distlab.batch.client import Client
 from distlab.batch.protocol import JobInfo, State, log_file
-from distlab.batch.tables import printable, progress_text, summary_text, task_name
+from distlab.batch.tables import progress_text, summary_text, task_name
 from distlab.cli.jobs_tool.logs import last_lines
 from distlab.cli.jobs_tool.selection import Selection, selections
 from distlab.cli.program import FAILED, PASSED
+from distlab.trace.labels import printable
 
 _PROGRESS_SECONDS = 3
 _SHOWN_FAILURES = 3

@@ -86,7 +86,10 @@ _WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transact
     "--config",
     type=Typed(),
     default="",
-    help="like --keep, with the settings in this TOML file (lab 3)",
+    help="like --keep, with the settings in this TOML file (labs 3 and 4)",
+)
+@click.option(
+    "--yes", is_flag=True, help="let code that has not passed use your own databases (lab 4)"
 )
 @hosts_option
 @click.option("--metrics", is_flag=True, help="serve the counters, and start Prometheus on them")
@@ -127,6 +130,7 @@ def live(
     job: Path | None = None,
     out: str = "",
     config: str = "",
+    yes: bool = False,
     **job_options: Any,
 ) -> int:
     """Run a lab as real processes under real faults."""
@@ -173,9 +177,13 @@ def live(
         if keep:
             usage(f"{name} cannot be kept running: it has no service to connect to")
         raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
+    if keep and (default := getattr(importlib.import_module(module), "DEFAULT_DATA", "")):
+        if fleet:
+            usage(f"the kept cluster of {name} needs its data on this machine: remove HOSTS")
+        data = data or str(root() / default)
     runs = own_folder() / "live"
     with locked_folder(runs, name) as folder:
-        kept = KeptLab(known, solution, folder, fleet, metrics, config)
+        kept = KeptLab(known, solution, folder, fleet, metrics, config, yes)
         if data:
             with locked_data(Path(data), name, solution, runs) as nodes:
                 return kept.run(nodes)
@@ -184,7 +192,7 @@ def live(
                 return kept.run()
             given = Path(source) if source else None
             return _run(module, known, solution, given, folder, fleet, metrics)
-        except HostError as error:
+        except (HostError, NotFit) as error:
             raise NotReady(str(error)) from error
 
 

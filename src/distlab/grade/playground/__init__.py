@@ -6,6 +6,7 @@ Playground``. A playground that serves HTTP has a module ``endpoints.py``, and `
 The function may also take the run's ``folder``, its ``data`` directory, and ``settings``. These come from the TOML file
 that ``CONFIG`` names, as an instance of the module's Struct ``Settings``, whose docstring is shown after a mistake.
 The package's ``OPTIONAL_PARTS`` are left out while they are unwritten, so that they do not displace finished parts.
+Its ``DEFAULT_DATA`` names a directory of the project for a cluster that must always keep its data.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from distlab.core.values import MS, Address
 from distlab.grade.live import STRIKING, Moment
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands as adapt_commands
+from distlab.grade.project.commands import install_command as install_command
 from distlab.live import Live, ProgramError
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
@@ -56,6 +58,10 @@ class Playground(Struct, kw_only=True):
     """The loopback ports of each node that serves external programs, to be forwarded if it runs on another host."""
     parts: Sequence[str] = ()
     """The codes of the parts that this cluster uses, if they are known."""
+    risk: str = ""
+    """The harm that a bug could do to a user's own data. Unless ``parts`` have passed, the user must accept it."""
+    epilogue: Callable[[], Sequence[str]] = lambda: ()
+    """A function that describes what the stopped cluster leaves behind."""
     has_status_page: bool = False
     """Whether to serve a page with the processes, buttons that kill or pause them, and the lines of ``table``.
 

@@ -21,7 +21,7 @@ _COMMAND = re.compile(
     r"|doctor|submit|update|docs|play)\b)"
 )
 _VENV = re.compile(r", with \.venv/bin/ in front|(?<![^\s`(])\.venv/bin/")
-_FLAG = re.compile(r"(?<![^\s`(])(KEEP|CRASH|CHECK|FOLLOW|METRICS|FRESH|SANDBOX|WORKBENCH)=1\b")
+_FLAG = re.compile(r"(?<![^\s`(])(KEEP|YES|CRASH|CHECK|FOLLOW|METRICS|FRESH|SANDBOX|WORKBENCH)=1\b")
 _OPTION = re.compile(
     r"(?<![^\s`(])(ASSIGNMENT|PLAN|START|TIMEZONE|LAB|PART|PROMISE|SEED|SEARCH|SOLUTION|PRIOR|ID|STEP|DEBUG|INPUT|OUT"
     r"|FORMAT|BESIDE|PORT|ROSTER|LATE|COLUMN|RUNS|MINUTES|EARLIER|HOSTS|SCENE|LINK|FUNCTION|JOB|PARALLELISM"

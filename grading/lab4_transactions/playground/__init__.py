@@ -1,0 +1,8 @@
+"""The kept cluster, in which the solution's coordinator commits users' SQL. No points depend on this package.
+
+Rows do not fit into the lab's messages, so this follows XA. A client sends its statements directly to each database's
+``participant``, and the ``teller`` then asks the ``coordinator`` to commit steps that only name this work.
+"""
+
+DEFAULT_DATA = "sql-data"
+"""The data is always kept, because losing the coordinator's log could leave a transaction half committed."""

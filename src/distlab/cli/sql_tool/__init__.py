@@ -1,0 +1,1 @@
+"""``distlab sql``: scripts and a prompt for lab 4's databases."""

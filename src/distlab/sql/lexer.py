@@ -1,0 +1,77 @@
+"""Divides SQL into tokens, as far as is needed to find statements, their first words and their parameters."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from itertools import count, islice
+from typing import Final, NamedTuple
+
+from distlab.sql.errors import Aborted
+
+UNCLOSED: Final = "unclosed"
+_TOKEN: Final = re.compile(
+    r"""(?P<space> \s+ | --[^\r\n]* )
+      | (?P<comment> /\* )
+      | (?P<quoted> [Ee]'(?:[^'\\]++|\\.|'')*+' | '[^']*+' | "[^"]*+" | `[^`]*+`
+                  | (?P<tag>\$(?:[^\W\d]\w*)?\$) .*? (?P=tag) )
+      | (?P<unclosed> (?: [Ee]?' | ["`] | \$(?:[^\W\d]\w*)?\$ ) .* )
+      | (?P<word> \w[\w$]* )
+      | (?P<other> \?\? | . )""",
+    re.VERBOSE | re.DOTALL,
+)
+_COMMENT_MARK: Final = re.compile(r"/\*|\*/")
+_CONTROL: Final = ("ABORT", "BEGIN", "COMMIT", "END", "RELEASE", "ROLLBACK", "SAVEPOINT", "START")
+
+
+class Token(NamedTuple):
+    kind: str
+    text: str
+    start: int
+
+
+def tokens(sql: str, start: int = 0) -> Iterator[Token]:
+    """Yield all but spaces and comments. An unclosed quote or comment extends to the end."""
+    while found := _TOKEN.match(sql, start):
+        start = found.end()
+        if found.lastgroup == "comment":
+            start = _end_of_comment(sql, start)
+            if not start:
+                yield Token(UNCLOSED, sql[found.start() :], found.start())
+                return
+        elif found.lastgroup != "space":
+            yield Token(str(found.lastgroup), found[0], found.start())
+
+
+def _end_of_comment(sql: str, start: int) -> int:
+    """Return 0 if the comment has no end. Comments nest, as in PostgreSQL."""
+    depth = 1
+    for mark in _COMMENT_MARK.finditer(sql, start):
+        depth += 1 if mark[0] == "/*" else -1
+        if not depth:
+            return mark.end()
+    return 0
+
+
+def first_words(sql: str, most: int) -> list[str]:
+    # Both databases skip empty statements, so ";COMMIT" is a single one.
+    return list(islice((token.text.upper() for token in tokens(sql) if token.text != ";"), most))
+
+
+def is_transaction_control(sql: str) -> bool:
+    words = first_words(sql, 2)
+    return bool(words) and (words[0] in _CONTROL or words == ["PREPARE", "TRANSACTION"])
+
+
+def with_numbered_parameters(sql: str, given: int) -> str:
+    """Replace each ``?`` with PostgreSQL's ``$1``, ``$2`` and so on, and ``??`` with its operator ``?``."""
+    numbers = count(1)
+    pieces = []
+    copied = 0
+    for _, text, start in tokens(sql):
+        if text in ("?", "??"):
+            pieces += [sql[copied:start], f" ${next(numbers)} " if text == "?" else "?"]
+            copied = start + len(text)
+    if (wanted := next(numbers) - 1) != given:  # the server would ignore extra values
+        raise Aborted(f"each parameter needs one ?, but the statement has {wanted} for {given}")
+    return "".join([*pieces, sql[copied:]])

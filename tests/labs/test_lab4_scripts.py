@@ -1,0 +1,30 @@
+"""How ``distlab sql`` divides a script."""
+
+from random import Random
+
+from distlab.cli.sql_tool.script import statements
+from distlab.sql.lexer import with_numbered_parameters
+
+WHOLE = [
+    "SELECT ';', 'it''s;', \"a;\", `b;`, E'\\';', '\\' /* ; */ -- ;\n;",
+    "\\use db2",
+    "CREATE FUNCTION f() RETURNS int AS $a$ BEGIN RETURN $$;$$; END; $a$ LANGUAGE plpgsql;",
+    "CREATE TEMP TRIGGER t AFTER INSERT ON a BEGIN SELECT CASE 1 WHEN 1 THEN 2 END; SELECT 1; END;",
+    "CREATE RULE r AS ON INSERT TO a DO (SELECT 1; SELECT 2);",
+    "BEGIN;",
+]
+
+
+def test_only_the_semicolon_at_its_end_divides_a_statement():
+    found = list(statements("\n".join([*WHOLE, ";; -- it's\nSELECT 'open;"])))
+    assert [each.text for each in found if each.is_complete] == WHOLE
+    assert found[-1] == (9, "SELECT 'open;", False)
+
+
+def test_any_text_is_divided_into_parts_of_itself():
+    random = Random(1)
+    pieces = [*"';\"$\\()\n\rE a", "--", "/*", "*/", "CREATE TRIGGER BEGIN", "END"]
+    for _ in range(3000):
+        text = "".join(random.choices(pieces, k=random.randrange(12)))
+        assert all(each.text and each.text in text for each in statements(text))
+        assert with_numbered_parameters(text, 0) == text
