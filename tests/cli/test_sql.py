@@ -114,7 +114,7 @@ def test_no_error_and_no_transaction_control_commits_any_part(cluster, connectio
         ["DO $$ BEGIN COMMIT; END $$"], ["INSERT OR ROLLBACK INTO account VALUES (1)"], [INSERT],
         ["ATTACH ':memory:' AS a"], ["PRAGMA application_id = 1"], ["COPY account FROM STDIN"],
         ["DELETE FROM account\0 WHERE id = 2"], ["SELECT ?", object()], ["SELECT ?", 1, 2], ["SELECT ?", "\udcff"],
-        ["SELECT length(?)", "x" * 2**22],
+        ["SET client_encoding = LATIN1"], ["SELECT length(?)", "x" * 2**22],
         ["WITH RECURSIVE r(a) AS (SELECT ? UNION ALL SELECT a FROM r) SELECT * FROM r", "x" * 10**5],
     ]:  # fmt: skip
         everywhere(connection, INSERT)
@@ -163,10 +163,29 @@ def test_a_deferred_constraint_aborts_both_databases(cluster, connection, name):
     assert cluster.in_both(SELECT) == [[], []]
 
 
-def test_a_setting_does_not_reach_the_next_transaction(connection):
+def test_a_setting_does_not_reach_another_connection(cluster, connection):
     with connection:
         connection.cursor("db2").execute("SET search_path = nowhere").execute("SET ROLE pg_monitor")
-    assert everywhere(connection, SELECT) == [[], []]
+    assert everywhere(cluster.connect(), SELECT) == [[], []]
+    assert not cluster.states("db1"), "a dropped connection rolls back"
+    assert connection.cursor("db2").execute("SHOW search_path").fetchone() == ("nowhere",)
+
+
+def test_a_decimal_compares_as_a_number(connection):
+    assert everywhere(connection, "SELECT 5 * 2 > ?", Decimal("9.5")) == [[(True,)]] * 2
+    with pytest.raises(Aborted, match="exactly"):
+        everywhere(connection, "SELECT ?", Decimal(1) / 3)
+
+
+def test_a_dump_loads_and_a_comment_ends_with_its_line(cluster):
+    (cluster.folder / "dump.sql").write_bytes(
+        b"PRAGMA foreign_keys=OFF; BEGIN TRANSACTION; CREATE TABLE c (a REFERENCES p); INSERT INTO c VALUES (1);"
+        b"CREATE TABLE p (a PRIMARY KEY); INSERT INTO p VALUES (1); DELETE FROM c -- none\rWHERE a = 2; COMMIT;"
+    )
+    output_of(cluster.folder, "sql", "dump.sql")
+    assert directly(cluster.places["db1"], "SELECT * FROM c") == [(1,)]
+    assert "second /*" in cluster.sql(f"/* /* */ {INSERT}; -- */\nCOMMIT", USAGE)
+    assert "drop it first" in cluster.sql("CREATE TEMP TABLE c (a); COMMIT", FAILED)
 
 
 @BOTH
@@ -230,11 +249,12 @@ def test_a_script_stops_at_its_first_error_and_needs_a_commit(cluster):
     assert cluster.in_both(SELECT) == [[], []]
 
 
-def test_the_prompt_does_not_commit_the_rest_of_a_failed_transaction(cluster, connection):
+@pytest.mark.parametrize("wrong", ["wrong", "\\c db2"])
+def test_the_prompt_does_not_commit_the_rest_of_a_failed_transaction(cluster, connection, wrong):
     ours, theirs = pty.openpty()
     os.write(
         ours,
-        f"wrong;\n{INSERT};\nCOMMIT;\nINSERT INTO account\nVALUES (2); COMMIT;\n\\q\n".encode(),
+        f"{wrong};\n{INSERT};\nCOMMIT;\nINSERT INTO account\nVALUES (2); COMMIT;\n\\q\n".encode(),
     )
     said = subprocess.check_output([*COMMAND, "sql"], stdin=theirs, env=cluster.environment)
     os.close(ours)

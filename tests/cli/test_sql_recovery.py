@@ -21,7 +21,7 @@ def server():
 
 def stop_in_doubt(project, script="CREATE TABLE t (a int);"):
     """Stop the cluster after its coordinator has logged the script's commit. Return the script's rows."""
-    text = f"\\halt\n{script}\n\\use db2\nCREATE TABLE t (a int); COMMIT"
+    text = f"SELECT 1; COMMIT; \\halt\n{script}\n\\use db2\nCREATE TABLE t (a int); COMMIT"
     with project.running():
         client = subprocess.Popen(
             [*COMMAND, "sql", "-c", text],
@@ -53,23 +53,34 @@ def test_a_restart_commits_exactly_what_was_prepared_and_nothing_of_others(tmp_p
         """CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT, a);
         CREATE VIRTUAL TABLE words USING fts5(a);
         CREATE TRIGGER copy AFTER INSERT ON t BEGIN INSERT INTO words VALUES ('hello'); END;
-        INSERT INTO t (a) VALUES (random()) RETURNING a;""",
+        INSERT INTO t (a) VALUES (random()) RETURNING a;
+        INSERT INTO words VALUES ('last');""",
     )
     with project.running():
         until(lambda: not project.states("db1") and not project.states("db2"))
     assert "your code in this run: 4A" in project.shown
     assert project.in_both("SELECT a FROM t") == [[(int(number),)], []]
-    assert directly(
-        project.places["db1"], "SELECT a, seq FROM words('hello'), sqlite_sequence"
-    ) == [("hello", 1)]
+    assert directly(project.places["db1"], "SELECT a, seq FROM words('last'), sqlite_sequence") == [
+        ("last", 1)
+    ]
     assert prepared(project.places["db2"]) == [("another program",)]
     assert directly(project.places["db2"], "SELECT relname FROM pg_stat_user_tables") == [("t",)]
 
 
-def test_a_lost_log_decides_nothing(tmp_path, server):
+def test_a_forgotten_configuration_is_reported(tmp_path, server):
     project = Databases(tmp_path, server.new_database())
     stop_in_doubt(project)
-    (project.data / "coordinator/disk/decisions").unlink()
+    project.options.clear()
+    with project.running():
+        pass
+    assert project.shown.count("in doubt in db2: PostgreSQL") == 2
+
+
+def test_a_log_without_its_last_commit_or_a_new_log_decides_nothing(tmp_path, server):
+    project = Databases(tmp_path, server.new_database())
+    stop_in_doubt(project)
+    log = project.data / "coordinator/disk/decisions"
+    log.write_bytes(log.read_bytes()[:-1])
     with project.running():
         assert "coordinator: failed" in project.sql("\\status")
     assert "has forgotten a commit" in project.shown

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import random
 import time
 from collections.abc import Callable
 from enum import StrEnum
+from pathlib import Path
 
 from distlab.core import Ticket
 from distlab.sql import Aborted
@@ -66,7 +68,7 @@ class Branch:
 
     @property
     def has_lost_client(self) -> bool:
-        return bool(self._client) and not _exists(self._client)
+        return bool(self._client) and (not _exists(self._client) or _is_zombie(self._client))
 
     def info(self) -> BranchInfo:
         state = "waits for a lock" if self._waiting_since else self.stage.value
@@ -130,3 +132,9 @@ def _exists(pid: int) -> bool:
     except OSError:
         return False
     return True
+
+
+def _is_zombie(pid: int) -> bool:
+    with contextlib.suppress(OSError):
+        return b"State:\tZ" in Path(f"/proc/{pid}/status").read_bytes()
+    return False

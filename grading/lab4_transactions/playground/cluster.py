@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
@@ -17,6 +17,7 @@ from distlab.grade.playground import Playground, install_command
 from distlab.grade.solution import Solution
 from distlab.live import FolderStore
 from distlab.sql import Aborted
+from distlab.sql.errors import transient
 from distlab.sql.protocol import COORDINATOR, TELLER, DatabaseInfo
 from grading.lab4_transactions.playground.coordinator import (
     IDENTITY,
@@ -27,6 +28,7 @@ from grading.lab4_transactions.playground.participant import SqlParticipant, Sql
 from grading.lab4_transactions.playground.settings import SQLITE, Settings
 from grading.lab4_transactions.playground.teller import SqlTeller, SqlTellerConfig
 
+_UNSETTLED: Final = "unsettled-databases"
 _RETRY: Final = 200 * MS
 
 
@@ -40,11 +42,17 @@ def playground(solution: Solution, data: Path, settings: Settings | None = None)
     data.chmod(0o700)
     log = _log_identity(data / COORDINATOR)
     about = ["two-phase commit for your SQL, until Ctrl-C"]
+    current = set()
     for name in settings.databases:
         try:
-            about += _checked(settings, name, data, log)
+            description, *warnings = _checked(settings, name, data, log)
+            about += [description, *warnings]
+            current.add(description)
         except Aborted as error:
-            raise NotFit(f"database {name} cannot be used: {error}") from None
+            raise NotFit(f"database {name} cannot be used: {_cause(error)}") from None
+    unsettled = _unsettled(data)
+    about += _warnings(unsettled - current)
+    _store_unsettled(data, unsettled | current)
     about.append("in another terminal: .venv/bin/distlab sql")
     risk = f"a bug in the coordinator could commit half of a transaction in {', '.join(users_own)}"
     return Playground(
@@ -54,7 +62,7 @@ def playground(solution: Solution, data: Path, settings: Settings | None = None)
         data=data,
         parts=("A",),
         risk=risk if users_own else "",
-        epilogue=partial(_remaining, settings, data, log),
+        epilogue=partial(_remaining, settings, data, log, current),
     )
 
 
@@ -82,33 +90,69 @@ def _checked(settings: Settings, name: str, data: Path, log: str) -> Iterator[st
             yield f"{name}: {text}"
 
 
-def _remaining(settings: Settings, data: Path, log: str) -> list[str]:
+def _unsettled(data: Path) -> set[str]:
+    """Return the descriptions of the databases that have not been seen without doubts since their last use."""
+    file = data / COORDINATOR / _UNSETTLED
+    return set(file.read_text("utf-8", "replace").splitlines()) if file.exists() else set()
+
+
+def _store_unsettled(data: Path, databases: set[str]) -> None:
+    with suppress(OSError):  # the file only serves a warning
+        (data / COORDINATOR / _UNSETTLED).write_text("\n".join(sorted(databases)), "utf-8")
+
+
+def _warnings(absent: set[str]) -> list[str]:
+    return [
+        f"another configuration may have left transactions in doubt in {one}"
+        for one in sorted(absent)
+    ]
+
+
+def _remaining(settings: Settings, data: Path, log: str, current: set[str]) -> list[str]:
     lines = []
+    unsettled = _unsettled(data)
     for name in settings.databases:
         try:
             with closing(settings.open(name, data)) as database:
-                database.check()  # this also empties SQLite's WAL, so that its file can be copied or replaced
-                found = database.prepared()
-            for prepared in found:
-                if (prepared.log, prepared.database) == (log, name):
-                    steps = database.manual_steps(prepared)
-                    lines.append(f"{name}: {prepared.branch[:6]} remains in doubt. {steps}")
+                # The check also empties SQLite's WAL, so that its file can be copied or replaced.
+                description = f"{name}: {database.check()}"
+                ours = [
+                    one for one in database.prepared() if (one.log, one.database) == (log, name)
+                ]
         except Aborted as error:
-            lines.append(f"{name} may have transactions in doubt, but cannot be asked: {error}")
+            lines.append(
+                f"{name} may have transactions in doubt, but cannot be asked: {_cause(error)}"
+            )
+            continue
+        lines += [
+            f"{name}: {one.branch[:6]} remains in doubt. {database.manual_steps(one)}"
+            for one in ours
+        ]
+        if not ours:
+            unsettled.discard(description)
+    _store_unsettled(data, unsettled)
+    lines += _warnings(unsettled - current)
     if not lines:
         return ["no transaction is in doubt"]
     return [
         *lines,
-        "They keep their locks. To resolve them, start the cluster again with the same command. "
+        "They keep their locks. To resolve them, start the cluster as it was when it prepared them. "
         "Do it by hand only if that fails, and give a transaction the same outcome in every database.",
     ]
+
+
+def _cause(error: Aborted) -> str:
+    return str(error).removesuffix(transient(""))
 
 
 def _cluster(settings: Settings, data: Path, log: str) -> Cluster:
     names = tuple(map(Address, settings.databases))
     patience = int(settings.commit_timeout * SECOND)
+    # Each node of an earlier run has left a directory.
+    ever = {*names, *(Address(entry.name) for entry in data.iterdir() if entry.is_dir())}
+    participants = tuple(sorted(ever - {COORDINATOR, TELLER}))
     coordinator = KeptCoordinatorConfig(
-        names, _RETRY, patience // 3, folder=str(data / COORDINATOR)
+        participants, _RETRY, patience // 3, folder=str(data / COORDINATOR), running=names
     )
     teller = SqlTellerConfig((COORDINATOR,), _RETRY, patience, databases=names)
     members: dict[str, Member] = {

@@ -74,7 +74,7 @@ def _options(url: str) -> dict[str, Any]:
         if has_valid_port and not set(credentials) & set("@/?"):
             return _DEFAULTS | options | {"client_encoding": "UTF8"}
     raise Aborted(
-        "its URL is malformed. In a password, write %40 for @, %2F for /, %3F for ? and %25 for %"
+        "its URL is malformed. In a password, write %40 for @, %2F for /, %3F for ?, %20 for a space and %25 for %"
     )
 
 
@@ -160,6 +160,10 @@ class _Session:
         self._pq.set_single_row_mode()
         summaries: list[PGresult] = []
         rows = limited(self._rows(adapter, summaries))
+        if self._pq.parameter_status(b"client_encoding") != b"UTF8":
+            raise Aborted(
+                "statements are always sent as UTF-8: remove the change of client_encoding"
+            )
         (summary,) = summaries
         columns = [(summary.fname(n) or b"").decode() for n in range(summary.nfields)]
         return Rows(columns, rows, -1 if summary.command_tuples is None else summary.command_tuples)
@@ -177,12 +181,11 @@ class _Session:
     @_translated()
     def prepare(self, name: PreparedName) -> None:
         # Only its owner may end a prepared transaction, so any SET ROLE is undone, after the deferred triggers.
-        tags = self._run(
+        # In a failed transaction, the first statement raises an error; PREPARE alone would silently roll back.
+        self._run(
             "SET CONSTRAINTS ALL IMMEDIATE; RESET SESSION AUTHORIZATION; RESET ROLE; "
             f"PREPARE TRANSACTION '{name}'; {_RESET}"
         )
-        if b"PREPARE TRANSACTION" not in tags:  # the server may roll back instead, without an error
-            raise Aborted("the server has rolled the transaction back")
         self._is_reset = True
 
     @_translated()
@@ -209,10 +212,9 @@ class _Session:
                 return
         self._connection.close()
 
-    def _run(self, sql: str) -> list[bytes | None]:
-        """Run our own statements, and return their command tags."""
+    def _run(self, sql: str) -> None:
         self._pq.send_query(sql.encode())
-        return [result.command_status for result in self._results()]
+        list(self._results())
 
     def _results(self) -> Iterator[PGresult]:
         error = None

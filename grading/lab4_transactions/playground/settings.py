@@ -30,7 +30,7 @@ class Settings(Struct, forbid_unknown_fields=True):
         for name, url in self.databases.items():
             if not re.fullmatch("[a-z][a-z0-9_]{0,29}", name) or name in (COORDINATOR, TELLER):
                 raise ValueError(
-                    f"a name has up to 30 lowercase letters, digits and _, and is not {COORDINATOR} or {TELLER}"
+                    f"a name has up to 30 lowercase letters, digits and _, but is not {COORDINATOR} or {TELLER}"
                 )
             if url != SQLITE and not url.startswith(("postgresql://", "postgres://")):
                 raise ValueError(f"{name} is neither {SQLITE} nor a PostgreSQL URL")

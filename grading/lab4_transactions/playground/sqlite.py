@@ -27,6 +27,7 @@ from typing import Any, Final
 from distlab.core.errors import StoreUnavailable
 from distlab.live import FolderStore
 from distlab.sql import Aborted
+from distlab.sql.lexer import first_words
 from distlab.sql.protocol import Rows
 from grading.lab4_transactions.playground.database import (
     CHECK_SECONDS,
@@ -176,6 +177,7 @@ class _Session:
         self._database = database
         self._connection = connection
         self._has_written = False
+        self._is_new = True
         connection.set_authorizer(self._authorize)
         connection.set_progress_handler(partial(check, False), 100_000)
 
@@ -189,6 +191,14 @@ class _Session:
 
     @_translated()
     def execute(self, sql: str, parameters: list[Any]) -> Rows:
+        if self._is_new and first_words(sql, 5) == ["PRAGMA", "FOREIGN_KEYS", "=", "OFF"]:
+            # Dumps begin with this, which works only outside a transaction. The keys are still checked at prepare.
+            self._connection.set_authorizer(None)
+            for statement in ("ROLLBACK", "PRAGMA foreign_keys = OFF", "BEGIN IMMEDIATE"):
+                self._connection.execute(statement)
+            self._connection.set_authorizer(self._authorize)
+            return Rows([], [], -1)
+        self._is_new = False
         cursor = self._connection.execute(sql, list(map(_adapted, parameters)))
         with contextlib.closing(cursor):  # an unfinished query would keep the lock
             rows = limited(cursor)
@@ -202,10 +212,12 @@ class _Session:
         connection.set_progress_handler(None, 0)
         if not self._has_written:
             return
+        if row := connection.execute("SELECT name FROM sqlite_temp_master").fetchone():
+            raise Aborted(f"the temporary {row[0]} cannot outlast its transaction: drop it first")
         # SQLite would check deferred constraints only at the commit, which must not fail.
         if row := connection.execute("PRAGMA foreign_key_check").fetchone():
             raise Aborted(
-                f"FOREIGN KEY constraint failed: a row of {row[0]} has no parent in {row[2]}"
+                f"FOREIGN KEY constraint failed: row {row[1]} of {row[0]} has no parent in {row[2]}"
             )
         (marker,) = connection.execute("PRAGMA application_id").fetchone()
         connection.execute(f"PRAGMA application_id = {(marker + 1 + secrets.randbits(30)) % 2**31}")
@@ -238,6 +250,12 @@ def _digest(image: bytes) -> str:
 
 
 def _adapted(value: Any) -> Any:
+    if isinstance(value, Decimal):  # as text, it would compare greater than every number
+        if Decimal(repr(float(value))) != value:
+            raise Aborted(
+                f"SQLite cannot hold {value} exactly: round it to 15 digits, or pass text"
+            )
+        return float(value)
     if isinstance(value, list | dict):
         return json.dumps(value)
     return value if isinstance(value, int | float | bytes | None) else str(value)
@@ -247,6 +265,8 @@ def _converted(convert: Callable[[str], object], data: bytes) -> object:
     """Give a value its column's declared type. SQLite lets any column hold other values, which become text."""
     text = data.decode(errors="replace")
     try:
+        if convert is not Decimal and text.isdecimal() and len(text) > 1:
+            return int(text)  # a Unix time could pass for a date without separators
         return convert(text)
     except (ValueError, ArithmeticError):
         return text

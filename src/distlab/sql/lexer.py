@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 
 from distlab.sql.errors import Aborted
 
-UNCLOSED: Final = "unclosed"
+NESTED_COMMENT: Final = "nested"
 _TOKEN: Final = re.compile(
     r"""(?P<space> \s+ | --[^\r\n]* )
       | (?P<comment> /\* )
@@ -31,13 +31,16 @@ class Token(NamedTuple):
 
 
 def tokens(sql: str, start: int = 0) -> Iterator[Token]:
-    """Yield all but spaces and comments. An unclosed quote or comment extends to the end."""
+    """Yield all but spaces and plain comments. An unclosed quote or comment extends to the end."""
     while found := _TOKEN.match(sql, start):
         start = found.end()
         if found.lastgroup == "comment":
             start = _end_of_comment(sql, start)
+            text = sql[found.start() : start or None]
+            is_nested = "/*" in text[2:-2]
+            if is_nested or not start:
+                yield Token(NESTED_COMMENT if is_nested else "unclosed", text, found.start())
             if not start:
-                yield Token(UNCLOSED, sql[found.start() :], found.start())
                 return
         elif found.lastgroup != "space":
             yield Token(str(found.lastgroup), found[0], found.start())
@@ -55,7 +58,10 @@ def _end_of_comment(sql: str, start: int) -> int:
 
 def first_words(sql: str, most: int) -> list[str]:
     # Both databases skip empty statements, so ";COMMIT" is a single one.
-    return list(islice((token.text.upper() for token in tokens(sql) if token.text != ";"), most))
+    words = (
+        text.upper() for kind, text, _ in tokens(sql) if text != ";" and kind != NESTED_COMMENT
+    )
+    return list(islice(words, most))
 
 
 def is_transaction_control(sql: str) -> bool:

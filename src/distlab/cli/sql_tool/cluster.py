@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import threading
+import time
 from collections.abc import Iterator
 
 import click
@@ -44,7 +45,12 @@ def recover() -> str:
             raise Unavailable(
                 "the coordinator has failed: see the cluster's terminal, and restart it there"
             )
+        if states[COORDINATOR] == "up":
+            return "the coordinator is running"
         control.crash(COORDINATOR, 0)
+        deadline = time.monotonic() + _PATIENCE_SECONDS
+        while COORDINATOR not in control.probe().probes and time.monotonic() < deadline:
+            time.sleep(0.05)
     return "the coordinator restarts"
 
 

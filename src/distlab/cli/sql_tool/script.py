@@ -44,6 +44,8 @@ def _end_of_statement(script: str, start: int) -> int:
         word = token.text.upper()
         if word == ";" and parentheses <= 0 and (not is_in_body or words[-2:] == [";", "END"]):
             return token.start + 1
+        if word == "\\":  # a mistake, which the prompt should report at once
+            return len(script)
         parentheses += (word == "(") - (word == ")")
         if word == "BEGIN" and not parentheses and words[:1] == ["CREATE"]:
             is_in_body = not _WITH_A_BODY.isdisjoint(words[:4])

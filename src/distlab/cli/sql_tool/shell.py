@@ -8,7 +8,7 @@ import click
 
 from distlab.cli.sql_tool import cluster
 from distlab.sql import Connection, OutcomeUnknown
-from distlab.sql.lexer import first_words
+from distlab.sql.lexer import NESTED_COMMENT, first_words, tokens
 from distlab.trace.labels import printable
 
 HELP = r"""\use NAME     send the next statements to this database
@@ -21,7 +21,7 @@ _NOISE_WORDS = ("TRANSACTION", "WORK", "IMMEDIATE", "DEFERRED")
 
 
 class BadCommand(Exception):
-    """A backslash command is unknown."""
+    """A command or a statement cannot be understood."""
 
 
 class Shell:
@@ -37,6 +37,9 @@ class Shell:
         else:
             with cluster.explaining_delay():
                 self._statement(text)
+
+    def abort(self, reason: str) -> None:
+        self.connection._abort(reason)
 
     def _command(self, words: list[str]) -> None:
         match words:
@@ -54,6 +57,8 @@ class Shell:
                 click.echo(cluster.halt("before"))
             case ["recover"]:
                 click.echo(cluster.recover())
+            case ["restrict" | "unrestrict", _]:
+                pass  # pg_dump writes these for psql
             case ["quit" | "q"]:
                 raise EOFError
             case ["help" | "?"]:
@@ -62,6 +67,11 @@ class Shell:
                 raise BadCommand("unknown command; \\help lists the commands")
 
     def _statement(self, sql: str) -> None:
+        for token in tokens(sql):
+            if token.kind == NESTED_COMMENT:  # the databases disagree about where it ends
+                raise BadCommand("a comment contains a second /*: remove that")
+            if token.text == "\\":
+                raise BadCommand("a semicolon is missing before the backslash command")
         self.may_have_written &= self.connection.in_transaction
         match [word for word in first_words(sql, 4) if word not in _NOISE_WORDS]:
             case ["BEGIN" | "START"]:

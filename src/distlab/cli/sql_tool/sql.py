@@ -57,9 +57,11 @@ def _read(file: BinaryIO) -> str:
     if len(data) > _MAX_SCRIPT_BYTES:
         usage("a script may have 64 MiB: divide it")
     try:
-        return data.decode(json.detect_encoding(data)).lstrip("\ufeff")
+        text = data.decode(json.detect_encoding(data)).lstrip("\ufeff")
     except UnicodeDecodeError:
         usage(f"{file.name} is not in UTF-8: save it with that encoding")
+    # SQLite would let a "--" comment run past a lone CR, and swallow a WHERE clause.
+    return text if "\n" in text else text.replace("\r", "\n")
 
 
 def _run_script(shell: Shell, script: str) -> int:
@@ -88,9 +90,18 @@ def _prompt(shell: Shell) -> None:
         mark = "*" if shell.connection.in_transaction else ""
         try:
             line = input("...> " if pending else f"{shell.database}{mark}> ")
-            pending = _run_complete(shell, f"{pending}{line}\n")
-        except (KeyboardInterrupt, UnicodeDecodeError):
+            if not pending and line.strip() in ("exit", "quit"):
+                return
+            may_complete = not pending or ";" in line or "\\" in line
+            pending += f"{line}\n"
+            if may_complete:
+                pending = _run_complete(shell, pending)
+        except KeyboardInterrupt:
             click.echo()
+            pending = ""
+        except UnicodeDecodeError:
+            shell.abort("a line was not in UTF-8")
+            click.echo("aborted: the line is not in UTF-8", err=True)
             pending = ""
 
 
@@ -103,6 +114,8 @@ def _run_complete(shell: Shell, text: str) -> str:
             shell.run(statement.text)
         except _ERRORS as error:
             _report(error, "")
+            if isinstance(error, BadCommand):  # the pasted lines after it may depend on it
+                shell.abort(str(error))
     return ""
 
 
