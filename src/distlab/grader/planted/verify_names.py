@@ -55,7 +55,7 @@ def names_of(lab: Lab, bug: str, seed: int) -> Naming:
     """Have the grader identify one mutant's bug. The reference must be loaded, and must not have run yet."""
     mutant = find_mutant(lab, bug)
     twins = tuple(
-        m.name for m in lab.mutants() if m is not mutant and _changes(m) & _changes(mutant)
+        m.name for m in lab.mutants() if m is not mutant and changes_of(m) & changes_of(mutant)
     )
     variants = _put_into_variants(lab, mutant, stream(seed, "variant", bug))
     variant, changes = next(variants, ("", (mutant,)))
@@ -74,7 +74,7 @@ def names_of(lab: Lab, bug: str, seed: int) -> Naming:
     )
 
 
-def _changes(mutant: Mutant) -> set[tuple[str, str]]:
+def changes_of(mutant: Mutant) -> set[tuple[str, str]]:
     """Return the locations and functions of the reference that the mutant replaces."""
     if not isinstance(mutant.by, type):
         return {(mutant.replaces, "")}
@@ -87,9 +87,16 @@ def _put_into_variants(
     """Yield each compatible variant, in random order, with the changes that apply both it and the mutant."""
     variants = [variant for variant in lab.variants() if variant.part == mutant.part]
     for variant in random.sample(variants, len(variants)):
-        if variant.replaces != mutant.replaces:
-            yield variant.name, (variant, mutant)
-        elif isinstance(variant.by, type) and isinstance(mutant.by, type):
-            bases = (mutant.by, variant.by)
-            by = type(mutant.by)(mutant.by.__name__, bases, {"__module__": mutant.by.__module__})
-            yield variant.name, (msgspec.structs.replace(mutant, by=by),)
+        if changes := combined(mutant, variant):
+            yield variant.name, changes
+
+
+def combined(mutant: Mutant, variant: Mutant) -> tuple[Mutant, ...]:
+    """Return the changes that apply both, or none if both replace the same function."""
+    if variant.replaces != mutant.replaces:
+        return variant, mutant
+    if isinstance(variant.by, type) and isinstance(mutant.by, type):
+        bases = (mutant.by, variant.by)
+        by = type(mutant.by)(mutant.by.__name__, bases, {"__module__": mutant.by.__module__})
+        return (msgspec.structs.replace(mutant, by=by),)
+    return ()
