@@ -140,7 +140,8 @@ def nightly_rows(minutes: float) -> list[Row]:
     """Return what CI leaves out, and new seeds for ``minutes`` of CPU time."""
     command = ("python", "-m", "tools.new_seeds", f"--minutes={minutes}")
     seeds = Step("new seeds", command, sums_up=True, niceness=19)
-    long = (*long_steps("-m", "nightly"), soak(), *pythons(*_other_versions()), seeds)
+    pairs = Step("bug pairs", ("python", "-m", "tools.bug_pairs"), sums_up=True, niceness=19)
+    long = (*long_steps("-m", "nightly"), soak(), *pythons(*_other_versions()), pairs, seeds)
     return [(BYTECODE,), long]
 
 

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from distlab.core import MS, SECOND, Node
 from distlab.core.cluster import Cluster, Member
-from distlab.faults import Crash, Cut, Doing, Noise, Pause, Survival
+from distlab.faults import Clog, Crash, Cut, Doing, JumpClock, Noise, Pause, Redeliver, Survival
 from distlab.grade import failure_model as m
 from distlab.grade.failure_model.expectations import expectation
 from distlab.grade.fault_kinds import FaultKind
@@ -69,6 +69,44 @@ def test_an_allowed_scenario_has_no_objection(scenario):
 )
 def test_a_refusal_names_its_cause(scenario, reason):
     assert reason in MODEL.why_not(scenario, CLUSTER)
+
+
+BOUNDED = m.FailureModel(
+    *(
+        kind(longest=100 * MS)
+        for kind in (m.delays, m.duplicates, m.cuts, m.pauses, m.crashes, m.clock_jumps)
+    )
+)
+PAUSE = Pause("s1", 60 * MS)
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "adds_up"),
+    [
+        (at(0, PAUSE), at(50, PAUSE), True),
+        (at(0, PAUSE), at(61, PAUSE), True),
+        (at(0, PAUSE), at(40, PAUSE), False),
+        (at(0, PAUSE), at(160, PAUSE), False),
+        (at(0, PAUSE), at(50, Pause("s2", 60 * MS)), False),
+        (at(0, PAUSE), (Doing("s2", "sync"), PAUSE), True),
+        (at(0, Crash("s1", 60 * MS)), at(60, Crash("@leader", 60 * MS)), True),
+        (partition(0, "s1 | s2", 60), cut(50, "s2", "*", 60), True),
+        (late("s1", "s2", "", 60), late("s1", "s2", "Ping", 60), True),
+        (late("s1", "s2", "", 60), late("s1", "s2", "", 60, n=2), False),
+        (late("s1", "s2", "", 60), at(50, Clog("*", "s2", 60 * MS)), True),
+        (at(0, JumpClock("s1", 60 * MS)), at(900, JumpClock("s1", 60 * MS)), True),
+        (at(0, JumpClock("s1", 60 * MS)), at(900, JumpClock("s1", -60 * MS)), False),
+        (at(0, PAUSE), at(101, Redeliver("s1", "s2", "Ping", 0)), True),
+    ],
+)
+def test_the_longest_duration_bounds_several_faults_together(first, second, adds_up):
+    reason = BOUNDED.why_not(from_steps(first, second), CLUSTER)
+    assert "adds up to more than 100 ms" in reason if adds_up else reason is None
+
+
+def test_the_noise_counts_toward_a_delay():
+    scenario = from_steps(at(0, Clog("s1", "s2", 60 * MS)), noise=Noise(straggle=0.1))
+    assert "adds up" in BOUNDED.why_not(scenario, CLUSTER)
 
 
 def test_a_renamed_call_has_new_values_and_keeps_its_other_arguments():

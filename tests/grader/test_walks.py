@@ -80,5 +80,39 @@ def test_a_walk_becomes_an_allowed_scenario_with_the_same_deliveries(allowed):
     assert struck > 60
 
 
+class TwoFiles(Peer):
+    def on_ask(self, ask: Ask, sender):
+        self.disk.append("first", ask)
+        self.disk.sync("first", "/")
+        super().on_ask(ask, sender)
+
+
+def test_a_walk_crashes_a_node_between_two_syncs_and_so_does_its_scenario():
+    cluster, random = Cluster(dict.fromkeys("abc", Member(TwoFiles))), Random(1)
+    stage, faults = (
+        Stage(cluster=cluster, operations=[Tell]),
+        Faults(cluster, ["crashes"], (), SECOND),
+    )
+    scenarios = Scenarios(cluster, faults)
+    scenarios.add(lambda _: [("a", Tell(1))], 1, 1)
+
+    def torn(simulation):
+        sizes = (
+            {path: len(data) for path, data in device.contents().items()}
+            for device in simulation.devices.values()
+        )
+        return [size.get("first", 0) - size.get("log", 0) for size in sizes]
+
+    count = 0
+    for seed in range(20):
+        walk, style = Walk(stage, scenarios.workloads[0], faults, seed), draw_style(random)
+        Driver(walk, Links(cluster, faults), style).run(draw_bursts(style, random))
+        replay = set_up(stage, walk.scenario(), RECORD)
+        replay.run(walk.time)
+        assert torn(replay) == torn(walk)
+        count += any(torn(walk))
+    assert count >= 3
+
+
 def deliveries(simulation):
     return [(e.time, e.node, e.peer, e.what) for e in simulation.trace.of("deliver")]

@@ -60,14 +60,22 @@ def _handoffs(random: Random, names: tuple[str, ...], n: int) -> Scenario:
 
 
 def _equal_values(random: Random, names: tuple[str, ...], n: int) -> Scenario:
-    """Return three writes of each key, two of which have equal values. The last has seen a read among the others."""
+    """Return three writes of each key, two of which have equal values. Their clients may have read in between.
+
+    A node may take a rewrite for no change, so in most runs all nodes lose power between the writes.
+    """
     calls = []
     for key in "uvwxyz":
         times, values = [5, 35, 65], random.choice(["aab", "aab", "aba", "abb", "aaa"])
         calls.append(read(random.choice([20, 20, 50]), random.choice(names), "ann", n, key))
+        if random.random() < 0.5:
+            calls.append(read(20, random.choice(names), "eve", n, key))
         for at, client, value in zip(times, ["bob", "eve", "ann"], values, strict=True):
             calls.append(write(at, random.choice(names), client, value, n, key))
-    return Scenario(tuple(sorted(calls, key=lambda call: call.at)))
+    faults: list[Fault] = []
+    for at in random.choice([(), (62,), (62,), (32, 62, 92)]):
+        faults += (Fault(At(at * MS), Crash(node, MS, Survival.NOTHING)) for node in names)
+    return Scenario(tuple(sorted(calls, key=lambda call: call.at)), Plan(tuple(faults)))
 
 
 def _chain(random: Random, names: tuple[str, ...], n: int) -> Scenario:

@@ -197,3 +197,18 @@ class ContextLowersTheVector(DynamoNode):
         new, seen = super()._with_write(stored, write), json.loads(write.context or "{}")
         seen.pop(self.address, None)
         return Versions(new.vector | seen, new.siblings)
+
+
+@mutant("LL-S6")
+class SavesOnlyNewValues(DynamoNode):
+    """Skips the disk if the values stay the same, so a crash undoes the rewrite of an equal value."""
+
+    def _append(self, record):
+        old, new = (
+            [sibling.value for sibling in each.versions.siblings]
+            for each in (self._record(record.key), record)
+        )
+        if old == new:
+            self.records[record.key] = record
+        else:
+            super()._append(record)

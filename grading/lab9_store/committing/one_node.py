@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from random import Random
 from typing import Any
 
 from distlab.core import MS, Ok, Operation, Ticket
+from distlab.faults import Plan
 from distlab.grade.lab import OneNode, Stage
-from distlab.grade.scenario import Scenario
+from distlab.grade.scenario import Call, Scenario
 from distlab.grade.solution import Solution
 from grading.lab9_store.sharding import one_node as moves
 from grading.lab9_store.sharding.one_node import KEYS, SERVER, WORLD
@@ -45,6 +47,8 @@ class TryCommit(Operation, frozen=True):
 
     name: str
     keys: tuple[str, ...]
+    stalls: bool = False
+    """Whether g2 votes only at ``Conclude``."""
 
 
 class Conclude(Operation, frozen=True):
@@ -74,6 +78,7 @@ class World(moves.World):
     """The outcomes that g2 has recorded."""
     refusals: set[int]
     """The transactions that have a conflict in g2."""
+    stalled: set[int]
     merged: int
     """The latest merge version that g1 has reported for all of its partitions."""
 
@@ -81,6 +86,7 @@ class World(moves.World):
         super().on_start()
         self.snapshots, self.commits, self.votes, self.outcomes = dict(OLD_SNAPSHOTS), {}, {}, {}
         self.refusals, self.merged = set(), FIRST_MERGE
+        self.stalled = set()
         self.entries.append(MajorMerge(FIRST_MERGE, 0))
         self.publish(merge_version=FIRST_MERGE)
 
@@ -118,6 +124,8 @@ class World(moves.World):
         rows = tuple(new_row(key.encode(), 0, value) for key in attempt.keys)
         commit = self.commits.setdefault(name, Commit(name, 1, self.snapshot(name), rows))
         primary, *others = prepares_of(commit)
+        if attempt.stalls:
+            self.stalled.add(commit.txn)
         if primary.partition == REMOTE:
             for prepare in others:
                 self.submit(prepare)
@@ -160,7 +168,9 @@ class World(moves.World):
     def on_prepare(self, prepare: Prepare) -> None:
         if prepare.partition == REMOTE:
             self.votes[prepare.txn, REMOTE] = prepare.txn not in self.refusals
-            if prepare.txn % 300:  # the others wait for ``Conclude``
+            if (
+                prepare.txn % 300 and prepare.txn not in self.stalled
+            ):  # the others wait for ``Conclude``
                 self._vote(prepare.txn)
 
     def _vote(self, txn: int) -> None:
@@ -241,7 +251,23 @@ def generate(random: Random) -> Scenario:
     draws = (commit, conclude, read, moves.ask, moves.repeat, merge, moves.reassign)
     weights = (7, 5, 3, 1, 2, random.choice([1, 3]), random.choice([0, 1, 2, 2]))
     timeout = random.choice([20, 60, 300]) * MS
+    if timeout < 300 * MS and random.random() < 0.2:
+        return _stalled(random, timeout, (commit, read, moves.ask, moves.repeat, moves.reassign))
     return moves.walk(random, draws, weights, config={"transaction_timeout": timeout})
+
+
+def _stalled(random: Random, timeout: int, draws: Sequence[moves.Draw]) -> Scenario:
+    """Return a transaction that lacks a vote for far longer than the timeout, while retries and other work go on."""
+    retry = {"name": "stalled", "keys": [random.choice(KEYS), "fig"], "stalls": True}
+    others = random.sample(draws, 2)
+    is_busy = random.random() < 0.5
+    calls = []
+    for at in range(10 * MS, timeout + 130 * MS, timeout // 2):
+        calls.append(Call(at, WORLD, "TryCommit", retry))
+        rival = "TryCommit", {"name": f"at-{at}", "keys": [random.choice(KEYS)]}
+        operation, arguments = rival if is_busy else random.choice(others)(random)
+        calls.append(Call(at + 5 * MS, WORLD, operation, arguments))
+    return Scenario(tuple(calls), Plan((), MS), shape={"config": {"transaction_timeout": timeout}})
 
 
 TRANSACTIONS = OneNode(node=SERVER, cluster=cluster, generate=generate, runs=50, late=30 * MS)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from distlab.core import MS
-from distlab.faults import Crash, Drop, Duplicate, Fault, Nth, Survival
-from distlab.grade.schedules import Planned, at, clog, cut, late, power_cut
+from distlab.faults import Crash, Cut, Doing, Drop, Duplicate, Fault, Nth, Survival
+from distlab.grade.schedules import at, clog, cut, late, power_cut
 from grading.lab9_store.simulation.schedules import (
     append,
     appoint,
@@ -21,9 +21,13 @@ BOTH = "put apple 1, put fig 1"
 READ_BOTH = "get apple, get fig"
 
 
-def stays_prepared(duration: int) -> tuple[Fault, Planned]:
-    """Return faults that keep the outcome of a transaction that began at 80 ms from reaching g2."""
-    return Fault(Nth("g1a", "g2a", 1, "Resolve"), Drop()), cut(110, "g1a", "g2a", duration)
+def stays_prepared(duration: int) -> Fault:
+    """Return a fault that keeps the first outcome from reaching g2, however soon g2 asks for it."""
+    return Fault(Doing("g1a", "send", "Resolve"), Cut("g1a", "g2a", duration * MS))
+
+
+def cut_after_the_votes(source: str, to: str, duration: int) -> Fault:
+    return Fault(Doing("g1a", "send", "NewVersion"), Cut(source, to, duration * MS))
 
 
 SCHEDULES = (
@@ -73,11 +77,12 @@ SCHEDULES = (
         "a prepared key is read and written",
         "The transaction has committed, but g2 does not know that yet. Operations on fig must wait.",
         transact(80, BOTH),
-        *stays_prepared(150),
+        stays_prepared(165),
         transact(120, READ_BOTH, "c2"),
         get(120, "fig", "c2"),
         append(125, "fig", "+2", "c2"),
         transact(130, "put fig 3", "c2"),
+        heal=260,
     ),
     schedule(
         "a write with an old version follows a read",
@@ -99,11 +104,12 @@ SCHEDULES = (
         "an old commit and an old read follow a newer read",
         "Neither may lower the clock, or the delayed write gets a version below the newer snapshot.",
         transact(80, BOTH),
-        *stays_prepared(60),
+        stays_prepared(75),
         transact(100, "wait 100, get {fig}-a"),
         clog(110, "roota", "g2a", 250),
         put(115, "{fig}-a", "2", "c2"),
         transact(135, "get {fig}-a", "c2"),
+        heal=360,
     ),
     schedule(
         "a read arrives before a late prepare",
@@ -136,14 +142,15 @@ SCHEDULES = (
         "the version arrives after the timeout",
         "The primary has aborted the transaction, so the later proposal to commit must have no effect.",
         transact(80, BOTH),
-        cut(90, "roota", "g1a", 500),
+        cut_after_the_votes("roota", "g1a", 500),
         transact(500, READ_BOTH, "c2"),
+        heal=590,
     ),
     schedule(
         "the timeout's entry follows the commit",
         "The first decision in the log is final.",
         transact(80, BOTH),
-        cut(90, "roota", "g1a", 250),
+        cut_after_the_votes("roota", "g1a", 250),
         cut(330, "log-g1", "g1a", 200),
         Fault(Nth("g1a", "g2a", 1, "Resolve"), Drop()),
     ),
@@ -151,8 +158,9 @@ SCHEDULES = (
         "the proposal to commit is lost",
         "g1a is replaced before its decision reaches the log, so it must not report a commit.",
         transact(80, BOTH),
-        cut(90, "g1a", "log-g1", 300),
+        cut_after_the_votes("g1a", "log-g1", 300),
         clients=1,
+        heal=390,
     ),
     schedule(
         "the primary never prepares",
@@ -194,9 +202,10 @@ SCHEDULES = (
         "a partition moves while it is prepared",
         "The new owner must end up with the transaction's row.",
         transact(80, BOTH),
-        *stays_prepared(250),
+        stays_prepared(265),
         move(100, "fig", "g3"),
         clients=1,
+        heal=360,
     ),
     schedule(
         "the outcome arrives between two chunks",
@@ -204,7 +213,7 @@ SCHEDULES = (
         put(60, "{fig}-a", "0", "c2"),
         put(60, "{fig}-b", "0", "c2"),
         transact(80, BOTH),
-        *stays_prepared(80),
+        stays_prepared(95),
         move(100, "fig", "g3"),
         *(Fault(Nth("g3a", "g2a", n, "Pull"), Drop()) for n in (2, 3)),
         config={"chunk_size": 30},
@@ -215,9 +224,10 @@ SCHEDULES = (
         "The outcome must move with the partition, for the client and for the other partition.",
         transact(80, BOTH),
         cut(85, "g1a", "c1", 300),
-        *stays_prepared(400),
+        stays_prepared(415),
         move(100, "apple", "g3"),
         clients=1,
+        heal=510,
     ),
     schedule(
         "a transaction meets a frozen partition",
@@ -234,17 +244,19 @@ SCHEDULES = (
         "a major merge is requested while a transaction is prepared",
         "The transaction commits below the merge version, so g2 must wait for it.",
         transact(80, BOTH),
-        *stays_prepared(250),
+        stays_prepared(265),
         major_merge(120),
         clients=1,
+        heal=360,
     ),
     schedule(
         "transactions are prepared on both sides of a merge version",
         "The newer transaction does not delay the merge, but g2 must still wait for the older one.",
         transact(80, BOTH),
-        *stays_prepared(250),
+        stays_prepared(265),
         major_merge(120),
         transact(140, "put {fig}-a 2, put grape 2", "c2"),
+        heal=360,
     ),
     schedule(
         "the horizon passes a snapshot",

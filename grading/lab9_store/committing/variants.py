@@ -112,3 +112,14 @@ class FollowersAnswerInquiries(Transactions):
     def on_inquiry(self, inquiry: Inquiry, sender: Address):
         if (result := self._result_of(inquiry.txn, inquiry.primary)) is not None:
             self.send(sender, Resolve(inquiry.txn, inquiry.partition, result.version))
+
+
+@variant()
+class InquiresOnEveryTick(Transactions):
+    """A participant asks for the outcome already on the first tick at which it is prepared."""
+
+    def leader_tick(self):
+        for number, partition in enumerate(self.partitions):
+            for txn in partition.metadata.prepared:
+                self.prepared_since.setdefault((txn, number), self.monotonic() - 1)
+        super().leader_tick()

@@ -106,6 +106,11 @@ class Injector:
         """Schedule a fault before all other events of a future microsecond, as if the first plan had contained it."""
         self._sim.put(time, 0, self._strike, Fault(At(time), action))
 
+    def strike_now(self, fault: Fault) -> None:
+        """Apply a fault in the middle of a handler."""
+        with self._sim.aside():
+            self._strike(fault)
+
     def choose_with(self, chooser: Callable[[Process, str, str], Fault | None]) -> None:
         """Until the plan heals, show ``chooser`` each effect that a ``Doing`` can name, and apply its fault at once."""
         self._chooser = chooser
@@ -129,11 +134,9 @@ class Injector:
             if count[0] == doing.n:
                 self._waiting.remove(entry)
                 self._set_watch()
-                with self._sim.aside():
-                    self._strike(Fault(doing, action))
+                self.strike_now(Fault(doing, action))
         if self._chooser is not None and (chosen := self._chooser(process, verb, what)):
-            with self._sim.aside():
-                self._strike(chosen)
+            self.strike_now(chosen)
         if not process.alive:
             raise Halt(f"crashed before it could {verb}")
 

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from distlab.core import Address
+from msgspec.structs import replace
+
+from distlab.core import MS, Address
 from distlab.grade.mutants import Mutants
 from labs.lab9_store.entries import Phase
-from labs.lab9_store.protocol import EXPIRED, Inquiry, Vote
+from labs.lab9_store.protocol import EXPIRED, Commit, Inquiry, Vote
+from labs.lab9_store.rows import partition_of
 from labs.lab9_store.transactions import Transactions
 
 mutant = Mutants("D")
@@ -89,3 +92,42 @@ class LateResolveLowersClock(Transactions):
         super().apply_resolve(resolve)
         if prepare and resolve.version and prepare.primary != resolve.partition:
             metadata.clock = resolve.version
+
+
+@mutant("OB-L3")
+class RetryRenewsTheTimeout(Transactions):
+    """Each repeated Commit restarts the primary's timeout, so a patient client keeps the keys locked."""
+
+    def on_commit(self, commit: Commit, client: Address):
+        super().on_commit(commit, client)
+        key = commit.txn, partition_of(commit.rows[0].key)
+        if key in self.prepared_since:
+            self.prepared_since[key] = self.monotonic()
+
+
+@mutant("OB-L3")
+class OneTimeoutForAll(Transactions):
+    """Any Prepare restarts the timeouts of all transactions, so none expires while the group is busy."""
+
+    def apply_prepare(self, prepare):
+        super().apply_prepare(prepare)
+        self.prepared_since = dict.fromkeys(self.prepared_since, self.monotonic())
+
+
+@mutant("OB-L3")
+class DefaultTransactionTimeout(Transactions):
+    """The primary always waits for 300 ms, whatever its configuration says."""
+
+    def on_start(self):
+        self.config = replace(self.config, transaction_timeout=300 * MS)
+        super().on_start()
+
+
+@mutant("OB-L3")
+class SilentWhileLeaving(Transactions):
+    """A leaving participant sends no Inquiry, so a lost Resolve blocks the move forever."""
+
+    def send_to_partition(self, partition, message):
+        is_inquiry = isinstance(message, Inquiry)
+        if not is_inquiry or self.partitions[message.partition].phase is Phase.SERVING:
+            super().send_to_partition(partition, message)

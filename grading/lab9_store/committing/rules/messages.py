@@ -8,6 +8,7 @@ from distlab.grade.rules import Breach, rule
 from distlab.trace import Event, Kind
 from grading.lab9_store.committing.one_node import prepares_of
 from grading.lab9_store.committing.rules.state import StateRules, holders, is_expired
+from grading.lab9_store.committing.rules.timeouts import TimeoutRules
 from grading.lab9_store.sharding.facts import is_served, read
 from grading.lab9_store.sharding.one_node import QUIET
 from grading.lab9_store.simulation.facts import observed
@@ -37,7 +38,7 @@ def _proposed(message: Any, cls: type) -> list[Any]:
     return [entry for entry in entries if isinstance(entry, cls)]
 
 
-class TransactionRules(StateRules):
+class TransactionRules(TimeoutRules, StateRules):
     """Adds the rules for messages and proposals."""
 
     def _prepares(self, txn: int) -> dict[int, Prepare]:

@@ -31,7 +31,10 @@ class Allowance(Struct, frozen=True):
     peers: str = "*"
     """The other end of a link. A link's faults may strike it in either direction."""
     longest: int | None = None
-    """The greatest duration, delay or jump. Without it, the fault may last until the plan heals."""
+    """The greatest duration, delay or jump, also of several such faults together at one node or link.
+
+    Without it, the fault may last until the plan heals.
+    """
     at_once: int | None = None
     """The greatest number of these nodes that may have the fault at the same time."""
     unsynced: tuple[faults.Survival, ...] = tuple(faults.Survival)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from itertools import permutations, product
+from itertools import chain, permutations, product
 
 from msgspec import Struct
 
@@ -14,15 +14,15 @@ from distlab.faults import STEPS, AnyAction, At, Fault, Nth, Plan
 from distlab.faults.actions import Action
 from distlab.faults.names import names_in
 from distlab.faults.timeouts import SILENCE
+from distlab.grade.failure_model.accumulation import FOREVER as FOREVER
+from distlab.grade.failure_model.accumulation import combined_length
+from distlab.grade.failure_model.accumulation import length_of as length_of
 from distlab.grade.failure_model.allowances import Allowance
 from distlab.grade.failure_model.calls import Calls
 from distlab.grade.failure_model.expectations import signed
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.scenario import Call, Scenario
 from distlab.trace.labels import lasting
-
-FOREVER = 2**62
-"""A duration without a limit. ``sys.maxsize`` is less than an hour in the browser."""
 
 LONGEST_RUN = 45 * SECOND
 """The default time by which all faults end and all calls begin."""
@@ -142,6 +142,7 @@ class FailureModel:
         for each in self.allowances:
             if each.at_once is not None and most_at_once(each, plan) > each.at_once:
                 yield f"The fault {each.name!r} may strike at most {each.at_once} of {each.nodes} at a time."
+        yield from self.exceeded_together(scenario, cluster)
         for rate, action in NOISE.items():
             if getattr(noise, rate) and not self.is_everywhere(action):
                 yield f"The noise has {rate}, but the failure model allows no {action.__name__} on some link."
@@ -155,23 +156,38 @@ class FailureModel:
         yield from filter(None, (each.repeated(scenario.calls) for each in self.calls))
         yield from (each.text for each in self.conditions if not each.holds(scenario))
 
+    def exceeded_together(self, scenario: Scenario, cluster: Cluster) -> Iterator[str]:
+        """Yield a sentence for each node or link at which several faults add up to more than ``longest``."""
+        plan, noise = scenario.plan, scenario.noise
+        for each in self.allowances:
+            if each.longest is None:
+                continue
+            straggle = noise.straggle_by if noise.straggle and faults.Delay in each.actions else 0
+            for place, struck in _by_place(each, plan, cluster).items():
+                limit = self.longest(
+                    each.actions[0], *place
+                )  # another allowance may be more generous
+                if (
+                    limit < FOREVER
+                    and combined_length(struck, plan.heal_at, limit, straggle) > limit
+                ):
+                    yield f"The fault {each.name!r} adds up to more than {lasting(limit)} at {' to '.join(place)}."
+
     def is_everywhere(self, action: type[Action]) -> bool:
         return any(each.nodes == each.peers == "*" for each in self.of(action))
 
 
-def length_of(fault: Fault, heal_at: int | None) -> int:
-    """Return the greatest time for which a fault lasts, or by which it delays a message or moves a clock."""
-    match fault.do:
-        case faults.Delay(by) | faults.Duplicate(by) | faults.JumpClock(_, by):
-            return abs(by)
-        case faults.FailStop():
-            return FOREVER
-        case faults.Crash(_, restart_after):
-            length = FOREVER if restart_after is None else restart_after
-        case action:
-            length = getattr(action, "duration", 0)
-    start = fault.when.time if isinstance(fault.when, At) else 0
-    return length if heal_at is None or start > heal_at else min(length, heal_at - start)
+def _by_place(
+    allowance: Allowance, plan: Plan, cluster: Cluster
+) -> dict[tuple[str, ...], list[Fault]]:
+    """Return each of the allowance's nodes or links, with its faults that may strike there."""
+    places = product(cluster.members, repeat=2 if allowance.is_of_links else 1)
+    found: dict[tuple[str, ...], list[Fault]] = {p: [] for p in places if allowance.covers(*p)}
+    for fault in plan.faults:
+        if type(fault.do) in allowance.actions:
+            for place in found.keys() & chain.from_iterable(_places(fault, cluster)):
+                found[place].append(fault)
+    return found
 
 
 def _places(fault: Fault, cluster: Cluster) -> Iterator[list[tuple[str, ...]]]:

@@ -7,7 +7,7 @@ import glob
 import re
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
-from itertools import permutations
+from itertools import permutations, product
 from random import Random
 
 from msgspec.structs import replace
@@ -123,10 +123,13 @@ class Faults:
             text = "A node whose disk fails counts as down until the faults end."
             condition = Condition(text, partial(self._are_few_down, limits))
             model.conditions = (*model.conditions, condition)
-        self.has_limits = any(
-            [*model.conditions, *(a.at_once is not None for a in model.allowances)]
+        self.has_limits = bool(model.conditions) or any(
+            each.at_once is not None or each.longest is not None for each in model.allowances
         )
         """Whether faults that are allowed one by one may be forbidden together."""
+        links = product(self._nodes, repeat=2)
+        self._delay_everywhere = min(model.longest(faults.Delay, *link) for link in links)
+        self.has_bounded_delays = any(a.longest is not None for a in model.of(faults.Delay))
         self.aimed = model.kinds() | {FaultKind.MESSAGES for _ in model.of(faults.Drop)}
         self.aimed |= {FaultKind.DISK for _ in model.of(faults.FailSync)}
         self._swarm = draw.Swarm(
@@ -155,7 +158,7 @@ class Faults:
             noise,
             delay=tuple(min(time, model.latency) for time in noise.delay),
             sync=tuple(min(time, model.sync) for time in noise.sync),
-            straggle_by=min(noise.straggle_by, max(0, model.longest(faults.Delay))),
+            straggle_by=min(noise.straggle_by, max(0, self._delay_everywhere)),
             **dict.fromkeys(forbidden, 0.0),
         )
 
@@ -209,6 +212,8 @@ class Faults:
 
         def limited(action: type[Action], random: Random, swarm: draw.Swarm) -> AnyAction:
             length = self._length(random, allowance)
+            if action is faults.Clog:  # a message that it releases takes another millisecond
+                length = max(0, length - MS)
             drawn = on_place(random, allowance, action, self._nodes, length)
             assert drawn is not None
             return drawn

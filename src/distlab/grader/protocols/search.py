@@ -235,5 +235,12 @@ class ProtocolTest:
                     found
                 ) < SAVED_RUNS:
                     perform(self.part, self.solution, saved.scenario)
+                    # An earlier release let faults add up, and such a run would fail a correct test forever.
+                    if any(
+                        self._scenarios.faults.model.exceeded_together(
+                            saved.scenario, self._cluster
+                        )
+                    ):
+                        continue
                     found.append(Schedule(f"saved as {name}", "", saved.scenario, is_exact=True))
         return found

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from random import Random
 from typing import NamedTuple
 
-from distlab.faults import Crash
+from distlab.faults import Clog, Crash
 from distlab.grade.draw import logarithmic
 from distlab.grader.protocols.walks.routing import Links, Router
 from distlab.grader.protocols.walks.style import Style
@@ -18,6 +18,8 @@ LONGEST_SILENCE = 12
 """The number of heartbeats or retries after which a timeout stops waiting for something new."""
 TRIES = 4
 """The number of calls or old messages that a burst tries, until one makes a node send something."""
+INTERRUPTED = 0.3
+"""In half of the walks, the probability of a crash between two syncs of one handler."""
 
 
 class Burst(NamedTuple):
@@ -43,6 +45,8 @@ class Driver:
         self._router = Router(walk, links, style, self._random)
         self._silenced = ""
         """The node whose heartbeats or retries were last held back."""
+        if walk.noise.seed % 2:
+            walk.before_further_sync = self._interrupt_handler
 
     def run(self, bursts: Sequence[Burst]) -> None:
         style, random = self._style, self._random
@@ -146,8 +150,15 @@ class Driver:
             walk.strike(Crash(node, 1, model.survivals()[0]))
             self._follow(is_calm=random.random() < 0.9)
 
+    def _interrupt_handler(self, node: str) -> None:
+        model = self._walk.faults.model
+        if model.longest(Crash, node) > 0 and self._random.random() < INTERRUPTED:
+            self._walk.crash_before_sync(Crash(node, 1, model.survivals()[0]))
+
     def _strike(self) -> None:
-        if action := self._walk.faults.any_fault(self._random):
+        action = self._walk.faults.any_fault(self._random)
+        # A clog would add to the walk's own delays, which may already be at their limit.
+        if action and not (isinstance(action, Clog) and self._walk.faults.has_bounded_delays):
             self._walk.strike(action)
 
     def _wait(self) -> None:

@@ -7,6 +7,7 @@ is held back. In the scenario, a held message is delayed if the walk has release
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import heappop, heappush
 from typing import Any
@@ -14,7 +15,19 @@ from typing import Any
 from msgspec.structs import replace
 
 from distlab.core import MS, Address, Message
-from distlab.faults import AnyAction, At, Delay, Drop, Duplicate, Fault, Noise, Nth, Plan
+from distlab.faults import (
+    AnyAction,
+    At,
+    Crash,
+    Delay,
+    Doing,
+    Drop,
+    Duplicate,
+    Fault,
+    Noise,
+    Nth,
+    Plan,
+)
 from distlab.grade.lab import RECORD_MESSAGES, Stage
 from distlab.grade.runs.perform import operation_of
 from distlab.grade.scenario import Call, Scenario
@@ -48,9 +61,17 @@ class Letter:
 class _QuickProcess(Process):
     """A process whose syncs complete at once. That is much cheaper to simulate than a sync that takes no time."""
 
+    sim: Walk
     synced_at = -1
+    _synced_by = -1
+    """The event whose handler requested the last sync."""
 
     def sync(self, paths: tuple[str, ...]) -> None:
+        if self._synced_by == self.sim.cause:
+            self.sim.before_further_sync(self.address)
+            self.must_live()
+        self._synced_by = self.sim.cause
+        self.sim.synced_paths[self.address] += len(paths)
         if self.device.failing_syncs or self._outbox:
             super().sync(paths)
         else:
@@ -74,6 +95,9 @@ class Walk(Simulation):
         """The time of the last event. The faults of its messages must end before the plan heals."""
         self.is_delivery = False
         """Whether ``outgoing`` answers a message, rather than a timer, a call or a start."""
+        self.synced_paths = Counter[Address]()
+        self.before_further_sync: Callable[[Address], None] = lambda node: None
+        """Is called between two syncs of one handler, and may :meth:`crash_before_sync`."""
         self._made: list[Call] = []
         self._struck: list[Fault] = []
         self.network.dispatch = self._dispatch
@@ -142,13 +166,26 @@ class Walk(Simulation):
 
     def strike(self, action: AnyAction) -> None:
         """Apply a fault in the next microsecond, unless the failure model forbids it."""
-        fault = Fault(At(self.time + 1), action)
+        if self._admits(Fault(At(self.time + 1), action)):
+            self.injector.add_first(self.time + 1, action)
+            self.busy_until = self.time + 2  # long enough for an immediate restart
+
+    def crash_before_sync(self, crash: Crash) -> None:
+        """Crash the node whose handler is running, unless the failure model forbids it."""
+        node = Address(crash.node)
+        fault = Fault(Doing(node, "sync", "", self.synced_paths[node] + 1), crash)
+        if self._admits(fault):
+            self.synced_paths[node] += 1
+            self.injector.strike_now(fault)
+            self.busy_until = max(self.busy_until, self.time + 1)
+
+    def _admits(self, fault: Fault) -> bool:
+        """Add the fault to the scenario, and return True, if the failure model allows it."""
         plan = Plan((*self._struck, fault), self.faults.duration)
         if self.faults.has_limits and not self.faults.allows(Scenario((), plan, self.noise)):
-            return
+            return False
         self._struck.append(fault)
-        self.injector.add_first(self.time + 1, action)
-        self.busy_until = self.time + 2  # long enough for an immediate restart
+        return True
 
     def outline(self) -> Scenario:
         """Return the calls so far, and the faults other than those of messages."""
