@@ -251,7 +251,7 @@ def generate(random: Random) -> Scenario:
     draws = (commit, conclude, read, moves.ask, moves.repeat, merge, moves.reassign)
     weights = (7, 5, 3, 1, 2, random.choice([1, 3]), random.choice([0, 1, 2, 2]))
     timeout = random.choice([20, 60, 300]) * MS
-    if timeout < 300 * MS and random.random() < 0.2:
+    if timeout < 300 * MS and random.random() < 0.3:
         return _stalled(random, timeout, (commit, read, moves.ask, moves.repeat, moves.reassign))
     return moves.walk(random, draws, weights, config={"transaction_timeout": timeout})
 
@@ -260,7 +260,7 @@ def _stalled(random: Random, timeout: int, draws: Sequence[moves.Draw]) -> Scena
     """Return a transaction that lacks a vote for far longer than the timeout, while retries and other work go on."""
     retry = {"name": "stalled", "keys": [random.choice(KEYS), "fig"], "stalls": True}
     others = random.sample(draws, 2)
-    is_busy = random.random() < 0.5
+    is_busy = random.random() < 0.7
     calls = []
     for at in range(10 * MS, timeout + 130 * MS, timeout // 2):
         calls.append(Call(at, WORLD, "TryCommit", retry))
