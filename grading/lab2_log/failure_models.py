@@ -81,7 +81,7 @@ QUORUM = FailureModel(
     *_of_servers("s*"),
     slow_nodes("s*"),
     slow_disks("s*"),
-    calls=[Calls("Put Append Cas", fresh="value new"), Calls("Get")],
+    calls=[Calls("Put Append Cas", fresh="value new", may_repeat=True), Calls("Get")],
     latency=40 * MS,
     script="play",
     ends_by=70 * SECOND,

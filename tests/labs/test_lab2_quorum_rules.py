@@ -9,6 +9,8 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.schedules import call
 from distlab.grade.solution import find_mutant, load_lab, load_solution
 from distlab.grader.stages.adversary import Adversary
+from distlab.grader.stages.one_node import OneNodeRuns
+from distlab.grader.stages.stage import Subject
 
 
 @pytest.mark.repetitive
@@ -50,3 +52,47 @@ def test_the_only_member_may_commit_and_read_without_messages(last):
     run = perform(part, solution, Scenario(tuple(calls), plan)).run
     assert all(entry.is_ok for entry in run.history)
     assert [promise.code for promise in part.promises if promise.judge(run).is_broken] == []
+
+
+def one_node_runs(code, solution, count):
+    lab = load_lab("2")
+    part = lab.part(code)
+    stage = OneNodeRuns(Subject(lab, part, load_solution(lab, part, solution), part.runs))
+    return part, (stage.trial(1, number).run for number in range(1, count + 1))
+
+
+@pytest.mark.parametrize(
+    ("code", "name", "quotation"),
+    [
+        ("D1", "vote-keeps-the-timer", "resets the timer"),
+        ("D1", "candidate-denies-pre-votes", "must grant it"),
+        ("D1", "never-checks", "must therefore step down"),
+        ("D1", "votes-for-an-older-term", "from an older term"),
+        ("D2", "answers-for-its-end", "prev_index + len(entries)"),
+    ],
+)
+def test_one_node_runs_reach_each_rule(code, name, quotation):
+    part, runs = one_node_runs(code, f"mutant:{name}", 150)
+    assert any(quotation in promise.judge(run).reason for run in runs for promise in part.promises)
+
+
+def test_the_models_of_peers_keep_the_invariants_of_raft():
+    _, runs = one_node_runs("D2", "reference", 40)
+    from grading.lab2_log.quorum.facts import facts
+    from grading.lab2_log.quorum.judges.rules.knowledge import own_term
+
+    for run in runs:
+        assert not facts(run).wrong
+        for model in run.cluster.with_role("puppet"):
+            terms = [own_term(e.what) for e in run.trace.of("send") if e.node == model]
+            assert terms == sorted(terms)
+
+
+def test_pairs_of_logs_obey_log_matching_and_include_short_conflicting_logs():
+    lab = load_lab("2")
+    load_solution(lab, lab.part("D2"), "reference")
+    from grading.lab2_log.quorum.unit_tests.log_repair import pairs_of_logs
+
+    pairs = set(pairs_of_logs())
+    assert {((1, 3, 3), (1, 2)), ((2,), (1, 1, 1)), ((), ())} <= pairs
+    assert pairs.isdisjoint({((1, 3), (2, 3)), ((1, 2), (1, 1, 2))})

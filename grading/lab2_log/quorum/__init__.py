@@ -1,17 +1,19 @@
-"""The promises and points of part 2D (Raft). The checks are in judges/ and unit_tests.py."""
+"""The promises and points of part 2D (Raft). The checks are in judges/, rules.py and unit_tests/."""
 
 from __future__ import annotations
 
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
+from distlab.grade.rules import with_rules
 from distlab.grade.situations import UNSYNCED_LOST, struck
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log import failure_models
-from grading.lab2_log.quorum import cluster, generate, unit_tests
+from grading.lab2_log.quorum import cluster, generate, one_node, rules, unit_tests
 from grading.lab2_log.quorum.judges import cost, liveness, safety, situations
 from grading.lab2_log.quorum.judges.safety import follows, judged
 from grading.lab2_log.quorum.schedules import clusters
+from grading.lab2_log.quorum.unit_tests import election_timer, log_repair
 
 PAGE = "labs/lab2-quorum.md"
 
@@ -81,7 +83,7 @@ def _linear(points: int, *needs: Situation) -> Promise:
     )
 
 
-def _names(points: int, *needs: Situation) -> Promise:
+def _names(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RF-S8",
         "A server must not lose or change acknowledged log entries when it crashes.",
@@ -89,6 +91,7 @@ def _names(points: int, *needs: Situation) -> Promise:
         "one-name",
         judge=judged("RF-S8", follows("one name", "acknowledged entries", "membership")),
         needs=needs,
+        unit_tests=unit_tests,
     )
 
 
@@ -106,7 +109,7 @@ def _in_time(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = 
     )
 
 
-def _caught_up(points: int, *needs: Situation) -> Promise:
+def _caught_up(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RF-L3",
         "A follower that has fallen behind must apply all committed log entries within 2 s "
@@ -115,6 +118,7 @@ def _caught_up(points: int, *needs: Situation) -> Promise:
         "catching-up",
         judge=judged("RF-L3", liveness.has_caught_up, follows("backtracking", "no-op")),
         needs=needs,
+        unit_tests=unit_tests,
     )
 
 
@@ -158,6 +162,10 @@ PART_D1 = Part(
                     "a leader steps down after the configured election timeout",
                     unit_tests.quorum_check_is_configured,
                 ),
+                unit_test(
+                    "a follower campaigns after the configured election timeout",
+                    election_timer.acts_by_the_maximum,
+                ),
             ),
         ),
         Promise(
@@ -170,7 +178,7 @@ PART_D1 = Part(
             unit_tests=(
                 unit_test(
                     "a follower uses the configured election timeout",
-                    unit_tests.election_timeout_is_configured,
+                    election_timer.waits_for_the_minimum,
                 ),
             ),
         ),
@@ -201,6 +209,12 @@ PART_D2 = Part(
             "log-matching",
             judge=judged("RF-S3", follows("one name", "match", "acknowledged entries")),
             needs=(CUT,),
+            unit_tests=(
+                unit_test(
+                    "a follower accepts the repair of every small log",
+                    log_repair.follower_accepts_every_repair,
+                ),
+            ),
         ),
         _complete(
             6,
@@ -238,14 +252,22 @@ PART_D2 = Part(
             judge=judged("RF-L2", liveness.throughput),
             needs=(LOST,),
         ),
-        _caught_up(3, DIVIDED),
+        _caught_up(
+            3,
+            DIVIDED,
+            unit_tests=(
+                unit_test("a leader repairs every small log", log_repair.leader_repairs_every_log),
+            ),
+        ),
         Promise(
             "RF-C3",
             "A leader with nothing to replicate must send each follower at most 45 messages per "
             "second. No message may ever hold more than config.batch log entries.",
             2,
             "quiet",
-            judge=judged("RF-C3", cost.quiet_when_idle, cost.batches_are_bounded),
+            judge=judged(
+                "RF-C3", cost.quiet_when_idle, cost.quiet_after_faults, cost.batches_are_bounded
+            ),
             unit_tests=(
                 unit_test(
                     "duplicates of an old rejection", unit_tests.duplicate_rejections_are_ignored
@@ -280,7 +302,16 @@ PART_D3 = Part(
                 unit_test("votes survive crashes over many terms", unit_tests.votes_of_many_terms),
             ),
         ),
-        _names(6, UNSYNCED_LOST),
+        _names(
+            6,
+            UNSYNCED_LOST,
+            unit_tests=(
+                unit_test(
+                    "the repair of every small log survives crashes",
+                    log_repair.every_repair_is_durable,
+                ),
+            ),
+        ),
         _states(3, UNSYNCED_LOST),
         _linear(3, CRASHED, CHANGED),
         _in_time(3, CRASHED),
@@ -395,4 +426,10 @@ PART_D5 = Part(
     record=RECORD_MESSAGES,
 )
 
-PARTS = (PART_D1, PART_D2, PART_D3, PART_D4, PART_D5)
+PARTS = (
+    with_rules(PART_D1, rules.Terms, rules.Timeouts, one_node=one_node.SERVER),
+    with_rules(PART_D2, rules.Acknowledgements, one_node=one_node.SERVER),
+    with_rules(PART_D3, rules.Terms, one_node=one_node.SERVER),
+    PART_D4,
+    PART_D5,
+)

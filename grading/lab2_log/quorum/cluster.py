@@ -8,7 +8,7 @@ replace all servers but one (see fakes/scripted_peers.py). With ``pinned``, clie
 With ``optional_changes``, membership changes become reads unless the solution includes part D5. With
 ``optional_members``, all servers are then initial members.
 
-Written values are unique, so each read identifies the write that it saw. This makes the linearizability check
+Most written values are unique, so a read identifies the write that it saw. This makes the linearizability check
 fast.
 """
 

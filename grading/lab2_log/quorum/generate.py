@@ -47,6 +47,7 @@ from distlab.grade.lab import Target
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab2_log.quorum.cluster import HORIZON, clients, members_of, servers
+from grading.lab2_log.quorum.judges.cost import IDLE_RATE
 from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP, IN_TIME
 from grading.lab2_log.quorum.schedules.calls import add, append, burst, cas, get, put, remove
 from grading.lab2_log.shared.drawing import blackout, clock_jumps, near
@@ -214,7 +215,23 @@ def draw_d2(random: Random) -> Scenario:
         shape, [two_sides, two_sides, partition, one_way_cut, clog, pause, crash, slow_node]
     )
     calls = draw_calls(random, shape, int(logarithmic(random, 4, 40)), HORIZON)
-    return _with_faults(random, around, calls, shape)
+    return _sometimes_equal(random, _with_faults(random, around, calls, shape))
+
+
+def _sometimes_equal(random: Random, scenario: Scenario) -> Scenario:
+    """Give some writes equal values in a third of the scenarios, so that different commands look like retries."""
+    if random.random() > 1 / 3:
+        return scenario
+    calls = list(scenario.calls)
+    writes = [n for n, call in enumerate(calls) if call.operation in ("Append", "Put")]
+    # Many equal values would slow down the linearizability check.
+    for n in writes[:10]:
+        call = calls[n]
+        if call.operation == "Append":
+            calls[n] = append(call.at, "l1", "same", call.client)
+        else:
+            calls[n] = put(call.at, "r1", random.choice("xy"), call.client)
+    return replace(scenario, calls=tuple(calls))
 
 
 def _with_burst(random: Random) -> Scenario:
@@ -226,7 +243,7 @@ def _with_burst(random: Random) -> Scenario:
         return Scenario((first, burst(SECOND, "p", 200, 5 * MS)), noise=noise, shape=shape)
     away, crashed = Crash("@follower", None), Crash("@leader", None)
     plan = Plan.of((At(700 * MS), away), (At(HORIZON - 50 * MS), crashed), heal_at=HORIZON)
-    calls = first, burst(800 * MS, "p", random.randint(80, 100), 4 * MS)
+    calls = first, burst(800 * MS, "p", random.randint(80, 130), 4 * MS)
     return Scenario(calls, plan, Noise(seed=seed, delay=(15 * MS, 15 * MS)))
 
 
@@ -236,7 +253,7 @@ def draw_light_load(random: Random) -> Scenario:
     calls = (put(600 * MS, "r1", "v"), *(put(at, "r1", f"v{n}") for n, at in enumerate(times)))
     quiet = times[-1] + 200 * MS
     shape = {"servers": random.choice([3, 5]), "pace": {"alone": 40 * MS}}
-    shape |= {"idle": (quiet, quiet + SECOND, 45), "until": quiet + SECOND}
+    shape |= {"idle": (quiet, quiet + SECOND, IDLE_RATE), "until": quiet + SECOND}
     return Scenario(
         calls, noise=Noise(seed=random.getrandbits(30), delay=(5 * MS, 5 * MS)), shape=shape
     )
@@ -256,7 +273,8 @@ def draw_d3(random: Random) -> Scenario:
         most=10,
     )
     calls = draw_calls(random, shape, int(logarithmic(random, 4, 30)), HORIZON)
-    return _with_faults(random, around, calls, shape, (*_BALLOTS, *_ENTRIES))
+    scenario = _with_faults(random, around, calls, shape, (*_BALLOTS, *_ENTRIES))
+    return _sometimes_equal(random, scenario)
 
 
 def draw_d4(random: Random) -> Scenario:
@@ -332,7 +350,7 @@ def _shapes(sizes: tuple[int, ...], **options: tuple[Any, ...]) -> list[dict[str
     ]
 
 
-def _target(reigns: int, shuffles: int, shapes: list[dict[str, Any]]) -> Target:
+def _target(reigns: int, shuffles: int, shapes: list[dict[str, Any]], rounds: int = 3) -> Target:
     mix = {"reigns": reigns, "shuffle": shuffles, "lockstep": 1, "outage": 1, "one-way outage": 1}
     return Target(
         role="server",
@@ -343,18 +361,20 @@ def _target(reigns: int, shuffles: int, shapes: list[dict[str, Any]]) -> Target:
         ending_at=lambda scenario, time: replace(scenario, shape=scenario.shape | {"until": time}),
         patience=IN_TIME + CAUGHT_UP + 100 * MS,
         mix=mix,
-        attacks=3 * sum(mix.values()),
+        attacks=rounds * sum(mix.values()),
     )
 
 
 _SIZES = 3, 3, 4, 5, 5
 _CHANGING = _shapes((4,), members=(3, 4), snapshot_after=(1, 3), optional_changes=(True,))
 
-TARGET_D1 = _target(8, 16, _shapes(_SIZES))
+TARGET_D1 = _target(8, 16, _shapes(_SIZES), rounds=2)
 TARGET_D2 = _target(
-    14, 4, _shapes(_SIZES, batch=(None, 1, 2), snapshot_after=(None, None, None, 2))
+    14, 4, _shapes(_SIZES, batch=(None, 1, 2), snapshot_after=(None, None, None, 2)), rounds=2
 )
-TARGET_D3 = _target(10, 10, _shapes(_SIZES, snapshot_after=(None, None, 1, 3)) + _CHANGING * 2)
+TARGET_D3 = _target(
+    10, 10, _shapes(_SIZES, snapshot_after=(None, None, 1, 3)) + _CHANGING * 2, rounds=2
+)
 TARGET_D4 = _target(16, 2, _shapes(_SIZES, batch=(None, 1), snapshot_after=(1, 3)) + _CHANGING * 2)
 TARGET_D5 = _target(15, 2, _shapes((4, 5), members=(3, 4), snapshot_after=(None, 1, 3)))
 

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from distlab.check import Verdict, broken, kept
-from distlab.core import MS
+from distlab.core import MS, SECOND
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
+from distlab.grade.stability import has_settled
+from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (
     AppendEntries,
@@ -13,6 +17,9 @@ from labs.lab2_log.quorum import (
     ServerConfig,
     Status,
 )
+
+IDLE_RATE = 45
+"""The number of messages per second that an idle leader may send to each follower (RF-C3)."""
 
 
 def reads_cost_nothing(run: Run) -> Verdict:
@@ -49,6 +56,29 @@ def quiet_when_idle(run: Run) -> Verdict:
                     event.id,
                     expected=f"at most {most} messages",
                     got=f"at least {sent[link]} messages",
+                )
+    return kept()
+
+
+def quiet_after_faults(run: Run) -> Verdict:
+    """Check RF-C3 in the last second of a run that has settled, whatever elections and repairs came before."""
+    if run.cluster.with_role("puppet") or not has_settled(run, CAUGHT_UP):
+        return kept()
+    if any(call.ended is None for call in run.history):
+        return kept()
+    heartbeats = Counter[tuple[str, str]]()
+    for event in run.trace.sent(AppendEntries):
+        request = event.what
+        is_idle = not request.entries and request.prev_index == request.commit
+        if is_idle and event.time > run.time - SECOND:
+            heartbeats[event.node, event.peer] += 1
+            if heartbeats[event.node, event.peer] > IDLE_RATE:
+                return broken(
+                    f"Leader {event.node} sent follower {event.peer} more than {IDLE_RATE} heartbeats in the "
+                    "last second of the run, although it had nothing to replicate.",
+                    event.id,
+                    expected=f"at most {IDLE_RATE} messages",
+                    got=f"at least {IDLE_RATE + 1} messages",
                 )
     return kept()
 

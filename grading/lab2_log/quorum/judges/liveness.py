@@ -95,6 +95,7 @@ def campaigns(run: Run) -> Verdict:
     is_slow = any(isinstance(e.what, SlowDisk | SlowNode) for e in run.trace.of(Kind.FAULT))
     if not is_checked(run) or is_slow or len(members) < 2:
         return kept()
+    members -= {*run.cluster.with_role("puppet")}
     joins = {(at, found.committed[at].term): {*now} - removed for at, now in found.rosters.items()}
     last: dict[str, Event] = {}
     for event in run.trace.of(Kind.START, Kind.SEND, Kind.DELIVER, Kind.SYNCED):

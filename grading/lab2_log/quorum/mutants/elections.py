@@ -28,6 +28,8 @@ on_quorum_check = election.on_quorum_check
 on_timeout = election.on_timeout
 accept_leader = election.accept_leader
 on_vote_reply = election.on_vote_reply
+on_request_vote = election.on_request_vote
+has_recent_leader = election.has_recent_leader
 
 
 @mutant("RF-S6", replaces="election:set_term_and_vote", code="m2", source="raft-java #57")
@@ -433,3 +435,30 @@ def hard_codes_quorum_check(server: Raft) -> None:
     on_quorum_check(server)
     if server.role == "leader":
         server.set_timer(QuorumCheck(), 300_000)
+
+
+@mutant("RF-L4", replaces="election:on_request_vote")
+def vote_keeps_the_timer(server: Raft, request: RequestVote, sender: Address) -> None:
+    """The server does not reset its election timer when it grants a vote, so it competes with its own candidate."""
+    election.step_down_if_newer_term(server, request.term)
+    granted = (
+        request.term == server.current_term
+        and server.voted_for in (None, sender)
+        and election.is_up_to_date(request.last_term, request.last_index, server.raft_log)
+    )
+    if granted:
+        election.set_term_and_vote(server, server.current_term, sender)
+    server.send(sender, VoteReply(server.current_term, granted))
+
+
+@mutant("RF-S6", replaces="election:on_request_vote")
+def votes_for_an_older_term(server: Raft, request: RequestVote, sender: Address) -> None:
+    """The server treats a RequestVote from an older term as a request for its current term."""
+    term = max(request.term, server.current_term)
+    on_request_vote(server, structs.replace(request, term=term), sender)
+
+
+@mutant("RF-L1", replaces="election:has_recent_leader")
+def candidate_denies_pre_votes(server: Raft) -> bool:
+    """The server denies pre-votes while it seeks pre-votes or votes itself, although it has no leader."""
+    return bool(server.pre_votes or server.votes) or has_recent_leader(server)

@@ -13,6 +13,7 @@ from typing import Any
 from distlab.faults import STEPS
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
+from distlab.grade.scenario import ONE_NODE
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab2_log.quorum.facts import Wrong, facts
@@ -40,12 +41,13 @@ def violations(run: Run) -> dict[str, Wrong]:
 
 
 def is_checked(run: Run) -> bool:
-    """Scripted tests have their own checks, and a run without faults is judged only by its results.
+    """Scripted tests have their own checks, and a whole cluster without faults is judged only by its results.
 
     The rules also need the exact order of events, which only the simulator records, and timers that do not fire early.
     """
     chooses_steps = any(isinstance(fault.do, STEPS) for fault in run.scenario.plan.faults)
-    return not (run.scenario.shape.keys() & {"play", "live"} or chooses_steps or is_fault_free(run))
+    is_calm = is_fault_free(run) and ONE_NODE not in run.scenario.shape
+    return not (run.scenario.shape.keys() & {"play", "live"} or chooses_steps or is_calm)
 
 
 def _violations(run: Run) -> Iterator[Wrong]:

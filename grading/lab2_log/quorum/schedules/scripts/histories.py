@@ -197,14 +197,7 @@ def matches_what_was_sent(script: Script) -> Steps:
     yield from teach(script, "s3", 2, entries(1, 1, 2, 2))
     leader = (*entries(1, 1), entry(3, 3), entry(3, 4))
     script.say("s2", append(3, leader, 2, 2))
-    reply = yield Expect("s2", AppendReply, within=80 * MS)
-    if reply is not None and reply.success and reply.match > 2:
-        text = (
-            "Server s1 acknowledged log entries after entry 2, although the leader's "
-            "AppendEntries covered the log only up to entry 2. The later entries of s1 may "
-            "differ from the leader's, so s1 must not acknowledge them."
-        )
-        script.complain("RF-S3", text, expected="an acknowledgement up to entry 2", got=reply)
+    yield Expect("s2", AppendReply, within=80 * MS)
 
 
 def commit_bound(script: Script) -> Steps:

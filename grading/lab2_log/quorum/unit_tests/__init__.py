@@ -16,8 +16,6 @@ from labs.lab2_log.quorum import (
     Entry,
     Get,
     NotLeader,
-    PreVote,
-    PreVoteReply,
     Put,
     RemoveServer,
     Reply,
@@ -215,33 +213,6 @@ def read_once(solution: Solution) -> None:
             if messages
             else "no message in 150 ms",
         )
-
-
-def election_timeout_is_configured(solution: Solution) -> None:
-    """With an election timeout of 1.5 to 3 s, a follower supports its leader for 1.2 s and campaigns within 3.5 s."""
-    config = ServerConfig(MEMBERS, election=(1_500 * MS, 3_000 * MS))
-    server = Bench(solution.module("raft").Raft, config, "s1")
-    server.deliver(AppendEntries(1, 0, 0, (), 0), "s2")
-    setting = "In this test, config.election is 1,500 to 3,000 ms."
-    require(
-        not sent(server.advance(1_200 * MS), PreVote, RequestVote),
-        f"Follower s1 tried to start an election within 1,200 ms of its leader's last heartbeat. {setting}",
-        "no PreVote or RequestVote for 1,500 ms",
-        "a request within 1,200 ms",
-    )
-    require(
-        not any(r.granted for r in sent(server.deliver(PreVote(2, 0, 0), "s3"), PreVoteReply)),
-        f"Follower s1 granted a pre-vote only 1,200 ms after its leader's last heartbeat. {setting}",
-        "a denied pre-vote",
-        "a granted pre-vote",
-    )
-    server.advance(2_300 * MS)
-    require(
-        bool(server.said(PreVote, RequestVote)),
-        f"Follower s1 did not try to start an election within 3,500 ms of its leader's last heartbeat. {setting}",
-        "a PreVote within 3,000 ms",
-        "no PreVote",
-    )
 
 
 def heartbeat_interval_is_configured(solution: Solution) -> None:

@@ -1,0 +1,95 @@
+"""Checks both ends of the election timeout, after each kind of event that resets the timer.
+
+The configured ranges are narrow, so that the result does not depend on which timeouts the server draws.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import product
+
+from distlab.core import MS, Address
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, require, sent
+from labs.lab2_log.quorum import (
+    AppendEntries,
+    Entry,
+    PreVote,
+    PreVoteReply,
+    RequestVote,
+    ServerConfig,
+)
+
+MEMBERS = tuple(Address(f"s{n}") for n in range(1, 6))
+RANGES = ((600 * MS, 750 * MS), (1_500 * MS, 1_900 * MS))
+VOTES = {
+    "a RequestVote of its current term that deserved its vote": RequestVote(2, 1, 1),
+    "a RequestVote of a newer term that deserved its vote": RequestVote(3, 1, 1),
+}
+CONTACTS = {
+    "a heartbeat from its leader": AppendEntries(2, 1, 1, (), 0),
+    "a heartbeat from the leader of a newer term": AppendEntries(3, 1, 1, (), 0),
+    "an entry from its leader": AppendEntries(2, 1, 1, (Entry(2),), 0),
+    "a heartbeat from its leader that did not match its log": AppendEntries(2, 2, 2, (), 0),
+}
+RIVAL = PreVote(4, 2, 3)
+
+
+def _just_reset(solution: Solution) -> Iterator[tuple[Bench, bool, str]]:
+    """Yield servers whose timer was about to fire, whether a leader has reset it, and the end of a failure message."""
+    for (shortest, longest), (name, request) in product(RANGES, (CONTACTS | VOTES).items()):
+        config = ServerConfig(MEMBERS, election=(shortest, longest))
+        server = Bench(solution.module("raft").Raft, config, "s1")
+        server.deliver(AppendEntries(1, 0, 0, (Entry(1),), 0), "s2")
+        # After a timeout, the server has no leader that would let it ignore candidates (thesis §4.2.3).
+        while not server.said(PreVote) and server.time < 2 * longest:
+            server.advance(10 * MS)
+        # It learns of term 2 without voting, so that no change of term hides a missing reset.
+        server.deliver(PreVoteReply(2, 2, granted=False), "s4")
+        server.advance(shortest * 4 // 5)
+        server.deliver(request, "s2")
+        setting = f"In this test, config.election is {shortest // MS:,} to {longest // MS:,} ms."
+        yield server, name in CONTACTS, f"after it received {name}. {setting}"
+
+
+def waits_for_the_minimum(solution: Solution) -> None:
+    """Until the minimum timeout, a server must neither campaign nor help a rival of its leader."""
+    for server, has_leader, occasion in _just_reset(solution):
+        shortest, _ = server.config.election
+        early = shortest * 4 // 5
+        require(
+            not sent(server.advance(early), PreVote, RequestVote),
+            f"Follower s1 tried to start an election within {early // MS:,} ms {occasion} Granting a vote, "
+            "or a message from the current leader, must reset the election timer.",
+            f"no PreVote or RequestVote for {shortest // MS:,} ms",
+            f"a request within {early // MS:,} ms",
+        )
+        require(
+            not (has_leader and _supports_rival(server)),
+            f"Follower s1 granted a pre-vote only {early // MS:,} ms {occasion}",
+            "a denied pre-vote",
+            "a granted pre-vote",
+        )
+
+
+def acts_by_the_maximum(solution: Solution) -> None:
+    """After the maximum timeout, a server must have campaigned, and must support a rival."""
+    for server, _, occasion in _just_reset(solution):
+        _, longest = server.config.election
+        late = longest * 7 // 6
+        require(
+            bool(sent(server.advance(late), PreVote, RequestVote)),
+            f"Follower s1 did not try to start an election within {late // MS:,} ms {occasion}",
+            f"a PreVote within {longest // MS:,} ms",
+            "no PreVote",
+        )
+        require(
+            _supports_rival(server),
+            f"Follower s1 did not grant an up-to-date server a pre-vote {late // MS:,} ms {occasion}",
+            "a granted pre-vote",
+            "no granted pre-vote",
+        )
+
+
+def _supports_rival(server: Bench) -> bool:
+    return any(reply.granted for reply in sent(server.deliver(RIVAL, "s3"), PreVoteReply))
