@@ -8,7 +8,7 @@ from distlab.check import Verdict, broken, kept
 from distlab.core import MS, SECOND
 from distlab.grade.facts import stated
 from distlab.grade.lab import Run
-from distlab.grade.stability import has_settled
+from distlab.grade.stability import has_settled, is_fault_free
 from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (
@@ -64,7 +64,7 @@ def quiet_after_faults(run: Run) -> Verdict:
     """Check RF-C3 in the last second of a run that has settled, whatever elections and repairs came before."""
     if run.cluster.with_role("puppet") or not has_settled(run, CAUGHT_UP):
         return kept()
-    if any(call.ended is None for call in run.history):
+    if is_fault_free(run) or any(call.ended is None for call in run.history):
         return kept()
     heartbeats = Counter[tuple[str, str]]()
     for event in run.trace.sent(AppendEntries):
