@@ -224,13 +224,15 @@ def _sometimes_equal(random: Random, scenario: Scenario) -> Scenario:
         return scenario
     calls = list(scenario.calls)
     writes = [n for n, call in enumerate(calls) if call.operation in ("Append", "Put")]
-    # Many equal values would slow down the linearizability check.
-    for n in writes[:10]:
+    # With equal values, the linearizability check must search through the orders of all operations
+    # on a key. So these writes are few, and have their own keys.
+    for n in random.sample(writes, min(6, len(writes))):
         call = calls[n]
         if call.operation == "Append":
-            calls[n] = append(call.at, "l1", "same", call.client)
+            calls[n] = append(call.at, "l2", "same", call.client)
         else:
-            calls[n] = put(call.at, "r1", random.choice("xy"), call.client)
+            calls[n] = put(call.at, "r3", random.choice("xy"), call.client)
+    calls += [get(calls[-1].at, key) for key in ("l2", "r3")]
     return replace(scenario, calls=tuple(calls))
 
 
