@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
-from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.rules import with_rules
 from distlab.grade.situations import UNSYNCED_LOST, struck
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log import failure_models
 from grading.lab2_log.quorum import cluster, generate, one_node, rules, unit_tests
-from grading.lab2_log.quorum.judges import cost, liveness, safety, situations
+from grading.lab2_log.quorum.judges import cost, liveness, promises, situations
 from grading.lab2_log.quorum.judges.safety import follows, judged
 from grading.lab2_log.quorum.schedules import clusters
 from grading.lab2_log.quorum.unit_tests import election_timer, log_repair
@@ -33,93 +33,6 @@ READ = Situation("a client read a key in a run with a leader change", situations
 MOVED = Situation("one server was added and one was removed", situations.members_changed)
 DEPARTED = Situation("a leader was removed", situations.leader_was_removed)
 CRASHED = Situation("a server crashed", struck("crash"))
-
-
-def _vote(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
-    return Promise(
-        "RF-S6",
-        "A server's term must never decrease, and it must vote at most once per term, even across "
-        "restarts.",
-        points,
-        "one-vote",
-        judge=judged("RF-S6", follows("term", "vote", "newer term")),
-        needs=needs,
-        unit_tests=unit_tests,
-    )
-
-
-def _complete(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
-    return Promise(
-        "RF-S4",
-        "Leader completeness: once a log entry is committed, every leader that is elected later "
-        "must have that entry in its log.",
-        points,
-        "leader-completeness",
-        judge=judged("RF-S4", follows("up to date", "complete", "voter's log", "commit")),
-        needs=needs,
-        unit_tests=unit_tests,
-    )
-
-
-def _states(points: int, *needs: Situation) -> Promise:
-    return Promise(
-        "RF-S5",
-        "State machine safety: all servers must apply the same committed commands in the same order.",
-        points,
-        "same-state",
-        judge=judged("RF-S5", follows("one commit"), safety.same_state, follows("snapshot")),
-        needs=needs,
-    )
-
-
-def _linear(points: int, *needs: Situation) -> Promise:
-    return Promise(
-        "RF-S7",
-        "Linearizability: reads must see all completed writes, and each write must take effect once.",
-        points,
-        "one-machine",
-        judge=judged("RF-S7", safety.linear, follows("reply")),
-        needs=needs,
-    )
-
-
-def _names(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
-    return Promise(
-        "RF-S8",
-        "A server must not lose or change acknowledged log entries when it crashes.",
-        points,
-        "one-name",
-        judge=judged("RF-S8", follows("one name", "acknowledged entries", "membership")),
-        needs=needs,
-        unit_tests=unit_tests,
-    )
-
-
-def _in_time(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
-    answered = liveness.answered_in_time, liveness.answered_during_faults
-    return Promise(
-        "RF-L1",
-        "While a majority of the servers is up and connected, each client command must complete "
-        "within ten election timeouts (3 s).",
-        points,
-        "in-time",
-        judge=judged("RF-L1", *answered, liveness.recovers, liveness.campaigns, follows("grant")),
-        needs=needs,
-        unit_tests=unit_tests,
-    )
-
-
-def _caught_up(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
-    return Promise(
-        "RF-L3",
-        "A follower that has fallen behind must apply all committed log entries within 2 s "
-        "after the last crash or network fault ends.",
-        points,
-        "catching-up",
-        judge=judged("RF-L3", liveness.has_caught_up, follows("backtracking", "no-op")),
-        needs=needs,
-        unit_tests=unit_tests,
-    )
 
 
 SNAPSHOTS = {"bytes written": 1_000, "bytes on disk": 200, "entries in memory": 4}
@@ -151,9 +64,9 @@ PART_D1 = Part(
             judge=judged("RF-S1", follows("one leader", "majority of votes")),
             needs=(CHANGED, COLLIDED),
         ),
-        _vote(6, VOTER_BACK),
-        _complete(6, CUT),
-        _in_time(
+        promises.one_vote(6, VOTER_BACK),
+        promises.leader_completeness(6, CUT),
+        promises.availability(
             6,
             CHANGED,
             DIVIDED,
@@ -216,7 +129,7 @@ PART_D2 = Part(
                 ),
             ),
         ),
-        _complete(
+        promises.leader_completeness(
             6,
             CHANGED,
             CUT,
@@ -227,9 +140,9 @@ PART_D2 = Part(
                 ),
             ),
         ),
-        _states(4, AGAIN),
-        _linear(4, CHANGED, DIVIDED),
-        _in_time(
+        promises.same_state(4, AGAIN),
+        promises.linearizability(4, CHANGED, DIVIDED),
+        promises.availability(
             2,
             CHANGED,
             unit_tests=(
@@ -252,7 +165,7 @@ PART_D2 = Part(
             judge=judged("RF-L2", liveness.throughput),
             needs=(LOST,),
         ),
-        _caught_up(
+        promises.catching_up(
             3,
             DIVIDED,
             unit_tests=(
@@ -294,7 +207,7 @@ PART_D3 = Part(
     stress_runs=6,
     smaller=generate.SMALLER,
     promises=(
-        _vote(
+        promises.one_vote(
             5,
             VOTER_BACK,
             UNSYNCED_LOST,
@@ -302,7 +215,7 @@ PART_D3 = Part(
                 unit_test("votes survive crashes over many terms", unit_tests.votes_of_many_terms),
             ),
         ),
-        _names(
+        promises.durability(
             6,
             UNSYNCED_LOST,
             unit_tests=(
@@ -312,9 +225,9 @@ PART_D3 = Part(
                 ),
             ),
         ),
-        _states(3, UNSYNCED_LOST),
-        _linear(3, CRASHED, CHANGED),
-        _in_time(3, CRASHED),
+        promises.same_state(3, UNSYNCED_LOST),
+        promises.linearizability(3, CRASHED, CHANGED),
+        promises.availability(3, CRASHED),
     ),
     record=RECORD_MESSAGES,
 )
@@ -334,10 +247,10 @@ PART_D4 = Part(
     stress_runs=6,
     smaller=generate.SMALLER,
     promises=(
-        _linear(4, READ, DIVIDED),
-        _states(2, INSTALLED),
-        _names(1, INSTALLED, UNSYNCED_LOST),
-        _vote(1, VOTER_BACK, UNSYNCED_LOST),
+        promises.linearizability(4, READ, DIVIDED),
+        promises.same_state(2, INSTALLED),
+        promises.durability(1, INSTALLED, UNSYNCED_LOST),
+        promises.one_vote(1, VOTER_BACK, UNSYNCED_LOST),
         Promise(
             "RF-C1",
             "A server must replace old log entries with a snapshot of its state, so that its "
@@ -358,8 +271,8 @@ PART_D4 = Part(
             judge=judged("RF-C2", cost.reads_cost_nothing),
             unit_tests=(unit_test("a read gets exactly one reply", unit_tests.read_once),),
         ),
-        _in_time(1, CHANGED),
-        _caught_up(1, INSTALLED),
+        promises.availability(1, CHANGED),
+        promises.catching_up(1, INSTALLED),
     ),
     record=RECORD_MESSAGES,
 )
@@ -412,8 +325,8 @@ PART_D5 = Part(
             judge=judged("RF-S1", follows("one leader", "majority of votes")),
             needs=(MOVED, CHANGED),
         ),
-        _linear(1, MOVED, CHANGED),
-        _in_time(
+        promises.linearizability(1, MOVED, CHANGED),
+        promises.availability(
             1,
             MOVED,
             CHANGED,
@@ -421,7 +334,7 @@ PART_D5 = Part(
                 unit_test("a membership change gets a reply", unit_tests.a_change_is_answered),
             ),
         ),
-        _caught_up(1, MOVED),
+        promises.catching_up(1, MOVED),
     ),
     record=RECORD_MESSAGES,
 )
