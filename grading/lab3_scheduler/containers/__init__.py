@@ -21,6 +21,7 @@ from grading.lab3_scheduler.containers.unit_tests import (
     node_manager,
     states,
     succession,
+    timeouts,
 )
 
 PAGE = "labs/lab3.md"
@@ -144,9 +145,8 @@ PART_A = Part(
                     manager.a_name_is_used_up,
                     "manager",
                 ),
-                unit_test(
-                    "the RM uses its configured timeouts", manager.configured_timeouts, "manager"
-                ),
+                unit_test("a longer config.node_lease", timeouts.node_lease, "manager"),
+                unit_test("a longer config.unused_lease", timeouts.unused_lease, "manager"),
             ),
         ),
         Promise(
@@ -358,6 +358,8 @@ PART_E1 = Part(
                     "manager",
                 ),
                 unit_test("an AM switches to the standby RM", master.turns_to_the_next, "master"),
+                unit_test("an NM uses config.patience", timeouts.node_patience, "node_manager"),
+                unit_test("an AM uses config.patience", timeouts.master_patience, "master"),
             ),
         ),
         Promise(

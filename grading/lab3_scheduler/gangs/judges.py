@@ -20,6 +20,9 @@ from labs.lab3_scheduler.scheduling import Ask, Queue, Resources
 Key = tuple[str, str, tuple[Ask, ...]]
 """Identifies a job by its application, gang name and members."""
 
+FEW_MEMBERS = 5
+"""The size of the largest gang with unequal members that SC-L5 covers."""
+
 
 def fits(members: Sequence[Resources], rooms: Mapping[str, Resources]) -> bool:
     """Return whether all ``members`` fit at the same time into ``rooms``, the available resources of each node."""
@@ -336,6 +339,8 @@ class GangOracle(FairnessOracle):
                             "no placement",
                             "SC-L5",
                         )
+                continue
+            if len(job.members) > FEW_MEMBERS and len(set(sizes(job))) > 1:
                 continue
             mine = name_of(job.app, job.members[0])
             closed = {r.node for r in (*old, *self.reserved) if name_of(r.app, r.ask) != mine}

@@ -162,19 +162,21 @@ def preempted_without_end(solution: Solution) -> None:
 
 def configured_limit(solution: Solution) -> None:
     """The RM takes the limit on failed attempts from its config, and not from the default value."""
-    config = p.KeeperConfig(("am-1", "am-2"), ("node-1",), most=2)
-    keeper = Bench(solution.module("app_keeper").AppKeeper, config, "rm")
-    keeper.call(p.RunTasks((Task("t1"),)))
-    keeper.advance(20 * config.lease)
-    attempts = {start.attempt for start in keeper.said(p.StartAttempt)}
-    require(
-        len(attempts) <= config.most,
-        f"The ResourceManager started {len(attempts)} ApplicationMaster attempts, and none of them sent a "
-        f"heartbeat. It must fail the application after config.most failed attempts ({config.most} in this "
-        "test).",
-        f"at most {config.most} attempts",
-        f"{len(attempts)} attempts",
-    )
+    for most in (1, 2, 7):
+        config = p.KeeperConfig(("am-1", "am-2"), ("node-1",), most=most)
+        keeper = Bench(solution.module("app_keeper").AppKeeper, config, "rm")
+        ticket, _ = keeper.call(p.RunTasks((Task("t1"),)))
+        keeper.advance(10 * most * config.lease)
+        attempts = len({start.attempt for start in keeper.said(p.StartAttempt)})
+        is_still_trying = attempts < most and keeper.outcome(ticket) is None
+        require(
+            attempts == most or is_still_trying,
+            f"The ResourceManager started {words.counted(attempts, 'ApplicationMaster attempt')}, and got no "
+            f"heartbeat. It must fail the application after exactly config.most failed attempts ({most} in "
+            "this test).",
+            words.counted(most, "attempt"),
+            words.counted(attempts, "attempt"),
+        )
 
 
 def rm_uses_configured_lease(solution: Solution) -> None:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
+from distlab.grade.unit_tests import unit_test
 from grading.lab4_transactions import failure_models
-from grading.lab4_transactions.saga import judges
+from grading.lab4_transactions.saga import judges, unit_tests
 from grading.lab4_transactions.saga.cluster import cluster
 from grading.lab4_transactions.saga.generate import SMALLER, generate
 from grading.lab4_transactions.saga.schedules import SCHEDULES
@@ -40,6 +41,9 @@ PART_D = Part(
             "undone",
             judge=judges.compensates_exactly,
             needs=(SEVERAL, UNKNOWN, DIED),
+            unit_tests=(
+                unit_test("a reused saga name", unit_tests.reused_name, "saga_orchestrator"),
+            ),
         ),
         Promise(
             "TX2-S9",

@@ -11,7 +11,7 @@ from grading.lab4_transactions.tcc.cluster import cluster
 from grading.lab4_transactions.tcc.generate import SMALLER, generate
 from grading.lab4_transactions.tcc.judges import liveness, safety, situations
 from grading.lab4_transactions.tcc.schedules import SCHEDULES, load
-from grading.lab4_transactions.tcc.unit_tests import ORDERS, unit_tests
+from grading.lab4_transactions.tcc.unit_tests import ORDERS, keys, unit_tests
 from grading.lab4_transactions.tcc.unit_tests import config as config_tests
 from grading.lab4_transactions.twophase import TICKS
 
@@ -73,7 +73,10 @@ PART_C = Part(
             "idempotence",
             judge=safety.one_key_one_transfer,
             needs=(TWICE,),
-            unit_tests=unit_tests("TX2-S6", ORDERS),
+            unit_tests=(
+                *unit_tests("TX2-S6", ORDERS),
+                unit_test("a reused key", keys.reused_key, "tcc_manager"),
+            ),
         ),
         Promise(
             "TX2-L7",

@@ -23,7 +23,7 @@ from grading.lab4_transactions.twophase.judges import (
 from grading.lab4_transactions.twophase.schedules import SCHEDULES
 from grading.lab4_transactions.twophase.schedules.calm import load
 from grading.lab4_transactions.twophase.unit_tests import config as config_tests
-from grading.lab4_transactions.twophase.unit_tests import duplicates
+from grading.lab4_transactions.twophase.unit_tests import coordinator, duplicates
 
 TICKS = {"timers": 30}
 """The extra timer firings allowed per 50 ms unit of the workload: enough for a 5 ms tick on three nodes."""
@@ -145,6 +145,13 @@ PART_A = Part(
             "it-ends",
             judge=all_of(liveness.ends_in_time, duties.aborts_for_cause, duties.votes_again),
             needs=(IN_DOUBT, BEFORE, MESSAGE_LOST),
+            unit_tests=(
+                unit_test(
+                    "one participant is slow and one is down",
+                    coordinator.abort_deadline,
+                    "coordinator",
+                ),
+            ),
         ),
         Promise(
             "TX2-L3",
@@ -176,6 +183,9 @@ PART_A = Part(
             "nonsense",
             judge=all_of(liveness.nonsense_is_refused, duties.rejects_nonsense),
             needs=(REFUSED,),
+            unit_tests=(
+                unit_test("a reused transaction ID", coordinator.reused_id, "coordinator"),
+            ),
         ),
     ),
     record=RECORD_MESSAGES | {Kind.WRITE},

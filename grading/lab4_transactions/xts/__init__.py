@@ -11,6 +11,7 @@ from grading.lab4_transactions.xts.cluster import cluster
 from grading.lab4_transactions.xts.generate import generate
 from grading.lab4_transactions.xts.schedules import SCHEDULES
 from grading.lab4_transactions.xts.unit_tests import config as config_tests
+from grading.lab4_transactions.xts.unit_tests import ids
 
 BACKLOG = Situation("five payments succeeded during a peak", judges.backlog)
 DIED = Situation("the initiator crashed after replying to a request", judges.died_with_backlog)
@@ -38,6 +39,7 @@ PART_E3 = Part(
             "local-decision",
             judge=judges.all_or_nothing,
             needs=(DIED, CANCELLED),
+            unit_tests=(unit_test("a reused payment ID", ids.reused_id, "xts_initiator"),),
         ),
         Promise(
             "TX2-L2",

@@ -68,6 +68,7 @@ CLEANUP = (
 )
 REPORTS = (
     unit_test("late reports are acknowledged", masters.late_reports_are_noted, "master"),
+    unit_test("a job is aborted at max_failures", masters.failures_are_counted_exactly, "master"),
     unit_test("a late Noted is ignored", workers.late_noted_ends_no_report, "worker"),
     unit_test("a late Idle is ignored", workers.late_idle_deletes_nothing, "worker"),
 )

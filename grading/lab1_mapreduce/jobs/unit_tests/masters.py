@@ -6,6 +6,7 @@ immediately.
 
 from __future__ import annotations
 
+from itertools import product
 from typing import Any
 
 from distlab.core import MS, Message
@@ -51,12 +52,14 @@ def _in_words(answer: p.RunMap | p.RunReduce | p.Idle | None) -> str:
 class _Master(Bench):
     """A master under test that has received one job. The test simulates its workers."""
 
-    def __init__(self, solution: Solution, maps: int, lease: int | None = LEASE) -> None:
+    def __init__(
+        self, solution: Solution, maps: int, lease: int | None = LEASE, max_failures: int = 8
+    ) -> None:
         self.spec, store = small_job(maps)
         self.saying: dict[str, Message] = {}
         """For each mock worker, the message that it sends in every tick."""
         self.requests = 0
-        config = p.MasterConfig(lease=lease, backups=False)
+        config = p.MasterConfig(lease=lease, backups=False, max_failures=max_failures)
         super().__init__(solution.module("master").Master, config, MASTER, store=store)
         self.deliver(p.Submit(self.spec), "client")
 
@@ -171,21 +174,49 @@ def any_message_renews_the_lease(solution: Solution) -> None:
 
 
 def configured_lease_is_used(solution: Solution) -> None:
-    """Check that a worker does not lose its map output when it is silent for half of an unusually long lease."""
+    """Check that a worker keeps its map output and its attempt when it is silent for half of a very long lease."""
     lease = 8 * LEASE
-    master = _Master(solution, maps=1, lease=lease)
+    master = _Master(solution, maps=2, lease=lease)
     master.mapped("worker-1")
+    master.attempt("worker-1", p.RunMap)
+    master.tick()
     del master.saying["worker-1"]
     for _ in range(lease // 2 // TICK):
         master.tick()
     require(
         not isinstance(master.answer("worker-2"), p.RunMap),
         f"The master re-executed a map task after its worker had been silent for about {lease // 2 // MS} "
-        f"ms, but config.lease is {lease // MS} ms. It must not presume a worker dead before the "
-        "configured lease has expired.",
+        f"ms, but config.lease is {lease // MS} ms. It must not presume a worker or an attempt dead before "
+        "the configured lease has expired.",
         "no new attempt of the task",
         "a new attempt on worker-2",
     )
+
+
+def failures_are_counted_exactly(solution: Solution) -> None:
+    """Check that a job is aborted at exactly ``max_failures`` failures of a task, in each phase."""
+    for limit, phase in product((1, 3, 13), ("map", "reduce")):
+        master = _Master(solution, maps=1, lease=None, max_failures=limit)
+        if phase == "reduce":
+            master.mapped("worker-1")
+        for failures in range(1, limit + 1):
+            attempt = master.attempt("worker-1", p.RunMap if phase == "map" else p.RunReduce)
+            master.report("worker-1", p.AttemptFailed(attempt, "killed", None))
+            is_due = failures == limit
+            # A master may notice the limit only when it is next asked for work or for the outcome.
+            master.deliver(p.Submit(master.spec), "client")
+            deadline = master.time + BOUND
+            while is_due and not master.said(p.JobOver) and master.time < deadline:
+                if isinstance(master.answer("worker-1"), p.RunMap | p.RunReduce):
+                    break
+                master.deliver(p.Submit(master.spec), "client")
+            require(
+                bool(master.said(p.JobOver)) == is_due,
+                f"The master {'did not abort' if is_due else 'aborted'} a job after a {phase} task had "
+                f"failed {counted(failures, 'time')}. The limit (config.max_failures) is {limit} in this test.",
+                f"an abort after exactly {counted(limit, 'failure')}",
+                "no abort" if is_due else f"an abort after {counted(failures, 'failure')}",
+            )
 
 
 def returning_worker_gets_work(solution: Solution) -> None:

@@ -25,6 +25,8 @@ from labs.lab5_streaming.checkpoints import (
 JOB = "job"
 TASKS = (Address("numbers-0"), Address("tally-0"), Address("tally-1"))
 TIMEOUT = 200 * MS
+LONG_TIMEOUT = 3 * SECOND
+"""Longer than any fault of a cluster run, where a long timeout therefore never expires."""
 ROUND_TRIP = 60 * MS
 """The longest round trip without faults. A reply arrives at most this long after its checkpoint was aborted."""
 
@@ -34,7 +36,8 @@ class Job(Bench):
 
     patience = 0
 
-    def __init__(self, solution: Solution, seed: int) -> None:
+    def __init__(self, solution: Solution, seed: int, timeout: int) -> None:
+        self.timeout = timeout
         self.choices = Random(seed)
         self.interval = self.choices.choice([20, 20, 50]) * MS
         self.remaining = dict(zip(TASKS, sorted(self.choices.choices([3, 4], k=3)), strict=True))
@@ -45,7 +48,7 @@ class Job(Bench):
         self.is_in_progress = self.is_declined = self.is_final = False
         self.deadline = SECOND
         """When the checkpoint in progress must have ended, or else when the next one must have started."""
-        config = CoordinatorConfig(JOB, TASKS, TASKS[:1], self.interval, TIMEOUT)
+        config = CoordinatorConfig(JOB, TASKS, TASKS[:1], self.interval, self.timeout)
         super().__init__(solution.module("coordinator").Coordinator, config, "coordinator")
 
     def reply(self, to: str, message: Message) -> None:
@@ -65,12 +68,12 @@ class Job(Bench):
             "CP-C1",
         )
         self.checkpoint, self.is_in_progress, self.is_declined = checkpoint, True, False
-        self.started_at, self.deadline = self.time, self.time + TIMEOUT + SLACK
+        self.started_at, self.deadline = self.time, self.time + self.timeout + SLACK
         for task in TASKS:
             self.remaining[task] -= 1
             delay = self.choices.randrange(MS, ROUND_TRIP)
             if task != TASKS[0] and self.choices.random() < 0.3:
-                delay += TIMEOUT
+                delay += self.timeout
             reply: Acknowledge | Decline = Acknowledge(checkpoint, self.remaining[task] <= 0)
             if self.choices.random() < 0.2:
                 reply = Decline(checkpoint, "the state cannot be serialized")
@@ -81,16 +84,21 @@ class Job(Bench):
     def _end(self, *, is_complete: bool) -> None:
         took = self.time - self.started_at
         require(
-            is_complete or self.is_declined or took >= TIMEOUT,
+            is_complete or self.is_declined or took >= self.timeout,
             f"The coordinator aborted checkpoint {self.checkpoint}, although no task had declined it and "
             "it had not timed out.",
-            f"no abort before the timeout of {TIMEOUT // MS} ms",
+            f"no abort before the timeout of {self.timeout // MS} ms",
             f"an abort after {took // MS} ms",
             "CP-L1",
         )
         self.is_in_progress, self.deadline = False, self.time + self.interval + SLACK
         self.is_final = is_complete and max(self.remaining.values()) <= 0
         self.replies = [each for each in self.replies if each[0] <= self.time + ROUND_TRIP]
+        if self.choices.random() < 0.5:
+            # Counted from the abort, the replies reach the next checkpoint even if the coordinator is slow.
+            self.replies = [
+                (self.time + ROUND_TRIP, task, reply) for _, task, reply in self.replies
+            ]
 
     def _receive(self, task: Address, reply: Acknowledge | Decline) -> None:
         if isinstance(reply, Acknowledge):
@@ -107,7 +115,7 @@ class Job(Bench):
         require(
             not self.is_in_progress,
             f"The coordinator neither completed nor aborted checkpoint {self.checkpoint} in time. It must "
-            f"do so within {SLACK // MS} ms after a task declines it or its timeout of {TIMEOUT // MS} ms "
+            f"do so within {SLACK // MS} ms after a task declines it or its timeout of {self.timeout // MS} ms "
             "expires, even if late replies for an earlier checkpoint arrive.",
             f"Complete or Abort by time {self.deadline // MS} ms",
             "neither message",
@@ -129,7 +137,8 @@ class Job(Bench):
             self.open_session(task)
         for task in TASKS:
             self.deliver(Running(), task)
-        while self.time < 2 * SECOND and not (self.is_final and self.time >= self.deadline):
+        end = 2 * max(SECOND, self.timeout)
+        while self.time < end and not (self.is_final and self.time >= self.deadline):
             arrivals = [at for at, _, _ in self.replies[:1]]
             self.advance(max(0, min([self.deadline, *arrivals, *self.timers.values()]) - self.time))
             if self.replies and self.replies[0][0] <= self.time:
@@ -141,4 +150,4 @@ class Job(Bench):
 def change_nothing(solution: Solution) -> None:
     """A late ``Acknowledge`` or ``Decline`` must not change when checkpoints start and end."""
     for seed in range(40):
-        Job(solution, seed).run()
+        Job(solution, seed, TIMEOUT if seed < 36 else LONG_TIMEOUT).run()

@@ -1,0 +1,42 @@
+"""Mutants that renew a timeout on the wrong event, or run a transaction ID twice."""
+
+from __future__ import annotations
+
+from distlab.core import Address
+from distlab.grade.mutants import Mutants
+from labs.lab4_transactions import twophase as m
+from labs.lab4_transactions.coordinator import Coordinator
+
+mutant = Mutants("A")
+
+
+@mutant("TX2-L1")
+class WorkedRenewsPatience(Coordinator):
+    """Each participant's Worked restarts the transaction's timeout, so slow participants postpone the abort."""
+
+    def on_worked(self, worked: m.Worked, participant: Address) -> None:
+        active = self.active.get(worked.txn)
+        if active is not None and participant not in active.lives:
+            self.set_timer(m.GiveUp(worked.txn), self.config.patience)
+        super().on_worked(worked, participant)
+
+
+@mutant("TX2-R1")
+class AbortedIdRunsOtherSteps(Coordinator):
+    """The coordinator runs different steps under the ID of an aborted transaction."""
+
+    aborted: dict[m.Txn, tuple[m.Step, ...]]
+
+    def on_start(self) -> None:
+        self.aborted = {}
+        super().on_start()
+
+    def abort(self, txn: m.Txn, reason: str) -> None:
+        self.aborted[txn] = self.active[txn].steps
+        super().abort(txn, reason)
+
+    def on_execute(self, execute: m.Execute, client: Address) -> None:
+        if self.aborted.get(execute.txn, execute.steps) != execute.steps:
+            del self.aborted[execute.txn]
+            self.begun.add(execute.txn)
+        super().on_execute(execute, client)
