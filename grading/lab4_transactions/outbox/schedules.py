@@ -115,8 +115,9 @@ SCHEDULES = (
         "an event is lost while orders keep arriving",
         "new orders must not postpone the retry timer",
         [order((5 + 30 * n) * MS, n) for n in range(1, 45)],
-        Fault(Nth(SHOP, POINTS, 1), Drop()),
-        heal_at=50 * MS,
+        # Losing one message would not test the timer of a relay that sends each event twice.
+        Fault(Doing(SHOP, "send", "Publish"), Cut(SHOP, POINTS, 100 * MS)),
+        heal_at=150 * MS,
     ),
     schedule(
         "every event is duplicated",

@@ -126,6 +126,14 @@ SINKS = (
         faults=(Fault(Nth("coordinator", "chain-0", 1, "Completed"), Drop()),),
     ),
     schedule(
+        "five completion notifications are lost while the input pauses",
+        "the sink must catch up even if no records arrive",
+        partition(0, log=2, pace=380),
+        faults=tuple(
+            Fault(Nth("coordinator", "chain-0", n, "Completed"), Drop()) for n in range(1, 6)
+        ),
+    ),
+    schedule(
         "a completion notification is lost and the sink crashes",
         "two checkpoints have completed, but neither transaction is committed",
         LOG,

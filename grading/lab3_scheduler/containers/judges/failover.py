@@ -111,7 +111,8 @@ def _lives_go_on(run: Run) -> Verdict:
             epoch[event.node] = 0
         elif event.kind == Kind.DELIVER and isinstance(what, p.Resync):
             if what.life == life.get(event.node):
-                if what.epoch == what.heard == epoch.get(event.node, 0):
+                # Epoch 0 is valid for the first RM, which may declare a node dead before any reply reaches it.
+                if what.epoch == max(1, what.heard) == max(1, epoch.get(event.node, 0)):
                     asked.pop(event.node, None)
                     ended[event.node] = what.life
                 elif ended.get(event.node) != what.life:
