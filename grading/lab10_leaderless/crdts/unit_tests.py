@@ -152,10 +152,14 @@ def _has_meaning(class_name: str, solution: Solution) -> None:
         for state, got in enumerate(solution.beside(run_script)(class_name, script.steps)[0]):
             if got != (wanted := script.expected(state)):
                 reason = f"After these steps, {script.read(state)} is wrong."
-                found.append(Wrong(reason, wanted, got, "", script.lines(state)))
+                wrong = Wrong(reason, wanted, got, "", script.lines(state))
+                found.append((wrong, script.steps[:state]))
                 break
     if found:
-        raise min(found, key=lambda wrong: len(wrong.steps))
+        wrong, steps = min(found, key=lambda each: len(each[0].steps))
+        # A report shows the program's last call and prints, so end with the read of the wrong state.
+        solution.beside(run_script)(class_name, steps)
+        raise wrong
 
 
 def _obeys_laws(script: Script, run: Callable[[], list[list[Any]]]) -> None:
@@ -184,14 +188,10 @@ def _obeys_laws_on(
         require(old == new, reason, old, new, "", every_step)
     for name, one, other in pairs:
         reason = f"Merging is not {name}: {script.read(one)} differs from {script.read(other)}."
-        require(
-            first[one] == first[other],
-            reason,
-            first[other],
-            first[one],
-            "",
-            script.lines(one, other),
-        )
+        if first[one] != first[other]:
+            script.truncate(max(one, other))
+            run()  # so that the last call reads one of these two states
+            raise Wrong(reason, first[other], first[one], "", script.lines(one, other))
 
 
 def _merges_lawfully(class_name: str, solution: Solution) -> None:

@@ -9,15 +9,17 @@ from distlab.check import Verdict, broken, kept, never
 from distlab.core import Address
 from distlab.grade.facts import a_few, for_each, ids
 from distlab.grade.lab import Run, Situation
+from distlab.grade.narrator import listed
 from distlab.grade.situations import died
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event
-from grading.lab11_payments.ledger.facts import Fund, changes
+from grading.lab11_payments.ledger.facts import Fund, changes, fund_name
 from grading.lab11_payments.ledger.model import Step
 from grading.lab11_payments.peak.cluster import config_of
 from grading.lab11_payments.peak.facts import facts
 from labs.lab11_payments.transfers import (
     BUSY,
+    ESCROW,
     INSUFFICIENT_FUNDS,
     Declined,
     Transfer,
@@ -44,9 +46,33 @@ def _debits(transfer: Transfer) -> Counter[Fund]:
     return -Counter(changes(transfer))
 
 
+def _objection(
+    debits: Counter[Fund], available: Counter[Fund], owed: list[tuple[Event, Counter[Fund]]]
+) -> tuple[str, list[Event]]:
+    """Say what is wrong with a decline by the accounts service, and return the acknowledgements that show it."""
+    # The accounts service knows only the total of the escrow account, so one order can use up another's money.
+    accounts = {account for account, _ in debits}
+    overdrawn = [fund for fund in -available if fund[0] == ESCROW and ESCROW in accounts]
+    if any(available[fund] < debit for fund, debit in debits.items()):
+        events = [event for event, gains in owed if gains & debits]
+        keys = a_few([event.what.key for event in events])
+        return f"the postponed decision for {keys} would have supplied the money", events
+    text = f"there was enough money in {listed([fund_name(fund) for fund in debits])}"
+    if overdrawn:
+        text += (
+            f". The accounts service declined it while {fund_name(overdrawn[0])}, "
+            "which is part of the same account, was overdrawn"
+        )
+    events = [event for event, gains in owed if gains.keys() & overdrawn]
+    if events:
+        keys = a_few([event.what.key for event in events])
+        text += f". The decision for {keys}, which supplies that account, was acknowledged but not applied"
+    return text, events
+
+
 def declines_only_real_shortages(run: Run) -> Verdict:
     known, steps = facts(run), dict[str, Step]()
-    postponed: dict[str, list[Event]] = {}
+    objections: dict[str, tuple[str, list[Event]]] = {}
     justified = set()
     for entry, available in known.journal.replay():
         key, debits = entry.transfer.key, _debits(entry.transfer)
@@ -57,16 +83,15 @@ def declines_only_real_shortages(run: Run) -> Verdict:
             gains = sum((gains for _, gains in owed), Counter[Fund]())
             if any(available[fund] + gains[fund] < debit for fund, debit in debits.items()):
                 justified.add(key)
-            postponed[key] = [event for event, gains in owed if gains & debits]
+            else:
+                objections[key] = _objection(debits, available, owed)
     for reply in known.replies if Address("accounts") in run.probes else ():
         key = reply.what.key
         if reply.what == Declined(key, INSUFFICIENT_FUNDS) and key not in justified:
-            waiting = a_few([event.what.key for event in postponed.get(key, ())])
-            cause = "the accounts service had not"
-            if waiting:
-                cause = f"the postponed decision for {waiting} would have supplied the money"
+            unrecorded = "the journal of the accounts service shows no such shortage"
+            cause, postponed = objections.get(key, (unrecorded, []))
             reason = f"The dispatcher declined {key} for insufficient funds, but {cause}."
-            events = ids(*postponed.get(key, ()), known.arrivals.get(key), reply)
+            events = ids(*postponed, known.arrivals.get(key), reply)
             return broken(reason, *events, expected="Reserved", got="Declined")
     return kept()
 

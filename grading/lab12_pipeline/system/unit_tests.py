@@ -38,4 +38,5 @@ def check_plans(
             shorter = plan[:index] + plan[index + 1 :]
             if index < len(plan) and (simpler := failure_of(setting, shorter)):
                 plan, failure = shorter, simpler
+        failure_of(setting, plan)  # a report shows the program's last call, inputs and prints
         raise failure

@@ -25,6 +25,33 @@ def _is_repeated(view: HeadView, event: Event) -> bool:
     )
 
 
+def _inputs(run: Run, task: TaskSpec) -> set[str]:
+    """Return the task's arguments, and the objects from which those were computed."""
+    inputs: set[str] = set()
+    pending = list(task.args)
+    while pending:
+        object_id = pending.pop()
+        if object_id not in inputs and (producer := facts(run).producers.get(object_id)):
+            pending += producer.args
+        inputs.add(object_id)
+    return inputs
+
+
+def _unjustified(run: Run, event: Event, objection: str, *earlier: int | None) -> Verdict:
+    """Report an error with an objection to its origin, unless the fault is that the error names that origin."""
+    object_id, error = event.what.object_id, event.what.error
+    task = facts(run).producers.get(error.origin)
+    if error.kind is ErrorKind.LOST and task and object_id in _inputs(run, task):
+        return broken(
+            f"The head gave object {object_id!r} a 'lost' error that names the wrong object: {error.origin!r} is "
+            f"computed from {object_id!r}. The error must name the object that could not be restored.",
+            event.id,
+            expected=f"an error that names {object_id!r}, or an object that it depends on",
+            got=f"an error that names {error.origin!r}",
+        )
+    return broken(objection, *earlier, event.id)
+
+
 def errors_are_justified(run: Run) -> Verdict:
     """An object may get an error only if it has no copy, and if its task cannot be executed again."""
     found, seen = facts(run), set()
@@ -39,27 +66,30 @@ def errors_are_justified(run: Run) -> Verdict:
         if kind is ErrorKind.LOST and origin in view.stored and origin not in view.losses:
             holders = " and ".join(sorted(view.holders[origin]))
             reason = f"The head reported object {origin!r} as lost, although it still had a copy on {holders}."
-            return broken(reason, view.stored[origin].id, event.id)
+            return _unjustified(run, event, reason, view.stored[origin].id)
         if task is None or task.id in canceled or task.actor or task.options:
             continue
         outcomes = view.outcomes[task.id]
         if kind is ErrorKind.LOST and (task.id in view.placed or not outcomes):
             reason = f"The head reported object {origin!r} as lost, although its task had not finished yet."
-            return broken(reason, *(one.id for one in view.attempts[task.id][-1:]), event.id)
+            return _unjustified(
+                run, event, reason, *(one.id for one in view.attempts[task.id][-1:])
+            )
         is_final = (
             any(e and e.kind is ErrorKind.APPLICATION for e, _ in outcomes)
             and not task.retry_exceptions
         )
         if _has_retries(view, task) and not (is_final and kind is ErrorKind.APPLICATION):
             count = len(view.attempts[task.id])
+            of_origin = "" if event.what.object_id in task.results else f" of {origin!r}"
             reason = (
-                f"The head gave object {event.what.object_id!r} the error '{kind}', although task {task.id!r} "
-                f"could have been executed again: it had {count} attempt{'s' * (count != 1)}, "
+                f"The head gave object {event.what.object_id!r} the error '{kind}'{of_origin}, although task "
+                f"{task.id!r} could have been executed again: it had {count} attempt{'s' * (count != 1)}, "
                 f"and its max_retries is {task.max_retries}."
             )
             cause = view.losses.get(origin) if kind is ErrorKind.LOST else None
-            return broken(
-                reason, outcomes[-1][1].id if outcomes else 0, cause and cause.id, event.id
+            return _unjustified(
+                run, event, reason, outcomes[-1][1].id if outcomes else 0, cause and cause.id
             )
     return kept()
 
@@ -74,10 +104,9 @@ def copies_are_alive(run: Run) -> Verdict:
                     for e in facts(run).head
                     if e.peer == node and e.what is None and e.id < event.id
                 ]
-                reason = (
-                    f"The head listed {node} as a location of object {object_id!r}, although that copy was lost "
-                    f"when {node} died."
-                )
+                reason = f"The head listed {node} as a location of object {object_id!r}, which had no copy there."
+                if deaths:
+                    reason += f" A node loses its copies when it dies, as {node} did."
                 return broken(reason, *deaths[-1:], event.id)
     return kept()
 

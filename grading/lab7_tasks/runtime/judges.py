@@ -65,11 +65,7 @@ def nothing_is_lost(run: Run) -> Verdict:
                 and earlier.what.object_id == lost
                 and earlier.id < event.id
             ]
-            how = (
-                "its last copy was deleted"
-                if removals
-                else "its task ended without a value or an error"
-            )
+            how = "its last copy was deleted" if removals else "the head reported it as lost"
             reason = f"Object {lost!r} was still needed and no node had died, but {how}."
             # The removal comes last, so that the report shows the code that removed the copy.
             return broken(reason, event.id, *removals[:1], expected="a value", got="a loss error")
@@ -132,7 +128,7 @@ def nothing_is_left(run: Run) -> Verdict:
             why = (
                 "the head has freed it"
                 if frees
-                else "nothing refers to it; the head never freed it"
+                else "nothing refers to it; no Free for it reached that node"
             )
             reason = (
                 f"{node} still stores object {object_id!r} at the end of the run, although {why}."

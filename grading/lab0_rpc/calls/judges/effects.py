@@ -99,7 +99,7 @@ def _explained(ok: list[Entry], doubtful: set[int], excess: int) -> tuple[str, E
                 )
             if excess - amount in doubtful:
                 return f"the change of {names} was applied twice", some[-1]
-    return "no combination of the requested operations adds up to it", ok[-1] if ok else None
+    return "no loss or repetition of up to three operations explains it", ok[-1] if ok else None
 
 
 # -- Correct outcomes --------------------------------------------------------------------------------------------

@@ -32,7 +32,7 @@ def ends_in_time(run: Run) -> Verdict:
         kills, most = _kills_of_a_reduce_task(run, job.spec.name), _max_failures(run)
         if len(kills) > 2 * most and not _has_restarted(run, "master-"):
             return broken(
-                f"A reduce task of job {job.spec.name!r} failed {len(kills)} times, because the master "
+                f"A reduce task of job {job.spec.name!r} failed {len(kills)} times, and the master "
                 f"kept retrying it. The master must abort a job once one of its tasks has failed {most} "
                 "times (the setting max_failures).",
                 *kills[-3:],

@@ -77,31 +77,25 @@ def mean_of_means(solution: Solution) -> None:
 def every_line_in_one_split(solution: Solution) -> None:
     """Check that exactly one map task reads each line, for split sizes as small as one byte."""
     random = Random(1)
-    found: list[tuple[int, Wrong]] = []
+    found: list[tuple[bytes, JobSpec, Limits, bytes]] = []
     for _ in range(60):
         lines = [random.choice([*_ODD, b"a", b"bb"]) for _ in range(random.randrange(1, 12))]
         text = b"\n".join(lines) + random.choice([b"", b"\n"])
         spec = JobSpec("job", "Sort", ("in/0",), 1, random.choice([1, 2, 3, 7, 20, 64]))
         limits = Limits(batch=random.choice([1, 3, 16, 1000]), memory=100_000, ways=8)
         (got,), _ = run_alone(spec, {"in/0": text}, limits)
-        expected = sorted(lines_of(text))
-        if got != b"".join(line + b"\n" for line in expected):
-            how = (
-                f"The input was {text!r}, divided among the map tasks in {spec.split_size}-byte ranges "
-                f"and read with a {limits.batch}-byte buffer."
-            )
-            found.append(
-                (
-                    len(text),
-                    Wrong(
-                        f"The Sort job did not output each input line exactly once, in sorted order. {how}",
-                        f"the lines {expected}",
-                        f"the lines {lines_of(got)}",
-                    ),
-                )
-            )
+        if got != b"".join(line + b"\n" for line in sorted(lines_of(text))):
+            found.append((text, spec, limits, got))
     if found:
-        raise min(found, key=lambda each: each[0])[1]
+        text, spec, limits, got = min(found, key=lambda each: len(each[0]))
+        run_alone(spec, {"in/0": text}, limits)  # a report shows the program's last call and prints
+        raise Wrong(
+            "The Sort job did not output each input line exactly once, in sorted order. "
+            f"The input was {text!r}, divided among the map tasks in {spec.split_size}-byte ranges "
+            f"and read with a {limits.batch}-byte buffer.",
+            f"the lines {sorted(lines_of(text))}",
+            f"the lines {lines_of(got)}",
+        )
 
 
 def lines_go_by_their_first_byte(solution: Solution) -> None:

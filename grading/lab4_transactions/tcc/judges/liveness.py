@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from distlab.check import Verdict, broken, kept, never, unknown
+from distlab.check import Entry, Verdict, broken, kept, never, unknown
 from distlab.core import MS
-from distlab.grade.facts import stated
+from distlab.grade.facts import ids, stated
 from distlab.grade.lab import Run
 from distlab.grade.narrator import counted
+from distlab.trace import Event
 from grading.lab4_transactions.shared import conditions
 from grading.lab4_transactions.tcc.cluster import IN_TIME, OPENING, banks_of
 from grading.lab4_transactions.tcc.facts import committed, statements
@@ -40,14 +41,7 @@ def ends_in_time(run: Run) -> Verdict:
             )
         key = getattr(entry.operation, "key", "")
         if entry.is_failed and key in (expected(run, "paid") or ()):
-            return broken(
-                f"Transfer {key!r} failed because an earlier transfer, which could not finish, still held "
-                "a reservation on the money. The transaction manager must abort that earlier transfer "
-                "after its timeout (config.patience), which releases the money.",
-                entry.ret,
-                expected="the reply Ok",
-                got=reply_to(entry),
-            )
+            return _wrongly_failed(run, entry)
         if (entry.ended or run.time) - entry.began > PROMPT:
             deadline = entry.began + PROMPT
             if key in (expected(run, "refused") or ()):
@@ -103,6 +97,46 @@ def ends_in_time(run: Run) -> Verdict:
                 "confirmed or canceled.",
             )
     return kept()
+
+
+def _wrongly_failed(run: Run, entry: Entry) -> Verdict:
+    """Report a transfer that had to succeed, with the earlier reservation that was in its way if there was one."""
+    key, events = entry.operation.key, _refusal_behind_a_reservation(run, entry)
+    reason = (
+        f"Transfer {key!r} failed, although it must succeed once the earlier transfers are aborted."
+    )
+    if events:
+        held = events[0]
+        reason = (
+            f"Transfer {key!r} failed: {held.node} refused it while an earlier transfer (xid {held.what.xid}) "
+            f"still held a reservation of {-held.what.amount} in account {held.what.account!r}. A transfer "
+            "that cannot finish must be canceled after its timeout (config.patience), which releases the money."
+        )
+    return broken(reason, *ids(*events), entry.ret, expected="the reply Ok", got=reply_to(entry))
+
+
+def _refusal_behind_a_reservation(run: Run, entry: Entry) -> list[Event]:
+    """Return the Try of an older debit that was pending when its account refused this transfer, and the refusal."""
+    tries: dict[tuple[str, int, int], Event] = {}
+    for event in run.trace.delivered(m.Try):
+        tries.setdefault((event.node, event.what.xid, event.what.branch), event)
+    pending: dict[tuple[str, int, int], Event] = {}
+    for reply in run.trace.sent(m.Tried, m.Refused, m.Confirmed, m.Cancelled):
+        branch = reply.node, reply.what.xid, reply.what.branch
+        if branch not in tries or reply.id > entry.ret:
+            continue
+        request = tries[branch]
+        leg = m.Leg(reply.node, request.what.account, request.what.amount)
+        match reply.what:
+            case m.Tried() if request.id < entry.call and leg.amount < 0:
+                pending[branch] = request
+            case m.Confirmed() | m.Cancelled():
+                pending.pop(branch, None)
+            case m.Refused() if request.id > entry.call and leg in entry.operation.legs:
+                for held in pending.values():
+                    if (held.node, held.what.account) == (leg.bank, leg.account):
+                        return [held, reply]
+    return []
 
 
 def keeps_moving(run: Run) -> Verdict:

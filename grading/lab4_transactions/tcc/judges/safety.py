@@ -192,7 +192,7 @@ def _banks_are_right(run: Run) -> Verdict:
         wrong = {
             m.Tried: (
                 m.Cancelled,
-                "although it had already canceled that reservation. The reserved money will never be "
+                "although it had already canceled that reservation. The reserved money may never be "
                 "released",
             ),
             m.Confirmed: (m.Cancelled, "although it had already canceled that reservation"),

@@ -14,7 +14,7 @@ from distlab.grade.unit_tests import Check, unit_test
 from grading.lab4_transactions.tcc.unit_tests.orderings import (
     ROOM,
     Bank,
-    every_order,
+    check_every_order,
     replies,
 )
 from grading.lab4_transactions.tcc.unit_tests.orderings import orders as orders
@@ -250,8 +250,7 @@ def unit_tests(code: str, *names: str) -> tuple[UnitTest, ...]:
     """Return unit tests for the named checks. Each test reports only violations of the promise ``code``."""
 
     def in_every_order(solution: Solution) -> None:
-        if wrong := every_order(solution).get(code):
-            raise wrong
+        check_every_order(solution, code)
 
     checks = {ORDERS: in_every_order, **RULES}
     return tuple(unit_test(name, checks[name], "tcc_bank", code) for name in names)

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from functools import lru_cache
+from contextlib import suppress
+from functools import lru_cache, partial
 from typing import Any
 
 from distlab.core import SECOND, Message
@@ -142,22 +143,36 @@ def _variants(amount: int) -> Iterator[Between]:
             yield once
 
 
+Repeatable = tuple[Wrong, Callable[[Bank], None]]
+"""A failure, and a function that sends its requests to another bank."""
+
+
+def check_every_order(solution: Solution, code: str) -> None:
+    """Raise the failure of the promise ``code``, if an ordering has one."""
+    if failure := _failures(solution).get(code):
+        wrong, repeat = failure
+        with suppress(Wrong):
+            repeat(Bank(solution))  # a report shows the inputs and prints of the last bank
+        raise wrong
+
+
 @lru_cache(maxsize=4)
-def every_order(solution: Solution) -> dict[str, Wrong]:
+def _failures(solution: Solution) -> dict[str, Repeatable]:
     """Return one failure for each violated promise: the shortest one under the first fault pattern that finds any."""
-    found: dict[str, Wrong] = {}
+    found: dict[str, Repeatable] = {}
     for amount in (-30, 30):
         for between in _variants(amount):
-            shortest: dict[str, tuple[int, Wrong]] = {}
+            shortest: dict[str, tuple[int, Repeatable]] = {}
             for order in orders():
                 bank = Bank(solution)
+                send = partial(_send_in_order, order=order, amount=amount, between=between)
                 try:
-                    _send_in_order(bank, order, amount, between)
+                    send(bank)
                 except Wrong as wrong:
                     length = len(bank.steps)
                     if length < shortest.get(wrong.code, (length + 1,))[0]:
-                        shortest[wrong.code] = length, wrong
-            found = {code: wrong for code, (_, wrong) in shortest.items()} | found
+                        shortest[wrong.code] = length, (wrong, send)
+            found = {code: failure for code, (_, failure) in shortest.items()} | found
             if len(found) == 2:
                 return found
     return found

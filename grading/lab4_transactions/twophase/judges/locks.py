@@ -79,4 +79,4 @@ def queues_are_fair(run: Run, claim: Claim) -> Iterator[Verdict]:
     if min(claim.answered, run.time) > work.time + (run.scenario.shape["lock_wait"] + 100) * MS:
         yield broken(f"{name} was not refused after it had waited for config.lock_wait.", work.id)
     if is_calm(run) and claim.granted and claim.released == NEVER:
-        yield broken(f"{name} kept its locks, because no Decision was sent for it.", work.id)
+        yield broken(f"{name} got its locks, but no Decision arrived to release them.", work.id)

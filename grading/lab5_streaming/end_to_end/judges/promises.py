@@ -124,7 +124,7 @@ def _fate(run: Run, record: int) -> tuple[str, list[int]]:
                 if event.node in robbed:
                     what, when = robbed[event.node]
                     fate, events = (
-                        f"the source read it, but the sink could not write it because {what}",
+                        f"the source read it, but the sink did not write it after {what}",
                         [when, read.id],
                     )
             continue
