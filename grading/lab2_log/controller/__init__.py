@@ -5,6 +5,7 @@ from __future__ import annotations
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
+from distlab.grade.rules import with_rules
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log import failure_models
 from grading.lab2_log.controller import cluster, generate, model, schedules
@@ -18,10 +19,12 @@ from grading.lab2_log.controller.unit_tests import (
     shutdown,
     specification,
 )
+from grading.lab2_log.replication.one_node.generate import SPEEDS
+from grading.lab2_log.replication.one_node.leading import LeaderRulesE
+from grading.lab2_log.replication.one_node.stages import BROKER_E
 from grading.lab2_log.replication.unit_tests.answering import (
     an_answer_that_says_nothing,
     an_answer_to_a_former_life,
-    longer_lag_time,
     news_of_another_epoch,
     the_last_follower_leaves,
 )
@@ -37,7 +40,7 @@ GREW = Situation("a follower left the ISR and rejoined it", seen_somewhere(situa
 CHANGED = Situation("the partition's leader changed", seen_somewhere(situations.leaders_changed))
 BURST = Situation("records arrived in a burst", situations.burst)
 
-PART_E = Part(
+_PART_E = Part(
     code="E",
     title="Controller and ISR",
     page="labs/lab2-controller.md",
@@ -45,10 +48,10 @@ PART_E = Part(
     cluster=cluster.stage,
     failure_model=failure_models.CONTROLLER,
     generate=generate.draw,
-    schedules=schedules.SCHEDULES,
+    schedules=(*schedules.SCHEDULES, *SPEEDS),
     exhaustive=(model.SMALL,),
     faults=ALL_FAULTS,
-    runs=28,
+    runs=24,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -211,7 +214,6 @@ PART_E = Part(
                     controller.a_short_silence,
                     "controller",
                 ),
-                unit_test("lag_time is longer than the default", longer_lag_time, "membership"),
                 unit_test(
                     "the session timeout is longer than the default",
                     controller.longer_session_timeout,
@@ -249,4 +251,5 @@ PART_E = Part(
     record=RECORD_MESSAGES,
 )
 
+PART_E = with_rules(_PART_E, LeaderRulesE, one_node=BROKER_E)
 PARTS = (PART_E,)

@@ -7,10 +7,15 @@ from __future__ import annotations
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import ALL_FAULTS
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTest, all_of
+from distlab.grade.rules import with_rules
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log import failure_models
 from grading.lab2_log.replication import cluster, generate
 from grading.lab2_log.replication.judges import commits, elections, waiting
+from grading.lab2_log.replication.one_node.following import FollowerRulesB, FollowerRulesC
+from grading.lab2_log.replication.one_node.generate import SPEEDS
+from grading.lab2_log.replication.one_node.leading import LeaderRulesB, LeaderRulesC
+from grading.lab2_log.replication.one_node.stages import BROKER_B, BROKER_C
 from grading.lab2_log.replication.schedules import electing, following
 from grading.lab2_log.replication.unit_tests import answering, asking, specifications, three_brokers
 
@@ -34,7 +39,7 @@ def _in_sync(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = 
     )
 
 
-PART_B = Part(
+_PART_B = Part(
     code="B",
     title="Leader, followers, high watermark",
     page=PAGE,
@@ -42,9 +47,9 @@ PART_B = Part(
     cluster=cluster.stage,
     failure_model=failure_models.REPLICATION,
     generate=generate.draw_b,
-    schedules=following.PART_B,
+    schedules=(*following.PART_B, *SPEEDS),
     faults=ALL_FAULTS,
-    runs=60,
+    runs=48,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -106,14 +111,7 @@ PART_B = Part(
                 unit_test("a fetch waits for exactly min_bytes", specifications.min_bytes),
             ),
         ),
-        _in_sync(
-            6,
-            SHRANK,
-            unit_tests=(
-                unit_test("KIP-16: a follower one batch behind stays in the ISR", asking.keeps_up),
-                unit_test("a stuck or slow follower leaves the ISR", asking.falls_behind),
-            ),
-        ),
+        _in_sync(6, SHRANK),
         Promise(
             "RL-C1",
             "A follower must not flood the leader with fetch requests while there are no new records, or "
@@ -131,7 +129,7 @@ CHANGED = Situation("records were appended in two epochs", elections.leader_chan
 CUT = Situation("an appended batch was later truncated from every log", elections.tail_was_cut)
 FENCED = Situation("a request was rejected for its leader epoch", elections.was_fenced)
 
-PART_C = Part(
+_PART_C = Part(
     code="C",
     title="Epochs and truncation",
     page=PAGE,
@@ -141,7 +139,7 @@ PART_C = Part(
     generate=generate.draw_c,
     schedules=electing.PART_C,
     faults=ALL_FAULTS,
-    runs=65,
+    runs=55,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -239,4 +237,6 @@ PART_C = Part(
     record=RECORD_MESSAGES,
 )
 
+PART_B = with_rules(_PART_B, LeaderRulesB, FollowerRulesB, one_node=BROKER_B)
+PART_C = with_rules(_PART_C, LeaderRulesC, FollowerRulesC, one_node=BROKER_C)
 PARTS = (PART_B, PART_C)

@@ -219,3 +219,15 @@ class DefaultLagTime(InSync):
         wanted = super().wanted_isr(partition, state)
         self.config = config
         return wanted
+
+
+@mutant("RL-L2")
+class DoublesTheLagTime(InSync):
+    """The leader waits twice the configured lag_time before it proposes to remove a follower."""
+
+    def wanted_isr(self, partition: Partition, state: PartitionState) -> tuple[str, ...]:
+        config = self.config
+        self.config = structs.replace(config, lag_time=2 * config.lag_time)
+        wanted = super().wanted_isr(partition, state)
+        self.config = config
+        return wanted

@@ -153,7 +153,10 @@ def _on_its_own_disk(run: Run, found: Facts) -> Verdict:
     """
     fetched_from: dict[tuple[Life, str], int] = {}
     """The offset of each incarnation's latest fetch of a partition. A late reply may repeat earlier batches."""
+    models = run.cluster.with_role("model")  # They have no disks.
     for event in run.trace.events:
+        if event.node in models:
+            continue
         life = (event.node, event.incarnation)
         what = event.what
         if event.kind == Kind.SYNCED:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import structs
 
-from distlab.core import Address, Disk
+from distlab.core import MS, Address, Disk
 from distlab.grade.mutants import Mutants
 from labs.lab2_log import follower, leader
 from labs.lab2_log.batches import head_at
@@ -368,3 +368,30 @@ def never_learns_what_is_committed(disk: Disk, partition: Partition, answer: Fet
         at += head.size
     if at:
         partition.log.flush(disk)
+
+
+@mutant("RL-L1", replaces="leader:update_follower_progress")
+def keeps_an_old_target(partition: Partition, follower: str, offset: int, now: int) -> None:
+    """The leader updates ``leader_end`` only when the follower reaches it, so a follower that falls ever further
+    behind still counts as caught up.
+    """
+    target = partition.progress.get(follower, Progress()).leader_end
+    _update_follower_progress(partition, follower, offset, now)
+    if offset < target:
+        partition.progress[follower].leader_end = target
+
+
+@mutant("RL-L1", replaces="leader:update_follower_progress")
+def nearly_is_enough(partition: Partition, follower: str, offset: int, now: int) -> None:
+    """The leader considers a follower caught up while it lacks at most four records, however old they are."""
+    _update_follower_progress(partition, follower, offset, now)
+    if offset + 4 >= partition.log.end:
+        partition.progress[follower].caught_up = now
+
+
+@mutant("RL-S10")
+class CapsTheTimeout(Broker):
+    """The leader fails a produce request after at most 250 ms, even if its timeout is longer."""
+
+    def on_produce(self, request: Produce, sender: Address) -> None:
+        super().on_produce(structs.replace(request, timeout=min(request.timeout, 250 * MS)), sender)

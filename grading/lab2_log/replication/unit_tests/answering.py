@@ -456,19 +456,3 @@ def an_answer_that_says_nothing(solution: Solution) -> None:
         "still succeed."
     )
     broker.require(mark == 0, why, "high watermark 0", f"high watermark {mark}")
-
-
-def longer_lag_time(solution: Solution) -> None:
-    """The leader uses the configured ``lag_time``, even if it is longer than the default."""
-    broker = Broker(solution, min_insync=1, lag_time=1_000 * MS)
-    broker.leads("b1", 0, "b1", "b2")
-    broker.fetch("b2", 0, 0)
-    broker.produce(1)
-    broker.wait(700 * MS)
-    broker.require(
-        all("b2" in request.isr for request in broker.said(AlterPartition)),
-        "Leader b1 asked the controller to remove follower b2 from the in-sync replicas, although b2 had "
-        "been behind for only 700 ms. This broker is configured to allow a lag of 1 s (config.lag_time).",
-        "no request to remove b2",
-        "a request (AlterPartition) to remove b2",
-    )

@@ -340,49 +340,6 @@ def behind_and_ahead(solution: Solution) -> None:
             broker.require(got == error, why, f"the error {error}", reply_text(answer))
 
 
-def keeps_up(solution: Solution) -> None:
-    """A follower that is always one batch behind must stay in the ISR (KIP-16)."""
-    broker = Broker(solution, min_insync=1)
-    broker.leads("b1", 0, "b1", "b2")
-    had = 0
-    for _ in range(40):
-        end = broker.view().end
-        broker.produce(1)
-        broker.fetch("b2", had, 0, 0 if had else NO_EPOCH)
-        had = end + 1  # The leader's log end offset at the time of this fetch.
-        broker.wait(20 * MS)
-        for message in broker.said(AlterPartition):
-            broker.require(
-                "b2" in message.isr,
-                "Leader b1 asked the controller to remove follower b2 from the in-sync replicas, "
-                "although b2 was keeping up. The follower fetched every 20 ms and was never more than "
-                "one fetch behind.",
-                "in-sync replicas b1, b2",
-                f"in-sync replicas {', '.join(message.isr)}",
-            )
-
-
-def falls_behind(solution: Solution) -> None:
-    """The leader must propose removing a follower that keeps fetching the same offset or stays far behind."""
-    for offsets, had in (([0] * 60, "none"), ([n // 4 for n in range(60)], "only some")):
-        broker = Broker(solution, min_insync=1)
-        broker.leads("b1", 0, "b1", "b2")
-        for _ in range(offsets[-1] + 1):
-            broker.produce(1)
-        for offset in offsets:
-            broker.fetch("b2", offset, 0, 0 if offset else NO_EPOCH)
-            broker.wait(20 * MS)
-        asked = [m.isr for m in broker.said(AlterPartition)]
-        broker.require(
-            any("b2" not in isr for isr in asked),
-            "Leader b1 did not ask the controller to remove follower b2 from the in-sync replicas. "
-            f"The follower kept fetching, but had {had} of the leader's records. It lagged for 1.2 s, "
-            "which is longer than allowed (lag_time).",
-            "a request (AlterPartition) to remove b2",
-            "no request to remove b2",
-        )
-
-
 def no_further_than_its_end(solution: Solution) -> None:
     """A follower's high watermark must not exceed its log end offset, even if the leader reports a higher one."""
     broker = Broker(solution, "b2")
