@@ -13,7 +13,7 @@ from grading.lab2_log.groups.judges import coordinators, liveness, members, situ
 from grading.lab2_log.groups.judges.per_group import each_group, in_some_group
 from grading.lab2_log.groups.schedules.consuming import CONSUMING
 from grading.lab2_log.groups.schedules.coordinating import COORDINATING
-from grading.lab2_log.groups.unit_tests import assignors, commits, group_log, rebalances
+from grading.lab2_log.groups.unit_tests import assignors, commits, group_log, rebalances, timeouts
 from grading.lab2_log.groups.unit_tests import members as member_unit_tests
 
 PAGE = "labs/lab2-groups.md"
@@ -168,6 +168,7 @@ PART_G2 = Part(
                     "the leader crashes between JoinGroup and SyncGroup", rebalances.leader_dies
                 ),
                 unit_test("a member does not rejoin", rebalances.does_not_come),
+                unit_test("long timeouts expire", timeouts.each_expires),
                 unit_test("a member leaves during a rebalance", rebalances.leaves_in_a_rebalance),
                 unit_test(
                     "a member and the coordinator crash together",
@@ -205,12 +206,7 @@ PART_G2 = Part(
                 unit_test("the reply to a JoinGroup is lost", rebalances.the_answer_is_lost),
                 unit_test("a retried JoinGroup gets the same reply", rebalances.answers_again),
                 unit_test("commits keep a session alive", rebalances.speaks_by_commits),
-                unit_test(
-                    "each member has its own rebalance timeout", rebalances.each_its_own_time
-                ),
-                unit_test(
-                    "each member has its own session timeout", rebalances.each_its_own_silence
-                ),
+                unit_test("each member has its own timeouts", timeouts.none_expires_early),
                 unit_test(
                     "a duplicate JoinGroup in the next rebalance",
                     rebalances.echo_while_it_works,
@@ -291,6 +287,7 @@ PART_G3 = Part(
             "must be owned by one consumer, and its existing records must be processed.",
             1,
             "recovery-and-leaving",
+            unit_tests=(unit_test("a poll with a longer wait", timeouts.long_poll_ends),),
             judge=each_group(
                 all_of(
                     members.says_farewell,

@@ -112,6 +112,7 @@ PART = Part(
                     an_unknown_outcome_stays_unknown=client.doubt_stays,
                     a_sent_batch_times_out=outcomes.sent_batch_is_unknown,
                     empty_keys_and_values_are_preserved=records.empty_is_not_none,
+                    equal_records_and_lost_replies=records.equal_records,
                 ),
             ),
         ),

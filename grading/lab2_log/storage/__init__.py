@@ -163,6 +163,9 @@ PART_A = Part(
                     code="LOG-S5",
                 ),
                 unit_test(
+                    "an expired segment is deleted in time", storage.expires_in_time, code="LOG-S5"
+                ),
+                unit_test(
                     "a segment with one recent record is kept",
                     storage.young_behind_old,
                     code="LOG-S5",

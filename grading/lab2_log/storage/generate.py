@@ -103,9 +103,18 @@ def draw(random: Random) -> Scenario:
         faults = [*draw_plan(random, around).faults, *faults[random.randrange(len(faults) + 1) :]]
     heal = start + (20 * MS if back else 0)
     end = heal + random.choice([60, 160]) * MS
+    if random.random() < 0.2:
+        _make_values_equal(calls)
     calls.append(Call(end, "client", "Append", {"values": ["last"], "keys": ["last"]}))
     calls.append(Call(end + 30 * MS, "client", "Drain"))
     return Scenario(tuple(calls), Plan(tuple(faults), heal), noise, {"log": log})
+
+
+def _make_values_equal(calls: list[Call]) -> None:
+    """Give all records but the tombstones one value, so that recovery and compaction cannot tell them apart by it."""
+    for call in calls:
+        if call.operation == "Append":
+            call.arguments["values"] = [value and "x" * 40 for value in call.arguments["values"]]
 
 
 def _with_flips(random: Random, log: dict[str, Any]) -> Scenario:

@@ -366,3 +366,12 @@ class FinishesOnlyTheLastElection(Controller):
     def resign_as_controller(self) -> None:
         self.pending_elect_requests = self.pending_elect_requests[-1:]
         super().resign_as_controller()
+
+
+@mutant("RL-S7")
+class DefaultTendInterval(Controller):
+    """The controller checks its Raft role every 40 ms instead of every config.tend_every."""
+
+    def on_tend(self, timer: Tend) -> None:
+        super().on_tend(timer)
+        self.set_timer(timer, 40 * MS)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import structs
 
-from distlab.core import MS, Address, Fail, Message, Ok, Ticket
+from distlab.core import MS, Address, Fail, Message, Ok, Outcome, Ticket, Timer
 from distlab.grade.mutants import Mutants
 from labs.lab2_log import places
 from labs.lab2_log.groups import (
@@ -12,6 +12,7 @@ from labs.lab2_log.groups import (
     LOADING,
     NO_GENERATION,
     REBALANCE_IN_PROGRESS,
+    Close,
     CommitNow,
     HeartbeatAnswer,
     JoinGroup,
@@ -19,6 +20,7 @@ from labs.lab2_log.groups import (
     MemberConfig,
     OffsetCommitted,
     Owned,
+    Poll,
     Position,
     Record,
     Synced,
@@ -368,3 +370,30 @@ class LoadingCountsAsCommitted(Member):
     def on_offset_committed(self, answer: OffsetCommitted, sender: Address) -> None:
         is_loading = answer.error == LOADING
         super().on_offset_committed(OffsetCommitted(answer.id) if is_loading else answer, sender)
+
+
+@mutant("CG-L1")
+class DoublesThePollWait(Member):
+    """A poll without records waits twice as long as the application allows."""
+
+    def on_poll(self, op: Poll, ticket: Ticket) -> None:
+        super().on_poll(structs.replace(op, wait=2 * op.wait), ticket)
+
+
+class CloseDue(Timer, frozen=True):
+    pass
+
+
+@mutant("CG-L1")
+class ClosesLate(Member):
+    """The member finishes Close only 150 ms after it has left the group."""
+
+    def finish(self, ticket: Ticket, outcome: Outcome) -> None:
+        if ticket == self.asked and isinstance(self.asking, Close):
+            self.set_timer(CloseDue(), 150 * MS)
+        else:
+            super().finish(ticket, outcome)
+
+    def on_close_due(self, _: CloseDue) -> None:
+        assert self.asked is not None
+        super().finish(self.asked, Ok())

@@ -440,3 +440,26 @@ class StoresOutdatedCommits(StoresRejectedCommits):
     """The coordinator rejects a commit of an old generation but logs it, so it replaces a newer offset."""
 
     STORED_DESPITE = ILLEGAL_GENERATION
+
+
+@mutant("CG-L4")
+class LogsDefaultTimeouts(Coordinator):
+    """The coordinator logs the default timeouts instead of each member's, so its successor removes members early."""
+
+    def record_of(self, group: Group, assignment: tuple[Assigned, ...]) -> GroupRecord:
+        record = super().record_of(group, assignment)
+        members = tuple(
+            structs.replace(member, session_timeout=200 * MS, rebalance_timeout=400 * MS)
+            for member in record.members
+        )
+        return structs.replace(record, members=members)
+
+
+@mutant("CG-L1")
+class DoublesTheSession(Coordinator):
+    """The coordinator removes a silent member only after two session timeouts."""
+
+    def renew_session(self, group: Group, member: GroupMember) -> None:
+        if not member.awaits_join:
+            session = Session(group.name, member.subscription.member)
+            self.set_timer(session, 2 * member.session_timeout)

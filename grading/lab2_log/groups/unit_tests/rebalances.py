@@ -41,53 +41,6 @@ def speaks_by_commits(solution: Solution) -> None:
         )
 
 
-def each_its_own_time(solution: Solution) -> None:
-    """The coordinator must wait for a member with a rebalance timeout of 600 ms, although another member's is 100
-    ms.
-    """
-    group = Coordinator(solution)
-    group.join("a-1", rebalance_timeout=600 * MS)
-    group.join("b-1", rebalance_timeout=100 * MS)
-    group.advance(60 * MS)
-    first = group.joined("a-1")
-    group.sync(first.leader, first.generation, {"a-1": [P0], "b-1": [P1]})
-    group.join("b-1", rebalance_timeout=100 * MS)
-    for n in range(10):
-        group.advance(40 * MS)
-        error = group.beat("a-1", first.generation)
-        require(
-            error == REBALANCE_IN_PROGRESS,
-            "While reassigning partitions (a rebalance), the coordinator stopped waiting for "
-            f"consumer a-1 to rejoin the group after only {40 * (n + 1)} ms. That consumer kept "
-            "sending heartbeats and is allowed 600 ms to rejoin.",
-            f"the error {REBALANCE_IN_PROGRESS} (rejoin now) in reply to a heartbeat from a-1",
-            replies([error]),
-        )
-
-
-def each_its_own_silence(solution: Solution) -> None:
-    """The coordinator must keep an idle member with a session timeout of 600 ms, although another member's is 200
-    ms.
-    """
-    group = Coordinator(solution)
-    group.join("a-1")
-    group.join("b-1", session_timeout=600 * MS)
-    group.advance(60 * MS)
-    generation = group.joined("a-1").generation
-    group.sync(group.joined("a-1").leader, generation, {"a-1": [P0], "b-1": [P1]})
-    for n in range(10):
-        group.advance(40 * MS)
-        error = group.beat("a-1", generation)
-        require(
-            not error,
-            "The coordinator rejected a heartbeat from consumer a-1, although no member of the group had "
-            f"timed out. The other member, b-1, had sent nothing for {40 * (n + 1)} ms, but its session "
-            "timeout is 600 ms. The coordinator must not apply the shorter timeout of a-1 to b-1.",
-            "no error in reply to a heartbeat from a-1",
-            replies([error]),
-        )
-
-
 def echo_while_it_works(solution: Solution) -> None:
     """During a rebalance, a duplicate of a member's previous JoinGroup must not count as a rejoin."""
     for said in ("a heartbeat", "a SyncGroup"):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import MS, Fail, Info, Ok, Timer
+from distlab.core import MS, Fail, Info, Ok, Ticket, Timer
 from distlab.grade.mutants import Mutants
 from labs.lab2_log import accumulator
 from labs.lab2_log.accumulator import Draft, PendingRecord, Queue, begin_epoch
@@ -14,6 +14,7 @@ from labs.lab2_log.producing import (
     OUT_OF_ORDER_SEQUENCE,
     MetadataIs,
     ProducerConfig,
+    Send,
     origin_of,
 )
 
@@ -463,3 +464,16 @@ class HardCodedMetadataRetry(Producer):
 
     def set_timer(self, timer: Timer, after: int) -> None:
         super().set_timer(timer, 60 * MS if isinstance(timer, Introduce | Look) else after)
+
+
+@mutant("PR-S2")
+class SkipsEqualRecords(Producer):
+    """The producer mistakes a record for a retry if an equal one is unsettled, and reports it as written."""
+
+    def on_send(self, op: Send, ticket: Ticket) -> None:
+        for queue in self.queues:
+            for draft in queue.batches:
+                if any(record.value == op.value.encode() for record in draft.records):
+                    self.finish(ticket, Ok())
+                    return
+        super().on_send(op, ticket)

@@ -446,3 +446,11 @@ class DefaultDeleteRetention(CommitLog):
     def tend(self, disk: Disk, now: int) -> None:
         self.config = structs.replace(self.config, delete_retention=1 * SECOND)
         super().tend(disk, now)
+
+
+@mutant("LOG-S5")
+class AgesInWholeSeconds(CommitLog):
+    """Retention rounds the time down to whole seconds, so it deletes an expired segment up to 1 s late."""
+
+    def apply_retention(self, disk: Disk, now: int) -> None:
+        super().apply_retention(disk, now - now % SECOND)
