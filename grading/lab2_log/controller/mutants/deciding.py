@@ -9,7 +9,7 @@ from distlab.grade.mutants import Mutants
 from labs.lab2_log.brokers import Alive, AlterPartition, Heard, PartitionAltered
 from labs.lab2_log.controller import CLUSTER_KEY, Controller, Tend
 from labs.lab2_log.metadata import Command, ElectPreferred, Fence, Prefer, decoded, encoded
-from labs.lab2_log.quorum import Cas, Put
+from labs.lab2_log.quorum import Cas, Put, RequestVote
 from labs.lab2_log.raft import Raft
 
 mutant = Mutants("E")
@@ -370,7 +370,12 @@ class FinishesOnlyTheLastElection(Controller):
 
 @mutant("RL-S7")
 class DefaultTendInterval(Controller):
-    """The controller checks its Raft role every 40 ms instead of every config.tend_every."""
+    """The controller notices that a RequestVote has deposed it only at its next periodic check, which runs every 40
+    ms instead of every config.tend_every.
+    """
+
+    def on_request_vote(self, request: RequestVote, sender: Address) -> None:
+        super(Controller, self).on_request_vote(request, sender)
 
     def on_tend(self, timer: Tend) -> None:
         super().on_tend(timer)

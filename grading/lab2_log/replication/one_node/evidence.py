@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass
-from itertools import pairwise
 from math import inf
 
 from distlab.trace import Event
@@ -91,7 +90,7 @@ class Evidence:
 def surely_caught_up(fetches: list[SeenFetch]) -> list[Event]:
     """Return the latest proof that the follower was caught up. Its first event has the time that it proves."""
     proof = []
-    for before, seen in pairwise([None, *fetches]):
+    for before, seen in zip([None, *fetches], fetches, strict=False):
         if not seen.is_in_order or not seen.was_served:
             continue
         for other in (before, seen):
