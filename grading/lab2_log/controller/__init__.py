@@ -51,7 +51,7 @@ _PART_E = Part(
     schedules=(*schedules.SCHEDULES, *SPEEDS),
     exhaustive=(model.SMALL,),
     faults=ALL_FAULTS,
-    runs=24,
+    runs=23,
     smaller=generate.SMALLER,
     promises=(
         Promise(

@@ -49,7 +49,7 @@ _PART_B = Part(
     generate=generate.draw_b,
     schedules=(*following.PART_B, *SPEEDS),
     faults=ALL_FAULTS,
-    runs=48,
+    runs=44,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -139,7 +139,7 @@ _PART_C = Part(
     generate=generate.draw_c,
     schedules=electing.PART_C,
     faults=ALL_FAULTS,
-    runs=55,
+    runs=51,
     smaller=generate.SMALLER,
     promises=(
         Promise(

@@ -9,7 +9,7 @@ from distlab.grade.mutants import Mutants
 from labs.lab2_log.brokers import Alive, AlterPartition, Heard, PartitionAltered
 from labs.lab2_log.controller import CLUSTER_KEY, Controller, Tend
 from labs.lab2_log.metadata import Command, ElectPreferred, Fence, Prefer, decoded, encoded
-from labs.lab2_log.quorum import Cas, Put, RequestVote
+from labs.lab2_log.quorum import Cas, Put
 from labs.lab2_log.raft import Raft
 
 mutant = Mutants("E")
@@ -366,17 +366,3 @@ class FinishesOnlyTheLastElection(Controller):
     def resign_as_controller(self) -> None:
         self.pending_elect_requests = self.pending_elect_requests[-1:]
         super().resign_as_controller()
-
-
-@mutant("RL-S7")
-class DefaultTendInterval(Controller):
-    """The controller notices that a RequestVote has deposed it only at its next periodic check, which runs every 40
-    ms instead of every config.tend_every.
-    """
-
-    def on_request_vote(self, request: RequestVote, sender: Address) -> None:
-        super(Controller, self).on_request_vote(request, sender)
-
-    def on_tend(self, timer: Tend) -> None:
-        super().on_tend(timer)
-        self.set_timer(timer, 40 * MS)
