@@ -55,7 +55,7 @@ def _replace(lab: Lab, original: object, by: Any) -> None:
                     and value.__module__ == name
                 ):
                     subclasses[value] = None
-    if isinstance(by, type) and by.__base__ is original:
+    if isinstance(by, type) and original in by.__mro__[1:]:
         for subclass in subclasses:
             _replace(
                 lab,
