@@ -17,7 +17,8 @@ from distlab.grade.runs.perform import perform
 from distlab.grade.schedules import at, from_steps, late
 from distlab.grader.engine.grading import Grading
 from distlab.grader.failures.counterexample import load
-from distlab.grader.failures.explain import Explainer, Found, _strikes_too_late
+from distlab.grader.failures.explain import Explainer, Found
+from distlab.grader.failures.shrinking import _strikes_too_late
 from distlab.grader.protocols.faults import NUMBERED, Faults
 from distlab.grader.protocols.search import lab_with
 from distlab.grader.reports.result import Break

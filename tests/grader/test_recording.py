@@ -26,7 +26,7 @@ def test_a_run_whose_states_cannot_be_formatted_is_recorded_without_them(
             pass
 
     monkeypatch.setattr(recording, "plain_state", endless)
-    monkeypatch.setattr(recording, "_PATIENCE", 1)
+    monkeypatch.setattr(recording, "PATIENCE", 1)
     found = recording.record(part, solution, scenario, limit=0.4)
     assert found.performance.problem is None
     assert not found.states
@@ -40,11 +40,11 @@ def test_a_slow_recording_equals_a_fast_one(monkeypatch):
     fast = recording.record(part, solution, scenario)
     plain_state, limit = recording.plain_state, 0.3
 
-    def slow(state):
+    def slow(state, hidden):
         until = time.process_time() + limit * slowness() / len(fast.states)
         while time.process_time() < until:
             sum(range(2000))
-        return plain_state(state)
+        return plain_state(state, hidden)
 
     monkeypatch.setattr(recording, "plain_state", slow)  # in total, twice the limit
     found = recording.record(part, solution, scenario, limit=limit)

@@ -51,7 +51,7 @@ def test_a_double_vote_shows_both_votes_and_the_state_that_they_changed():
 
 def test_figure_8_shows_the_logs_and_names_the_cause():
     story = story_of("2", "counts-old-terms")
-    assert [line[-1] for line in story.state] == ["log (terms)", "[1 1 3]", "[1 1]", "[1 2 4]"]
+    assert [line[-1] for line in story.state] == ["log (terms)", "[1 1 3]"]
     assert "committed an entry of term 1 without committing an entry of its own term" in story.why
     assert "commit: 1 -> 2" in text_of(story)
 

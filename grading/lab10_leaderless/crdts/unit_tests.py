@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from distlab.grade.laws import law
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import Wrong, require, unit_test
+from distlab.grade.unit_tests import Wrong, next_input, require, unit_test
 from labs.lab10_leaderless.crdt_scripts import Step, run_script
 
 COUNTER, SET = "Counter", "ObservedRemoveSet"
@@ -157,6 +157,7 @@ def _has_meaning(class_name: str, solution: Solution) -> None:
                 break
     if found:
         wrong, steps = min(found, key=lambda each: len(each[0].steps))
+        next_input()
         # A report shows the program's last call and prints, so end with the read of the wrong state.
         solution.beside(run_script)(class_name, steps)
         raise wrong

@@ -16,7 +16,7 @@ from distlab.core import MS, Message, Node, Ok, Operation, Outcome, Ticket
 from distlab.core import effects as fx
 from distlab.core.solo import Solo
 from distlab.grade.simulated import Files
-from distlab.grade.unit_tests import Wrong
+from distlab.grade.unit_tests import Wrong, next_input
 from labs.lab10_leaderless.ring import RingConfig
 
 KEY = "x"
@@ -175,6 +175,7 @@ def try_seeds(episode: Callable[[Random], None], seeds: range, code: str) -> Non
             break
     if found:
         seed = min(found, key=lambda each: len(found[each].steps))
+        next_input()
         episode(
             Random(seed)
         )  # a report shows the program's latest call, so this episode must be the last

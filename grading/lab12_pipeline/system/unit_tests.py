@@ -6,7 +6,7 @@ from collections.abc import Callable
 from random import Random
 from typing import TypeVar
 
-from distlab.grade.unit_tests import Wrong
+from distlab.grade.unit_tests import Wrong, next_input
 
 Setting = TypeVar("Setting")
 Step = TypeVar("Step")
@@ -38,5 +38,6 @@ def check_plans(
             shorter = plan[:index] + plan[index + 1 :]
             if index < len(plan) and (simpler := failure_of(setting, shorter)):
                 plan, failure = shorter, simpler
+        next_input()
         failure_of(setting, plan)  # a report shows the program's last call, inputs and prints
         raise failure

@@ -18,7 +18,7 @@ from distlab.grade.laws import law
 from distlab.grade.runs.recorded import NotRecorded, recorded
 from distlab.grade.smaller import without_chunks
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import Wrong, unit_test
+from distlab.grade.unit_tests import Wrong, next_input, unit_test
 from grading.lab6_coordination.tree.facts import (
     EMPTY,
     CorrectTree,
@@ -170,6 +170,7 @@ def _walks(view: View, versions: Sequence[int] = (p.ANY,), sequential: float = 0
                     (w for w in without_chunks(writes) if failure(solution, w)), None
                 ):
                     writes = fewer
+                next_input()
                 raise failure(solution, writes) or wrong from None
 
     return unit_test("long random sequences of writes", check, "tree")

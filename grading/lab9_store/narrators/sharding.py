@@ -129,7 +129,7 @@ class Sharding(StoreNarrator):
             and entry.epoch == last.fields["epoch"]
         ):
             return "The old owner sent its rows before it had frozen the partition.", ["on_pull"]
-        return "A delayed chunk of an earlier move was installed.", ["apply_chunk"]
+        return "A delayed chunk of an earlier move may have been installed.", ["apply_chunk"]
 
     def why(self) -> str:
         return self._cause()[0]

@@ -27,6 +27,7 @@ from hypothesis.internal.conjecture import providers
 from hypothesis.strategies import SearchStrategy
 
 from distlab.grade.runs.recorded import NotRecorded
+from distlab.grade.unit_tests import next_input
 
 EXAMPLES = 80
 """The default number of inputs on which a law is checked."""
@@ -80,6 +81,7 @@ def law(
 
         @functools.wraps(check)
         def check_if_recorded(*args: Any, **kwargs: Any) -> None:
+            next_input()
             # A release without solutions has no expected result for the inputs that shrinking tries.
             try:
                 check(*args, **kwargs)

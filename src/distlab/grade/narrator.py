@@ -80,11 +80,11 @@ class Narrator:
 
     def disputed(self) -> Iterable[str]:
         """Return the values that the failure is about. The story prefers the steps that store or lose them."""
-        operations = {call.what[0]: call.what[1] for call in self.run.trace.of(Kind.CALL)}
+        operations = {call.ticket: call.operation for call in self.run.trace.of(Kind.CALL)}
         cited = []
         for event in reversed(self.evidence):
             if event.kind == Kind.RETURN:
-                cited += [getattr(event.what[1], "value", None), operations.get(event.what[0])]
+                cited += [getattr(event.outcome, "value", None), operations.get(event.ticket)]
             elif event.kind in (Kind.CALL, Kind.SEND, Kind.DELIVER):
                 cited.append(event.what)
         nodes = self.run.cluster.members
@@ -146,18 +146,21 @@ class ProtocolNarrator(Narrator):
             case Kind.DELIVER:
                 return f"receives {self.name(event.what)} from {event.peer}"
             case Kind.DROP:
-                return f"never receives {self.name(event.what[0])} from {event.peer}"
+                return f"never receives {self.name(event.lost_message)} from {event.peer}"
             case Kind.CALL:
-                return self.operation(event.what[1])
+                return self.operation(event.operation)
             case Kind.RETURN:
                 ticket, outcome = event.what
                 operation = next(
-                    call.what[1] for call in self.run.trace.of(Kind.CALL) if call.what[0] == ticket
+                    call.operation for call in self.run.trace.of(Kind.CALL) if call.ticket == ticket
                 )
                 if not isinstance(outcome, Ok):
                     shown = f"{type(outcome).__name__}({outcome.reason!r})"
+                elif outcome.value is not None:
+                    shown = self.result(operation, outcome.value)
                 else:
-                    shown = "Ok" if outcome.value is None else self.result(operation, outcome.value)
+                    # None may be the very answer that the judge objects to.
+                    shown = "Ok(None)" if self.is_detailed or event in self.evidence else "Ok"
                 return f"finishes {type(operation).__name__} with {shown}"
             case Kind.TIMER:
                 return ""
@@ -226,8 +229,8 @@ class DesignNarrator(ProtocolNarrator):
                 earlier = self.find(Kind.DELIVER, node=event.node, peer=event.peer, until=event.id)
                 first = next(each for each in earlier if each is event or each.what == event.what)
                 return f"receives {name} from {event.peer}{' again' * (first.cause != event.cause)}"
-            case Kind.WRITE if event.what[0] == "append":
-                path = event.what[1]
+            case Kind.WRITE if event.verb == "append":
+                path = event.path
                 is_synced = any(
                     path in sync.what
                     for sync in self._of_step(event, Kind.SYNC)
@@ -237,7 +240,9 @@ class DesignNarrator(ProtocolNarrator):
             case Kind.SYNC:
                 writes = [e for e in self._of_step(event, Kind.WRITE) if e.id < event.id]
                 paths = [
-                    repr(p) for p in event.what if any(e.what[:2] == ("append", p) for e in writes)
+                    repr(p)
+                    for p in event.what
+                    if any((e.verb, e.path) == ("append", p) for e in writes)
                 ]
                 return f"writes and syncs {listed(paths)}" if paths else phrase(event)
             case Kind.TIMER:

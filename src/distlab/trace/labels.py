@@ -7,6 +7,7 @@ therefore gets the same labels as one that was just recorded.
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 from typing import Any
 
 import msgspec
@@ -49,44 +50,53 @@ def _readable(value: Any) -> Any:
     return value
 
 
-def plain_state(state: dict[str, Any]) -> dict[str, str]:
-    """Format each field of a node's state as a Python expression, with bytes in readable form."""
-    return {name: written(value) for name, value in state.items()}
-
-
 _PLAIN = frozenset((bool, float, int, str, type(None)))
 
 
-def written(value: Any) -> str:
-    """Format a value as a Python expression, with bytes in readable form."""
+def safe_repr(value: object) -> str:
+    try:
+        return repr(value)
+    except Exception as error:
+        return f"<a {type(value).__name__}, whose __repr__ raised {type(error).__name__}>"
+
+
+def written(value: Any, other: Callable[[Any], str] = safe_repr) -> str:
+    """Format a value as a Python expression, with bytes in readable form. ``other`` formats unknown classes."""
     # A fast path for the common case; the match statement takes twice as long.
     if type(value) in _PLAIN:
         return repr(value)
     match value := unpacked(value):
         case bytes() | bytearray() | memoryview():
-            return text_of(bytes(value))
+            return text_of(bytes(value)) or "b''"
         case msgspec.Struct():
-            fields = (f"{name}={written(getattr(value, name))}" for name in value.__struct_fields__)
+            fields = (
+                f"{name}={written(getattr(value, name), other)}" for name in value.__struct_fields__
+            )
             return f"{type(value).__name__}({', '.join(fields)})"
         case dict():
-            items = (f"{written(key)}: {written(item)}" for key, item in value.items())
+            items = (
+                f"{written(key, other)}: {written(item, other)}" for key, item in value.items()
+            )
             return f"{{{', '.join(items)}}}"
         case list():
-            return f"[{', '.join(map(written, value))}]"
+            return f"[{', '.join(written(item, other) for item in value)}]"
         case tuple() if not hasattr(value, "_fields"):
-            return f"({', '.join(map(written, value))}{',' * (len(value) == 1)})"
+            return f"({', '.join(written(item, other) for item in value)}{',' * (len(value) == 1)})"
         case set() | frozenset():
             # Sort the elements, because a set's iteration order differs between runs.
-            return f"{{{', '.join(sorted(map(written, value)))}}}" if value else "set()"
+            return (
+                f"{{{', '.join(sorted(written(item, other) for item in value))}}}"
+                if value
+                else "set()"
+            )
         case type():
             return value.__name__
     if hasattr(value, "__dataclass_fields__"):
-        fields = (f"{name}={written(getattr(value, name))}" for name in value.__dataclass_fields__)
+        fields = (
+            f"{name}={written(getattr(value, name), other)}" for name in value.__dataclass_fields__
+        )
         return f"{type(value).__name__}({', '.join(fields)})"
-    try:
-        return repr(value)
-    except Exception as error:
-        return f"<a {type(value).__name__}, whose __repr__ raised {type(error).__name__}>"
+    return other(value)
 
 
 def _describe(value: Any) -> Any:

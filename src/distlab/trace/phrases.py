@@ -112,7 +112,8 @@ def phrase(event: Event) -> str:
         case Kind.CALL:
             return f"begins the operation {summarized(what[1])}"
         case Kind.RETURN:
-            return f"finishes its operation with {summarized(what[1])}"
+            outcome = summarized(event.outcome)
+            return f"finishes its operation with {'Ok(None)' if outcome == 'Ok' else outcome}"
         case Kind.JOB:
             return f"starts the job {summarized(what)}"
         case Kind.JOB_END:

@@ -13,7 +13,7 @@ from distlab.core import Node
 from distlab.core.solo import Solo
 from distlab.grade.laws import law
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import Wrong, require
+from distlab.grade.unit_tests import Wrong, next_input, require
 from grading.lab1_mapreduce.jobs.cluster import ODD, documents
 from grading.lab1_mapreduce.jobs.unit_tests.alone import Meter, finish, run_alone
 from labs.lab1_mapreduce.attempts import MapAttempt, ReduceAttempt
@@ -88,6 +88,7 @@ def every_line_in_one_split(solution: Solution) -> None:
             found.append((text, spec, limits, got))
     if found:
         text, spec, limits, got = min(found, key=lambda each: len(each[0]))
+        next_input()
         run_alone(spec, {"in/0": text}, limits)  # a report shows the program's last call and prints
         raise Wrong(
             "The Sort job did not output each input line exactly once, in sorted order. "

@@ -125,7 +125,7 @@ def _lives_go_on(run: Run) -> Verdict:
             if before is not None and what.life != before.what.life:
                 return broken(
                     f"Node {event.node} killed its containers when a ResourceManager asked it to register "
-                    "again (a Resync message). The cause was a change of ResourceManager. After such a "
+                    "again (a Resync message). Its epochs did not show that the node had been declared dead. After a "
                     "failover, the node must keep its containers running.",
                     before.id,
                     event.id,

@@ -9,7 +9,7 @@ from typing import Any
 
 from distlab.core import SECOND, Message
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import Bench, Wrong, sent
+from distlab.grade.unit_tests import Bench, Wrong, next_input, sent
 from labs.lab4_transactions import tcc as m
 
 NONE, TRIED, COMMITTED, CANCELLED = "none", "tried", "confirmed", "cancelled"
@@ -151,6 +151,7 @@ def check_every_order(solution: Solution, code: str) -> None:
     """Raise the failure of the promise ``code``, if an ordering has one."""
     if failure := _failures(solution).get(code):
         wrong, repeat = failure
+        next_input()
         with suppress(Wrong):
             repeat(Bank(solution))  # a report shows the inputs and prints of the last bank
         raise wrong

@@ -35,5 +35,9 @@ def cause_heading(broken: Break, story: Story | None = None) -> str:
             )
         case Basis.COVERAGE:
             return f"{title}: this is a guess, based on {grounds}."
+        case Basis.VALUE:
+            return (
+                "The error occurred in provided code, which may have used a wrong value from here:"
+            )
         case Basis.RUN:
             return f"{title}: this is a guess, based on the steps of the failing run."

@@ -235,8 +235,12 @@ class FailureScreen:
         return lines
 
     def _code(self, broken: Break, width: int) -> list[Text]:
-        if broken.cause is not None:
-            return self._cause(broken, width)
+        if broken.cause is None:
+            return self._stack(broken, width)
+        stack = self._stack(broken, width) if broken.problem is not None else []
+        return [*stack, *[Text()] * bool(stack), *self._cause(broken, width)]
+
+    def _stack(self, broken: Break, width: int) -> list[Text]:
         problem = broken.problem
         frames = problem.frames[-3:] if problem is not None else broken.decisive[-3:]
         if broken.standing and self.story is None:
@@ -280,8 +284,8 @@ class FailureScreen:
             return []
         seed = "" if broken.source is Source.FIXED_RUN else f" (seed {self.report.seed})"
         text = f"Found: {found_by(broken.found)}{seed}"
-        if broken.was and broken.was != broken.size:
-            text += f", minimized from {broken.was}"
+        if broken.original_size:
+            text += f", minimized from {broken.original_size}"
         if broken.may_shrink:
             text += ". Minimizing stopped early, so some steps may not matter"
         return [Text(), *(styled(x, "dim") for x in wrapped(text + ".", width))]

@@ -65,7 +65,11 @@ def _abbreviated(
         text = without_repeats(f"{caption}\0{'; '.join(row.changes)}")
         caption, _, changes = without_known_names(text, known).partition("\0")
         row = replace(row, caption=caption, changes=(changes,) if changes else ())
-        lines += _clipped([*_step_lines(row, labels[place], width)], LONG_STEP)
+        whole = [*_step_lines(row, labels[place], width)]
+        length = len([*_step_lines(replace(row, changes=()), labels[place], width)])
+        # A long caption must leave room for the changes.
+        head = _clipped(whole[:length], max(LONG_STEP // 2, LONG_STEP - len(whole[length:])))
+        lines += [*head, *_clipped(whole[length:], LONG_STEP - len(head))]
     return [*lines, *_note(_left_out(story, shown), width)]
 
 

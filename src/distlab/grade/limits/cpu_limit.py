@@ -199,6 +199,10 @@ class Silence(io.TextIOWrapper):
         self.printed = 0
         self._recent.clear()
 
+    def forget_lines(self) -> None:
+        """Drop the lines printed so far. They still count toward the limit."""
+        self._recent.clear()
+
     def last_lines(self, count: int) -> list[str]:
         """Return the last lines that were printed since :meth:`reset`."""
         text = "".join(self._recent)

@@ -36,6 +36,7 @@ from distlab.grader.engine.similar_runs import SHIFT as SHIFT
 from distlab.grader.engine.similar_runs import is_as_fair
 from distlab.grader.engine.similar_runs import neighbour as neighbour
 from distlab.grader.failures.cause.locator import Locator
+from distlab.grader.failures.cause.suppliers import suppliers
 from distlab.grader.failures.counterexample import Counterexample, folder, save
 from distlab.grader.failures.explain import Explainer, Found
 from distlab.grader.failures.failure_location import (
@@ -103,11 +104,10 @@ def replay(
         performance = recording.performance
         broken, evidence = _judged(part, solution, saved, performance)
         promise = next((p for p in part.promises if p.code == saved.promise), None)
-        also = []
+        cause, also = suppliers(part, solution, recording)
         if broken is not None and broken.problem is None and promise is not None:
             locator = Locator(part, solution, lambda: progress(0, neighbours))
             cause = locator.cause(promise, saved.scenario, broken.decisive, recording)
-            broken = msgspec.structs.replace(broken, cause=cause)
             also = [cause.event] if cause else []
         recording = with_story(lab, watched, solution, recording, promise, also)
     trace = ""
@@ -119,7 +119,11 @@ def replay(
     if broken is not None:
         printed = printed_in_run(performance)
         broken = msgspec.structs.replace(
-            broken, printed=printed, may_shrink=saved.may_shrink, unexplained=tuple(errors)
+            broken,
+            cause=cause,
+            printed=printed,
+            may_shrink=saved.may_shrink,
+            unexplained=tuple(errors),
         )
         return Replayed(Outcome.BROKEN, broken, trace=trace, digest=performance.digest)
     if missed := _missed(saved.scenario, performance):

@@ -8,27 +8,22 @@ here, the report shows the original and says that the fault is ours. The points 
 from __future__ import annotations
 
 import copy
-from collections.abc import Callable, Collection
+from collections.abc import Callable
 from contextlib import suppress
-from itertools import islice
 
 import msgspec
 from msgspec import Struct
 
 from distlab.check import Verdict
-from distlab.core.cluster import Cluster
 from distlab.core.errors import HarnessBug
-from distlab.faults import Drop
-from distlab.grade.failure_model.expectations import SIGNATURE, is_unchanged, signed
-from distlab.grade.lab import RECORD_MESSAGES, Lab, Part, Promise, UnitTest
+from distlab.grade.lab import Lab, Part, Promise, UnitTest
 from distlab.grade.limits.cpu_limit import BUSY_LIMIT, RETRY_LIMIT, RUN_LIMIT, Stuck
-from distlab.grade.limits.garbage import uncollected
 from distlab.grade.rules.own_invariants import watching
-from distlab.grade.runs.allowed import why_not
 from distlab.grade.runs.perform import Performance, judge, perform, with_last_answer
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.cause.locator import Locator
+from distlab.grader.failures.cause.suppliers import suppliers
 from distlab.grader.failures.counterexample import Counterexample, forget, load, save, trace_file
 from distlab.grader.failures.failure_location import (
     decisive_line,
@@ -38,16 +33,15 @@ from distlab.grader.failures.failure_location import (
     stopped_before,
     troubled_by,
 )
-from distlab.grader.failures.large_steps import LargeSteps
-from distlab.grader.failures.minimise import BUDGET, Minimizer
+from distlab.grader.failures.minimise import BUDGET
 from distlab.grader.failures.own_errors import attempting, collected_errors
 from distlab.grader.failures.prints import printed_in_run
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.second_opinion import SecondOpinion
+from distlab.grader.failures.shrinking import Shrinking, Symptom
 from distlab.grader.failures.story import with_story
 from distlab.grader.reports.result import Break, Frame, Problem, State
 from distlab.grader.reports.sources import Source, label
-from distlab.trace import NOTICED, Kind
 
 EVENTS = 1_000_000
 """The largest event budget for minimizing one scenario. Most scenarios need far fewer events."""
@@ -56,9 +50,6 @@ FEWEST_EVENTS = 70_000
 
 CAUSE_SECONDS = 3
 """With a time limit, the cause is looked for only if this much is left."""
-
-OTHER_SCHEDULES = 70
-"""The number of schedules with a smaller cluster that are tried as the starting point for minimizing."""
 
 
 class Found(Struct, frozen=True):
@@ -192,7 +183,7 @@ class Explainer:
             other = performance.problem
             return other is not None and _signature(other) == wanted
 
-        smallest, may_shrink = self._smallest(scenario, same, budget, limit)
+        smallest, may_shrink = self._smallest(scenario, Symptom(same, limit=limit), budget)
         recording = record(self.part, self.solution, smallest, limit)
         problem = with_last_answer(
             located(recording.performance) or problem,
@@ -200,12 +191,14 @@ class Explainer:
             lambda other: perform(self.part, other, smallest, limit=limit),
         )
         saved = self.save(found, smallest, problem.text, may_shrink=may_shrink)
-        recording = with_story(self.lab, self.part, self.solution, recording, None)
+        cause, also = suppliers(self.part, self.solution, recording)
+        recording = with_story(self.lab, self.part, self.solution, recording, None, also)
         recording.save(saved.id, troubled_by(recording.performance))
         return msgspec.structs.replace(
             found.shown,
             reason=problem.text,
             problem=problem,
+            cause=cause,
             counterexample=saved.id,
             size=smallest.size(recording.performance.operations),
             may_shrink=may_shrink,
@@ -219,7 +212,7 @@ class Explainer:
 
         smallest, may_shrink = scenario, False
         if not found.is_smallest:
-            smallest, may_shrink = self._smallest(scenario, same, accuses=promise)
+            smallest, may_shrink = self._smallest(scenario, Symptom(same, promise))
         recording = record(self.part, self.solution, smallest)
         performance = recording.performance
         final = judge(promise, performance)
@@ -258,81 +251,19 @@ class Explainer:
         )
 
     def _smallest(
-        self,
-        scenario: Scenario,
-        same: Callable[[Performance], bool],
-        budget: int = 2 * BUDGET,
-        limit: float = RUN_LIMIT,
-        accuses: Promise | None = None,
+        self, scenario: Scenario, symptom: Symptom, most_runs: int = 2 * BUDGET
     ) -> tuple[Scenario, bool]:
-        """Return the smallest allowed scenario found for which ``same`` holds, and whether the budget ended the search.
-
-        The reference must also satisfy ``accuses``, since no model vouches for a smaller cluster or a cut workload.
-        """
-        events = 0
+        """Return the smallest scenario found, and whether the budget ended the search."""
         reserve = min(self._seconds_left() * 0.4, 4 * CAUSE_SECONDS) if self._seconds_left else 0
-        has_expectations = SIGNATURE in scenario.shape and is_unchanged(scenario)
 
-        def renewed(candidate: Scenario) -> Scenario:
-            return (
-                signed(candidate)
-                if has_expectations and SIGNATURE in candidate.shape
-                else candidate
-            )
-
-        @uncollected()
-        def is_broken(candidate: Scenario) -> bool:
-            nonlocal events
-            candidate = renewed(candidate)
-            performance = perform(self.part, self.solution, candidate, limit=limit)
-            events += performance.events
-            self._still_there()
-            if not same(performance) or (is_allowed and not allows(candidate)):
-                return False
-            if _strikes_too_late(performance, scenario):
-                return False
-            if accuses is None or self.solution.name == "reference":
-                return True
-            is_kept, cost = self._reference.keeps(accuses, candidate)
-            events += cost
-            return is_kept
-
-        def observe(candidate: Scenario) -> LargeSteps | None:
-            nonlocal events
-            kinds = NOTICED | RECORD_MESSAGES | self.part.record | {Kind.TIMER}
-            done = perform(self.part, self.solution, renewed(candidate), record=kinds, limit=limit)
-            events += done.events
-            if done.run is None or not same(done):
-                return None
-            return LargeSteps(candidate, done.run.trace, done.mishaps, _violated_at(accuses, done))
-
-        def is_spent() -> bool:
+        def is_spent(runs: int, events: int) -> bool:
             if self._seconds_left is not None and self._seconds_left() <= reserve:
                 return True
-            return self._counts_runs and (events > self._event_budget or minimizer.tries >= budget)
+            return self._counts_runs and (events > self._event_budget or runs >= most_runs)
 
-        def cluster_of(candidate: Scenario) -> Cluster | None:
-            assert self.part.cluster is not None
-            try:
-                with self.solution.limited(limit):
-                    return self.part.cluster(self.solution, candidate).cluster
-            except (Exception, SystemExit, Stuck):  # the cluster cannot be built
-                return None
-
-        def nodes(candidate: Scenario) -> Collection[str]:
-            return cluster.members if (cluster := cluster_of(candidate)) else ()
-
-        def allows(candidate: Scenario) -> bool:
-            cluster = cluster_of(candidate)
-            return cluster is None or why_not(self.part, candidate, cluster) is None
-
-        is_allowed = allows(scenario)  # a student's own test may go beyond the model
-        minimizer = Minimizer(scenario, is_broken, self.part.shapes, nodes, observe)
-        size = len(nodes(scenario))
-        others = (schedule.scenario for schedule in (self.part.schedules if accuses else ()))
-        fewer = (other for other in others if 0 < len(nodes(other)) < size - 1)
-        smallest = minimizer.run(is_spent, islice(fewer, OTHER_SCHEDULES))
-        return renewed(smallest), not minimizer.is_minimal
+        return Shrinking(
+            self.part, self.solution, scenario, symptom, self._reference, self._still_there
+        ).run(is_spent)
 
     def save(
         self,
@@ -369,34 +300,12 @@ def as_break(verdict: Verdict, found: str) -> Break:
     return Break(verdict.reason, found, verdict.expected, verdict.got, plot=verdict.plot)
 
 
-def _violated_at(promise: Promise | None, performance: Performance) -> int | None:
-    """Return the time of a crash or of a verdict's last event, or None if the whole run matters."""
-    assert performance.run is not None
-    if promise is None:
-        return performance.run.time
-    verdict, events = judge(promise, performance), performance.run.trace.events
-    if verdict.is_absence or promise.is_liveness or not verdict.events:
-        return None
-    last = max(verdict.events)
-    return next((event.time for event in events if event.id >= last), None)
-
-
 def _can_be_smaller(found: Found) -> bool:
     """Return whether to minimize. That is pointless for nondeterministic programs and for sandbox violations."""
     problem = found.shown.problem
     if problem is None:
         return True
     return problem.state is not State.NOT_DETERMINISTIC and not problem.breaks_isolation
-
-
-def _strikes_too_late(performance: Performance, original: Scenario) -> bool:
-    """Return whether a loss that has replaced the noise strikes after the healing, when the noise would have ended."""
-    run = performance.run
-    if run is None or not original.noise.loss or run.scenario.noise.loss or not run.well_from:
-        return False
-    return any(
-        isinstance(e.what, Drop) and e.time > run.well_from for e in run.trace.of(Kind.FAULT)
-    )
 
 
 def _signature(problem: Problem) -> tuple[State, str, Frame | None]:

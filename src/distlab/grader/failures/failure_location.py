@@ -90,7 +90,7 @@ def _said_to_the_client(run: Run, decisive: int) -> list[Event]:
     if not story or story[-1].kind != Kind.RETURN:
         return []
     end, begin = story[-1], story[0]
-    if begin.kind != Kind.CALL or begin.what[0] != end.what[0]:
+    if begin.kind != Kind.CALL or begin.ticket != end.ticket:
         return []
     return [
         event

@@ -27,7 +27,7 @@ from distlab.grader.failures.own_errors import described, note_error
 from distlab.grader.reports.result import State
 from distlab.trace import EVERYTHING, Trace
 from distlab.trace.files import write
-from distlab.trace.labels import plain_state
+from distlab.trace.state_text import plain_state
 from distlab.trace.story import Story
 
 _States = dict[str, Any]
@@ -41,7 +41,7 @@ _BUSY = 5_000
 _STATE_TEXT = 4_000_000
 """The number of characters of states after which no more states are recorded."""
 
-_PATIENCE = 20
+PATIENCE = 20
 """The factor on the CPU time limit for recording a run that is known to end. It stops a ``__repr__`` that hangs."""
 
 
@@ -87,7 +87,7 @@ def record(
     ``limit`` applies to the program alone. If a run without recording ends within it, then so does the recorded run.
     """
     ends = not _runs_out_of_time(perform(part, solution, scenario, limit=limit))
-    limit *= _PATIENCE if ends else 1
+    limit *= PATIENCE if ends else 1
     if not solution.is_sandboxed:
         states: _States = {}
         watched = _with_states(part, solution, states)
@@ -112,11 +112,12 @@ def _place(line: tuple[str, int, str]) -> list[str]:
 def _with_states(part: Part, solution: Solution, states: _States) -> Part:
     """Return a copy of the part whose node classes record their states in ``states``."""
     size = 0
+    hidden = {f"{solution.lab.package}.{module}" for module in solution.borrowed()}
 
     def state_of(node: Node) -> dict[str, str]:
         """An error must not escape from here, because it would count as a crash of the student's handler."""
         try:
-            return plain_state(node._distlab_state())
+            return plain_state(node._distlab_state(), hidden)
         except UndeclaredState:  # the simulator reports it after the handler
             return {}
         except Exception as error:

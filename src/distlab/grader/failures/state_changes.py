@@ -75,35 +75,6 @@ def take_probes(
     return probes if performance.digest == digest else Probes()
 
 
-def fields_read(
-    part: Part, solution: Solution, scenario: Scenario, steps: Collection[int]
-) -> dict[int, set[str]]:
-    """Run the scenario again, and return the names of the attributes that the handler of each of these steps reads.
-
-    Those that are read outside of all handlers, as by an invariant, have the key 0.
-    """
-    current: set[str] = set()
-    reads = {0: current}
-
-    def noting(node: Node, name: str) -> Any:
-        current.add(name)
-        return object.__getattribute__(node, name)
-
-    def watch(node: Node, event: int, handle: Callable[[], None]) -> None:
-        nonlocal current
-        watched: Any = type(node)  # a subclass that exists only for this run
-        if watched.__getattribute__ is object.__getattribute__:
-            watched.__getattribute__ = noting
-        outer, current = current, reads.setdefault(event, set()) if event in steps else set()
-        try:
-            handle()
-        finally:
-            current = outer
-
-    perform(with_watched_handlers(part, watch), solution, scenario)
-    return reads
-
-
 def view_history(
     part: Part, solution: Solution, narrator: Narrator, digest: int
 ) -> Iterator[NodeView]:

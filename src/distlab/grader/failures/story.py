@@ -13,17 +13,18 @@ from itertools import islice
 from msgspec.structs import replace
 
 from distlab.check import Verdict, broken
-from distlab.core import MS
 from distlab.faults import Crash, Redeliver
 from distlab.grade.lab import Lab, Part, Promise
-from distlab.grade.narrator import DesignNarrator, Narrator
+from distlab.grade.narrator import DesignNarrator, Narrator, first_of_each
 from distlab.grade.runs.perform import judge
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.failure_location import last_news, troubled_by
 from distlab.grader.failures.own_errors import attempting
 from distlab.grader.failures.recording import Recording
+from distlab.grader.failures.story_captions import Captions
 from distlab.grader.failures.story_events import (
+    DISK,
     EFFECTS,
     FAULTS,
     Steps,
@@ -33,22 +34,21 @@ from distlab.grader.failures.story_events import (
 )
 from distlab.grader.failures.story_faults import (
     consequence,
-    fault_caption,
     faults,
     group_caption,
     merged,
 )
-from distlab.grader.failures.story_progress import MOST_WAITING, last_exchanges, stuck
+from distlab.grader.failures.story_progress import MOST_WAITING, last_exchanges, repetition, stuck
 from distlab.grader.failures.story_ranks import ranked
 from distlab.grader.failures.story_state import StoryState
+from distlab.grader.failures.story_variety import Variety
 from distlab.grader.reports.result import State
 from distlab.trace import Event, Kind
-from distlab.trace.labels import milliseconds
-from distlab.trace.phrases import listed
 from distlab.trace.story import Row, Story
 
-LATE = 10 * MS
-"""A caption says when a message was sent if it took longer than this."""
+FULL_STORY, FEWEST_ADDITIONS = 14, 5
+"""Other reactions are added until a story has this many steps. A longer story still gets a few."""
+MOST_LOOPS = 2
 
 
 def tell(
@@ -121,10 +121,9 @@ class _Telling:
         narrator: Narrator,
         also: Sequence[int],
     ) -> None:
-        self._recording, self._narrator, self._run = recording, narrator, narrator.run
+        self._narrator, self._run = narrator, narrator.run
         self._events = narrator.events
-        self._is_absence = narrator.verdict.is_absence or not narrator.evidence
-        """Whether the failure is that something never happened. Then the whole run matters, not one step."""
+        self._is_liveness = narrator.promise.rpartition("-")[2].startswith("L")
         self._state = StoryState(part, solution, recording, narrator)
         self._injected: set[int] = set()
         """The deliveries that are faults themselves."""
@@ -135,10 +134,23 @@ class _Telling:
         self._nearest: list[int] = []
         self._unlisted: list[int] = []
         self._flow = self._state.dataflow()
+        self._variety = Variety(self._run.trace, self._flow.changed, self._state.activities)
+        self._is_absence = narrator.verdict.is_absence or self._cites_no_ending()
+        """Whether the failure is that something never happened. Then the whole run matters, not one step."""
+        self._varied: list[int] = []
         self._is_of_lab = bool(part.modules)
         self._steps = self._choose(also).in_order()
         narrator.told = {event.id for step in self._steps.values() for event in step}
         self._state.probe(self._steps)
+        self._captions = Captions(narrator, recording, self._steps, self._decisive, self._injected)
+
+    def _cites_no_ending(self) -> bool:
+        """Return whether the judge cites nothing, or only what the student's code should have responded to."""
+        last = max(self._narrator.evidence, default=None)
+        if last is None:
+            return True
+        is_request = last.kind == Kind.SEND and step_of(last) not in self._variety
+        return self._is_liveness and (is_request or last.kind in (Kind.CALL, *FAULTS))
 
     def _choose(self, also: Sequence[int]) -> Steps:
         narrator, trace, steps = self._narrator, self._run.trace, Steps(self._events)
@@ -169,10 +181,29 @@ class _Telling:
         nearest = self._nearest = self._flow.nearest(roots, with_final_state=self._is_absence)
         others = (self._events[n] for n in nearest if n not in steps and n <= narrator.end)
         steps.add(*islice(others, narrator.state_steps))
+        self._add_variety(steps)
         effects = (event for event in trace.of(*EFFECTS) if event.id <= narrator.end)
         detailed = steps.in_order().keys() - self._fillers
         steps.add(*(e for e in effects if step_of(e) in detailed and narrator.is_notable(e)))
         return steps
+
+    def _add_variety(self, steps: Steps) -> None:
+        """Fill the story with other reactions of the student's code, beginning with what repeats in a stuck run."""
+        end, disputed = self._narrator.end, {*self._narrator.disputed()}
+        if self._is_liveness and self._is_absence:
+            for step in self._variety.loops(end)[:MOST_LOOPS]:
+                self._add_reaction(step, steps)
+        is_stuck = self._is_liveness or self._is_absence
+        additions = self._variety.additions(steps.in_order(), end, disputed, is_stuck)
+        for step in islice(additions, max(FULL_STORY - len(steps), FEWEST_ADDITIONS)):
+            self._add_reaction(step, steps)
+
+    def _add_reaction(self, step: int, steps: Steps) -> None:
+        """Add the step with one effect of each class."""
+        end = self._narrator.end
+        effects = (e for e in self._variety.effects[step] if e.kind not in DISK and e.id <= end)
+        steps.add(self._events[step], *first_of_each(effects, lambda effect: type(effect.what)))
+        self._varied.append(step)
 
     def _is_of_invariant(self) -> bool:
         """Return whether the verdict cites only a step, after which it found the nodes' fields wrong."""
@@ -213,10 +244,13 @@ class _Telling:
     def story(self) -> Story:
         groups = merged([self._events[number] for number in self._steps], self._run.trace)
         nearest = {step: self._flow.changed[step] for step in self._nearest}
-        rows = tuple(ranked(map(self._row, groups.values()), self._events, self._cited, nearest))
+        rows = tuple(
+            ranked(
+                map(self._row, groups.values()), self._events, self._cited, nearest, self._varied
+            )
+        )
         waiting: list[str] = []
-        is_liveness = self._narrator.promise.rpartition("-")[2].startswith("L")
-        if self._narrator.verdict.is_absence or (is_liveness and self._is_absence):
+        if self._narrator.verdict.is_absence or (self._is_liveness and self._is_absence):
             waiting = [*self._narrator.waiting()] or stuck(
                 self._run, self._state.trusted, self._narrator.verdict.events
             )
@@ -241,66 +275,24 @@ class _Telling:
         is_fault = step[-1].kind in FAULTS
         is_brief = is_fault or number in self._fillers
         changed = () if is_brief else tuple(self._state.changes(step[-1].node, number))
-        caption = self._caption(step, first)
+        caption = self._captions.of(step, first)
         is_fault |= number in self._injected
-        row = Row(number, first.time, caption, changed, is_fault, number == self._decisive)
+        repeats = self._repeats(number)
+        row = Row(
+            number, first.time, caption + repeats, changed, is_fault, number == self._decisive
+        )
         told = self._narrator.told
         if first.kind == Kind.DELIVER and first.cause in told:
             told.remove(first.cause)
-            if (full := self._caption(step, first)) != caption:
-                row = replace(row, sent_in=step_of(self._events[first.cause]), full_caption=full)
+            if (full := self._captions.of(step, first)) != caption:
+                row = replace(
+                    row, sent_in=step_of(self._events[first.cause]), full_caption=full + repeats
+                )
             told.add(first.cause)
         return row
 
-    def _caption(self, step: Sequence[Event], first: Event) -> str:
-        event, narrator = step[0], self._narrator
-        if others := [e for e in step if e.node != event.node]:  # one script drives all mock peers
-            own = [e for e in step if e.node == event.node]
-            groups = [own, others] if any(map(narrator.phrase, own)) else [others]
-            return " ".join(self._caption(group, first) for group in groups)
-        match event.kind:
-            case Kind.HEAL:
-                return "All faults end."
-            case Kind.FAULT:
-                return f"{fault_caption(event, narrator)}."
-            case Kind.CRASH:
-                losses = self._recording.performance.losses.get(event.id)
-                return f"{event.node} crashes" + (
-                    f" and loses {listed([*losses])}." if losses else "."
-                )
-        phrases = self._phrases(step) or {Narrator.phrase(narrator, event): event}
-        if (
-            len(step) == 1
-            and event.kind in (Kind.DELIVER, Kind.TIMER)
-            and event.id == self._decisive
-        ):
-            effects = self._run.trace.of(*EFFECTS - {Kind.LOG})
-            own = [e for e in effects if (e.cause, e.node) == (event.id, event.node)]
-            phrases.update(islice(self._phrases(own).items(), 2))
-        timed = [text + self._timing(each, first) for text, each in phrases.items()]
-        subject = f"A job on {event.node}" if self._is_of_job(first) else event.node
-        return f"{subject} {listed(timed)}."
-
-    def _is_of_job(self, event: Event) -> bool:
-        return event.kind in EFFECTS and self._events.get(event.cause, event).kind == Kind.JOB
-
-    def _phrases(self, events: Sequence[Event]) -> dict[str, Event]:
-        """Return the distinct phrases for these events, each with its first event."""
-        phrases: dict[str, Event] = {}
-        for event in events:
-            if text := self._narrator.phrase(event):
-                phrases.setdefault(text, event)
-        return phrases
-
-    def _timing(self, event: Event, first: Event) -> str:
-        """Return a remark if the message is late or a copy, or if the effect happened after its handler had run."""
-        if event.kind == Kind.DELIVER and (send := self._events.get(event.cause)):
-            if event.id in self._run.trace.duplicates():
-                return f" (a duplicate of the message sent at {milliseconds(send.time)} ms)"
-            is_late = event.time - send.time > LATE or event.id in self._injected
-            return f" (sent at {milliseconds(send.time)} ms)" * is_late
-        between = (self._events[n] for n in self._steps if first.id < n < event.id)
-        matters = event.kind != Kind.SEND or any(
-            each.kind in (*FAULTS, Kind.SYNCED) for each in between
-        )
-        return f" (at {milliseconds(event.time)} ms)" * (event.time != first.time and matters)
+    def _repeats(self, step: int) -> str:
+        """If progress is at issue, return a remark on how often the node reacted in this way."""
+        if not (self._is_liveness or self._narrator.verdict.is_absence):
+            return ""
+        return repetition(self._variety.alike(step, self._narrator.end))

@@ -99,7 +99,7 @@ class Dataflow:
             for step, names in self.changed.items()
             for name in names
             if step < violation.id
-            and name in self._reads.get(0, ())
+            and name.partition(".")[0] in self._reads.get(0, ())
             and self._events[step].node != violation.node
             and self._events[step].kind != Kind.START
         }
@@ -108,7 +108,12 @@ class Dataflow:
     def _dependencies(self, step: Event) -> Iterator[tuple[float, int]]:
         if cause := self._events.get(step.cause):
             yield TIMER if step.kind == Kind.TIMER else MESSAGE, handler_of(cause, self._events).id
-        fields = self._reads.get(step.id, self._writers[step.node])
+        read = self._reads.get(step.id)
+        fields = [
+            name
+            for name in self._writers[step.node]
+            if read is None or name.partition(".")[0] in read
+        ]
         yield from self._sources(step.node, {*fields, *self.changed.get(step.id, ())}, step.id)
 
     def _sources(self, node: str, fields: Iterable[str], at: int) -> Iterator[tuple[float, int]]:

@@ -30,6 +30,7 @@ HANDLED = frozenset(
 )
 """The kinds of events for which a node runs a handler."""
 FAULTS = frozenset((Kind.FAULT, Kind.CRASH, Kind.HEAL, Kind.DROP, Kind.SYNC_FAILED))
+DISK = frozenset((Kind.WRITE, Kind.SYNC))
 _OUTCOMES = (Kind.SYNCED, Kind.DROP)
 
 
@@ -87,15 +88,13 @@ class Steps:
 
     def add_calls(self, evidence: Sequence[Event]) -> None:
         """Add the invocations of the operations whose outcomes are in the evidence."""
-        tickets = {event.what[0] for event in evidence if event.kind == Kind.RETURN}
-        self.add(
-            *(e for e in self._events.values() if e.kind == Kind.CALL and e.what[0] in tickets)
-        )
+        tickets = {event.ticket for event in evidence if event.kind == Kind.RETURN}
+        self.add(*(e for e in self._events.values() if e.kind == Kind.CALL and e.ticket in tickets))
 
     def add_causes(self, evidence: Sequence[Event], end: int) -> None:
         """Add the causal predecessors of the evidence, up to the event ``end``, until there are enough steps."""
         for event in _causes([*self._events.values()], evidence):
-            is_step = event.kind not in (Kind.FAULT, Kind.LOG)
+            is_step = event.kind not in (Kind.FAULT, Kind.LOG, Kind.SYNCED)
             if len(self) < ENOUGH_STEPS and event.id <= end and is_step:
                 self.add(event)
 
@@ -118,6 +117,6 @@ def _causes(events: Sequence[Event], evidence: Sequence[Event]) -> Iterator[Even
     ranked = sorted((n for n in rank if rank[n] < 1), key=rank.__getitem__)
     for event in (by_id[n] for n in (*ranked, *near)):
         is_first_start = event.kind == Kind.START and not event.incarnation
-        is_injected_drop = event.kind == Kind.DROP and event.what[1] == "drop"
+        is_injected_drop = event.kind == Kind.DROP and event.loss_reason == "drop"
         if not is_first_start and not is_injected_drop:
             yield event

@@ -144,10 +144,10 @@ def fault_caption(fault: Event, narrator: Narrator) -> str:
     sentence = fault_sentence(action)
     if isinstance(action, Partition | Cut):
         lost = Counter(
-            type(drop.what[0]).__name__
+            type(drop.lost_message).__name__
             for drop in trace.of(Kind.DROP)
             if fault.id < drop.id <= narrator.end
-            and drop.what[1] == "partition"
+            and drop.loss_reason == "partition"
             and _separates(fault, drop)
         )
         if lost:

@@ -5,7 +5,7 @@ The nodes ``trusted`` run provided code, so it is correct when they ignore a mes
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Sequence
 
 from distlab.grade.lab import Run
 from distlab.grade.narrator import first_of_each
@@ -16,6 +16,15 @@ from distlab.trace.phrases import counted, summarized
 
 MOST_WAITING = 4
 MOST_OPERATIONS = 2
+OFTEN = 5
+
+
+def repetition(steps: Sequence[Event]) -> str:
+    """Return a remark for the caption of one of these similar steps, if there are many."""
+    if len(steps) < OFTEN:
+        return ""
+    first, last = milliseconds(steps[0].time), milliseconds(steps[-1].time)
+    return f" [{len(steps)} similar steps, {first} to {last} ms]"
 
 
 def last_exchanges(run: Run, trusted: Container[str]) -> list[Event]:
@@ -28,11 +37,11 @@ def last_exchanges(run: Run, trusted: Container[str]) -> list[Event]:
 
 def stuck(run: Run, trusted: Container[str], cited: Container[int]) -> list[str]:
     """Describe the unfinished operations, with the cited ones first, and the requests that get no reply."""
-    finished = {event.what[0] for event in run.trace.of(Kind.RETURN)}
-    calls = [call for call in run.trace.of(Kind.CALL) if call.what[0] not in finished]
+    finished = {event.ticket for event in run.trace.of(Kind.RETURN)}
+    calls = [call for call in run.trace.of(Kind.CALL) if call.ticket not in finished]
     calls.sort(key=lambda call: call.id not in cited)
     sentences = [
-        f"{call.node} has been waiting since {milliseconds(call.time)} ms for {summarized(call.what[1])} to finish."
+        f"{call.node} has been waiting since {milliseconds(call.time)} ms for {summarized(call.operation)} to finish."
         for call in calls[:MOST_OPERATIONS]
     ]
     if others := calls[MOST_OPERATIONS:]:

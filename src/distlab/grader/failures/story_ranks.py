@@ -22,10 +22,12 @@ def ranked(
     events: Mapping[int, Event],
     cited: Container[int],
     nearest: Mapping[int, Sequence[str]],
+    varied: Sequence[int] = (),
 ) -> Iterator[Row]:
     """Yield the rows with their ranks. ``nearest`` has the fields that each step changed, nearest step first.
 
-    If several replicas make the same change, only the nearest one ranks well.
+    If several replicas make the same change, only the nearest one ranks well. The steps ``varied`` show
+    other reactions of the student's code, the most telling first.
     """
     by_event = {row.event: row for row in rows}
     ranks: dict[int, int] = {}
@@ -37,6 +39,8 @@ def ranked(
         kind = (type(event.what), *nearest[step])
         ranks[step] = 1 + len(seen) // 3 + ALIKE * alike[kind] if first == event.node else REPEAT
         alike[kind] += first == event.node
+    for rank, step in enumerate(varied, NODE_FAULT):
+        ranks[step] = min(rank, ranks.get(step, rank))
     restarted = {events[step].node for step in by_event if events[step].kind == Kind.START}
     faults = restarts = 0
     for step, row in by_event.items():

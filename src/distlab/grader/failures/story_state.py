@@ -8,12 +8,12 @@ from collections.abc import Collection, Iterator, Mapping
 from distlab.grade.lab import Part
 from distlab.grade.narrator import Narrator
 from distlab.grade.solution import Solution
+from distlab.grader.failures.activity import Activities, Activity
 from distlab.grader.failures.recording import Recording
 from distlab.grader.failures.state_changes import (
     Probes,
     abridged,
     changes,
-    fields_read,
     take_probes,
 )
 from distlab.grader.failures.story_dataflow import Dataflow, states_from_messages
@@ -45,11 +45,17 @@ class StoryState:
             node: students_fields(member.program, part, solution)
             for node, member in self._run.cluster.members.items()
         }
+        self.activities: dict[int, Activity] = {}
+        if not solution.is_sandboxed:
+            seen = Activities(part, solution, self._run.scenario, {*map(int, recording.states)})
+            self.activities = seen.of
+            for node, names in fields.items():
+                names |= seen.holders[node]
         is_known = narrator.is_detailed and bool(part.modules) and any(fields.values())
         self.trusted = {node for node in fields if is_known and not fields[node]}
         """The nodes that run only provided code, in a lab whose protocol the student designs."""
         self._states = {
-            event.id: [_readable(each, fields[event.node]) for each in pair]
+            event.id: [_selected(each, fields[event.node]) for each in pair]
             for event in self._events.values()
             if (pair := recording.states.get(str(event.id))) and fields.get(event.node)
         }
@@ -64,7 +70,7 @@ class StoryState:
         if self._solution.is_sandboxed:
             states = states_from_messages(self._events.values())
             return Dataflow(self._run.trace, states, {}, self._disputed)
-        reads = fields_read(self._part, self._solution, self._run.scenario, self._states)
+        reads = {step: activity.reads for step, activity in self.activities.items()}
         return Dataflow(self._run.trace, self._states, reads, self._disputed)
 
     def probe(self, steps: Collection[int]) -> None:
@@ -188,6 +194,6 @@ def _without_repeats(table: tuple[tuple[str, ...], ...]) -> tuple[tuple[str, ...
     return (*table[:1], *lines)
 
 
-def _readable(state: Mapping[str, str], names: Collection[str]) -> dict[str, str]:
-    """Return these fields, except objects without a ``__repr__``, whose addresses differ between runs."""
-    return {name: text for name, text in state.items() if name in names and " at 0x" not in text}
+def _selected(state: Mapping[str, str], names: Collection[str]) -> dict[str, str]:
+    """Return these fields, and the attributes of their objects."""
+    return {name: text for name, text in state.items() if name.partition(".")[0] in names}

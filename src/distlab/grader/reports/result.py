@@ -5,6 +5,7 @@ Two gradings of a submission with the same seed give equal results, except for `
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from enum import StrEnum
 
@@ -38,6 +39,8 @@ class Basis(StrEnum):
     """The functions are ranked by their coverage in failing and passing tests."""
     RUN = "run"
     """The functions took part in the steps of the failing run that matter most. The sandbox allows nothing more."""
+    VALUE = "value"
+    """Provided code raised an exception, and these lines supplied values that it used."""
 
 
 class Cause(Struct, frozen=True):
@@ -86,7 +89,7 @@ class Break(Struct, frozen=True):
     printed: tuple[str, ...] = ()
     """The last lines that the program printed in the failed test (:mod:`distlab.grader.failures.prints`)."""
     cause: Cause | None = None
-    """The likely cause (:mod:`distlab.grader.failures.cause`). None for a crash, and if it could not be located."""
+    """The likely cause (:mod:`distlab.grader.failures.cause`). None if it is unknown, or a traceback shows it."""
     steps: tuple[str, ...] = ()
     """For a unit test: its steps before the failure, oldest first. Older results have them in ``reason``."""
     plot: Plot | None = None
@@ -105,6 +108,21 @@ class Break(Struct, frozen=True):
         return replace(self, unexplained=("explain this run (its process died)",))
 
     @property
+    def faults(self) -> int:
+        """Return the number of faults in the test as it was found. Each kind of random faults counts as three."""
+        size = self.was or self.size
+        return _count("fault", size) + 3 * size.count("% random")
+
+    @property
+    def original_size(self) -> str:
+        """Return ``was``, or "" if it would not show that the run has become smaller.
+
+        Only ``size`` includes the operations that nodes begin by themselves.
+        """
+        seems_smaller = 0 < _count("operation", self.was) < _count("operation", self.size)
+        return "" if seems_smaller or self.was == self.size else self.was
+
+    @property
     def apology(self) -> str:
         """Return the sentences that say why the explanation is incomplete, or "" if it is complete."""
         if not self.unexplained:
@@ -118,6 +136,11 @@ class Break(Struct, frozen=True):
     def source(self) -> Source:
         """Return the kind of test that found the failure."""
         return self.found_in or read_label(self.found)[0]
+
+
+def _count(noun: str, size: str) -> int:
+    """Read a number from a size. Stored results have only the text."""
+    return sum(map(int, re.findall(rf"(\d+) {noun}", size)))
 
 
 def last_steps(steps: Sequence[str]) -> tuple[str, list[tuple[int, str]]]:

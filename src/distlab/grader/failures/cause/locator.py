@@ -161,6 +161,7 @@ class Locator:
             function: value
             for function, value in weights(failure.sample, samples, running).items()
             if self._coverage.sources[function] != self._reference.source(function)
+            and not self._is_for_printing(function)
         }
         untried = dict(weight)
         files, cures = self._try_replacements(failure, weight) if HAS_COPIES else ([], [])
@@ -208,6 +209,11 @@ class Locator:
             event = self._first_difference(cures[0], recording)
         notes = tuple(leads.get(f, "") for f in chosen)
         return Cause(places, basis, event, notes) if places else None
+
+    def _is_for_printing(self, function: Function) -> bool:
+        """Return whether this is a helper that only prints. A required function that does so lacks its work."""
+        is_required = function.short_name.startswith("on_") or self._reference.source(function)
+        return self._coverage.sources[function].only_prints and not is_required
 
     def _from_run(self, promise: Promise, recording: Recording) -> Cause | None:
         """Return the suspects that the run itself points to. The part's files are parsed, but not imported."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -10,6 +11,7 @@ _MUTATORS = frozenset(
     {"add", "append", "appendleft", "extend", "insert", "setdefault", "update"}
     | {"clear", "discard", "pop", "popitem", "popleft", "remove"}
 )
+_PRINTING = re.compile(r"print$|\bstd(out|err)\.|(?i:log\w*)\.(debug|info|warning|error)$")
 
 
 class Syntax(NamedTuple):
@@ -22,6 +24,7 @@ class Syntax(NamedTuple):
     """The attributes that it assigns, or whose containers it modifies. Changes through an alias are missed."""
     fields: frozenset[str]
     """The attributes of its first parameter that it mentions. That parameter is usually the node."""
+    only_prints: bool
 
 
 def syntax_of(function: ast.FunctionDef) -> Syntax:
@@ -39,7 +42,25 @@ def syntax_of(function: ast.FunctionDef) -> Syntax:
         and isinstance(node.value, ast.Name)
         and node.value.id in owner
     )
-    return Syntax("".join(map(ast.dump, parts)), frozenset(names), changed, fields)
+    return Syntax(
+        "".join(map(ast.dump, parts)),
+        frozenset(names),
+        changed,
+        fields,
+        not changed and _only_prints(nodes),
+    )
+
+
+def _only_prints(nodes: list[ast.AST]) -> bool:
+    """Return whether each call that is a statement prints or logs, and nothing is returned or raised."""
+    calls = []
+    for node in nodes:
+        match node:
+            case ast.Return(ast.expr()) | ast.Yield() | ast.YieldFrom() | ast.Raise():
+                return False
+            case ast.Expr(ast.Call(called)):
+                calls.append(ast.unparse(called))
+    return bool(calls) and all(map(_PRINTING.search, calls))
 
 
 def body_of(function: ast.FunctionDef) -> list[ast.stmt]:

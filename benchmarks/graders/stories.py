@@ -1,0 +1,102 @@
+"""How often a failure's story shows a step in which the known bug's code changed the outcome.
+
+Each bug's witness is told as for a student, but without the likely cause, which needs the reference. A step counts only
+if a terminal of 100 columns shows it. A hash of their names divides the bugs: tune the stories on one half only.
+"""
+
+import argparse
+import gc
+import re
+import zlib
+from statistics import median
+from typing import NamedTuple
+
+from benchmarks.graders.faulty_steps import FaultySteps
+from distlab.cli.views.story import story_lines
+from distlab.grade.lab import Lab, Mutant
+from distlab.grade.solution import Solution, find_mutant, load_definition, load_solution
+from distlab.grader.failures.recording import record
+from distlab.grader.failures.story import with_story
+from distlab.grader.planted.witnesses import load_witness
+from distlab.grader.sandbox.copies import Copy, in_copy
+from distlab.trace.labels import event_words, milliseconds
+
+HALVES = ("tuning", "held-out")
+
+
+class Told(NamedTuple):
+    bug: str
+    steps: int
+    has_first: bool
+    has_any: bool
+    text: str
+
+
+def told(lab: Lab, reference: Solution, bug: Mutant) -> Told:
+    witness = load_witness(lab, bug)
+    assert witness is not None
+    part = lab.part(bug.part)
+    faulty = FaultySteps(lab, reference, bug, witness.scenario)
+    promise = next((each for each in part.promises if each.code == witness.promise), None)
+    recording = record(part, faulty.solution, witness.scenario)
+    story = with_story(lab, part, faulty.solution, recording, promise).story
+    name, run = f"{lab.number}{bug.part} {bug.name}", recording.performance.run
+    if story is None or run is None:
+        return Told(name, 0, False, False, "no story")
+    text = "\n".join(line.plain for line in story_lines(story, 100))
+    numbers = re.findall(r"(?m)^[> ] {1,4}(\d+) +[\d.]+  \S", text)
+    shown = [story.rows[int(number) - 1].event for number in numbers]
+    if first := run.trace.by_id().get(faulty.first):
+        text += f"\nDeparts at {milliseconds(first.time)} ms: {first.node} {event_words(first)}"
+    has_any = any(step in faulty for step in shown)
+    return Told(name, len(story.rows), faulty.first in shown, has_any, text)
+
+
+def of_lab(number: str, half: str, every: int, only: str = "") -> list[Told]:
+    lab = load_definition(number)
+    reference = load_solution(lab, lab.parts[0], "reference")
+    names = [
+        bug.name
+        for bug in lab.mutants()
+        if HALVES[zlib.crc32(bug.name.encode()) % 2] == half
+        and re.search(only, bug.name)
+        and load_witness(lab, bug)
+    ]
+    gc.freeze()
+    results = []
+    for name in names[::every]:
+        copy = Copy(lambda: lambda bug: told(lab, reference, find_mutant(lab, bug)))
+        results.append(copy.ask(name))
+        copy.close()
+    return results
+
+
+def _summary(title: str, results: list[Told]) -> str:
+    return (
+        f"{title}: of {len(results)} stories, {sum(each.has_any for each in results)} have a faulty step, "
+        f"and {sum(each.has_first for each in results)} the first one; "
+        f"median {median([each.steps for each in results] or [0]):g} steps"
+    )
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("labs", nargs="*", default=list("12345"), help="the labs' numbers")
+    parser.add_argument("--half", choices=HALVES, default="held-out")
+    parser.add_argument("--every", type=int, default=1, help="take every nth bug")
+    parser.add_argument("--only", default="", help="a pattern for the bugs' names")
+    parser.add_argument("--misses", action="store_true", help="print the stories without the step")
+    asked = parser.parse_args()
+    everything: list[Told] = []
+    for number in asked.labs:
+        results = in_copy(of_lab, number, asked.half, asked.every, asked.only)
+        for each in results:
+            if asked.misses and not each.has_any:
+                print(f"== {each.bug}\n{each.text}")
+        print(_summary(f"Lab {number}", results), flush=True)
+        everything += results
+    print(_summary("All", everything))
+
+
+if __name__ == "__main__":
+    main()

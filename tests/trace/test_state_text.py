@@ -1,0 +1,57 @@
+"""Reports show all of a node's state, whatever its classes."""
+
+from collections import deque
+from random import Random
+
+import pytest
+
+from distlab.core import Ok
+from distlab.trace import Event, Kind
+from distlab.trace.phrases import phrase
+from distlab.trace.state_text import plain_state
+
+
+class Plain:
+    def __init__(self, **fields):
+        vars(self).update(fields)
+
+
+class Slotted:
+    __slots__ = ("term", "unset")
+
+    def __init__(self):
+        self.term = 3
+
+
+@pytest.mark.parametrize(
+    ("value", "fields"),
+    [
+        (Plain(count=1, inner=Plain(owner=b"")), {"x.count": "1", "x.inner": "Plain(owner=b'')"}),
+        (Slotted(), {"x.term": "3"}),
+        ({"a": deque([Plain(n=None)])}, {"x": "{'a': deque([Plain(n=None)])}"}),
+        ([Random(), len, "found at 0x1f>"], {"x": "[<Random>, <len>, 'found at 0x1f>']"}),
+    ],
+)
+def test_plain_objects_show_their_attributes_and_no_addresses(value, fields):
+    assert plain_state({"x": value}) == fields
+
+
+def test_cycles_and_long_chains_end():
+    chain = first = Plain()
+    first.itself = first
+    for _ in range(5_000):
+        chain = Plain(left=chain, right=chain)
+    assert plain_state({"x": first}) == {"x.itself": "<Plain>"}
+    assert len(str(plain_state({"x": chain}))) < 500
+
+
+def test_objects_of_hidden_modules_stay_closed():
+    assert plain_state({"x": Plain(secret=1)}, {__name__}) == {"x": "<Plain>"}
+
+
+def test_a_result_of_none_is_shown_and_an_accessor_refuses_other_kinds():
+    event = Event(2, 0, "client", 0, Kind.RETURN, 1, "", (7, Ok()))
+    assert phrase(event).endswith("Ok(None)")
+    assert (event.ticket, event.outcome) == (7, Ok())
+    with pytest.raises(AttributeError, match="only call events"):
+        _ = event.operation
