@@ -54,7 +54,7 @@ def report(tmp_path, monkeypatch):
             text = (ROOT / "solutions" / lab / "reference" / file).read_text()
             assert old in text
             (tmp_path / "labs" / lab / file).write_text(text.replace(old, new))
-        command = [sys.executable, "-m", "distlab", "grade", "--lab", lab, "--runs", "0", *options]
+        command = [sys.executable, "-m", "distlab", "grade", "--lab", lab, *options]
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
         assert done.returncode == 1, done.stdout + done.stderr
         return done.stdout
@@ -131,7 +131,7 @@ class Voter(Node):
     def on_vote(self, vote: Vote):
         self.disk.append("new", vote)
         self.disk.sync("new")
-        self.disk.rename("new", "state")
+        self.disk.append("other", vote)
         self.disk.sync("/")
         self.ballot.term += 1
         self.send(self.address, Vote())
