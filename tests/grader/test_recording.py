@@ -25,7 +25,7 @@ def test_a_run_whose_states_cannot_be_formatted_is_recorded_without_them(
         while True:
             pass
 
-    monkeypatch.setattr(recording, "plain_state", endless)
+    monkeypatch.setattr(recording, "fields_as_text", endless)
     monkeypatch.setattr(recording, "PATIENCE", 1)
     found = recording.record(part, solution, scenario, limit=0.4)
     assert found.performance.problem is None
@@ -38,15 +38,15 @@ def test_a_slow_recording_equals_a_fast_one(monkeypatch):
     solution = load_solution(lab, part, "reference")
     scenario = part.schedules[0].scenario
     fast = recording.record(part, solution, scenario)
-    plain_state, limit = recording.plain_state, 0.3
+    fields_as_text, limit = recording.fields_as_text, 0.3
 
     def slow(state, hidden):
         until = time.process_time() + limit * slowness() / len(fast.states)
         while time.process_time() < until:
             sum(range(2000))
-        return plain_state(state, hidden)
+        return fields_as_text(state, hidden)
 
-    monkeypatch.setattr(recording, "plain_state", slow)  # in total, twice the limit
+    monkeypatch.setattr(recording, "fields_as_text", slow)  # in total, twice the limit
     found = recording.record(part, solution, scenario, limit=limit)
     assert found.states == fast.states
     assert found.performance.digest == fast.performance.digest

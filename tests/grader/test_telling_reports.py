@@ -67,7 +67,7 @@ def test_an_exception_in_provided_code_names_the_line_that_set_the_value(report)
     edit = "server.last_applied = ", "server.last_applied = 0 * "
     schedule = "a follower installs a snapshot and loses power"
     text = report("lab2_log", {"persistence.py": edit}, "--part", "d3", "--schedule", schedule)
-    assert re.search(r"(?s)wrong value from here:\s+\S+persistence.py.*It set last_applied", text)
+    assert re.search(r"(?s)wrong value from\s+here:\s+\S+persistence.py.*It set last_applied", text)
 
 
 @pytest.mark.parametrize(

@@ -6,9 +6,8 @@ from typing import NamedTuple
 from msgspec import Struct
 
 from distlab.faults import Cut
-from distlab.trace.labels import fault_words, fields_of, outcome_words, plain, text_of
+from distlab.trace.labels import fault_words, fields_of, outcome_words, plain, plain_state, text_of
 from distlab.trace.phrases import fault_sentence, summarized
-from distlab.trace.state_text import plain_state
 
 
 class Id(Struct, frozen=True, tag=True):

@@ -8,7 +8,7 @@ import pytest
 from distlab.core import Ok
 from distlab.trace import Event, Kind
 from distlab.trace.phrases import phrase
-from distlab.trace.state_text import plain_state
+from distlab.trace.state_text import fields_as_text
 
 
 class Plain:
@@ -33,7 +33,7 @@ class Slotted:
     ],
 )
 def test_plain_objects_show_their_attributes_and_no_addresses(value, fields):
-    assert plain_state({"x": value}) == fields
+    assert fields_as_text({"x": value}) == fields
 
 
 def test_cycles_and_long_chains_end():
@@ -41,12 +41,12 @@ def test_cycles_and_long_chains_end():
     first.itself = first
     for _ in range(5_000):
         chain = Plain(left=chain, right=chain)
-    assert plain_state({"x": first}) == {"x.itself": "<Plain>"}
-    assert len(str(plain_state({"x": chain}))) < 500
+    assert fields_as_text({"x": first}) == {"x.itself": "<Plain>"}
+    assert len(str(fields_as_text({"x": chain}))) < 500
 
 
 def test_objects_of_hidden_modules_stay_closed():
-    assert plain_state({"x": Plain(secret=1)}, {__name__}) == {"x": "<Plain>"}
+    assert fields_as_text({"x": Plain(secret=1)}, {__name__}) == {"x": "<Plain>"}
 
 
 def test_a_result_of_none_is_shown_and_an_accessor_refuses_other_kinds():

@@ -26,8 +26,8 @@ from hypothesis import HealthCheck, Phase, Verbosity
 from hypothesis.internal.conjecture import providers
 from hypothesis.strategies import SearchStrategy
 
+from distlab.grade.limits.cpu_limit import next_input
 from distlab.grade.runs.recorded import NotRecorded
-from distlab.grade.unit_tests import next_input
 
 EXAMPLES = 80
 """The default number of inputs on which a law is checked."""

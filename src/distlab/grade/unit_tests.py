@@ -28,7 +28,6 @@ In a lab the node comes from the solution: ``Bench(solution.module("counter").Co
 
 from __future__ import annotations
 
-import sys
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, ClassVar
@@ -41,7 +40,7 @@ from distlab.core.effects import Done, Effect, Sent, TimerSet
 from distlab.core.errors import plain
 from distlab.core.solo import Solo
 from distlab.grade.lab import UnitTest
-from distlab.grade.limits.cpu_limit import Silence
+from distlab.grade.limits.cpu_limit import next_input as next_input
 from distlab.grade.problems import STEPS_TOLD as STEPS_TOLD
 from distlab.grade.runs.recorded import NotRecorded
 from distlab.grade.solution import Solution
@@ -127,12 +126,6 @@ def unit_test(
             return unknown(str(error))
 
     return UnitTest(name, checked, module, is_timed, is_search)
-
-
-def next_input() -> None:
-    """Mark the start of another input of a test, so that the report omits what the program printed before."""
-    if isinstance(sys.stdout, Silence):
-        sys.stdout.forget_lines()
 
 
 def last_story(decode: Callable[[bytes], str] = repr) -> tuple[str, ...]:

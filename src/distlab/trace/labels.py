@@ -50,6 +50,11 @@ def _readable(value: Any) -> Any:
     return value
 
 
+def plain_state(state: dict[str, Any]) -> dict[str, str]:
+    """Format each field of a node's state as a Python expression, with bytes in readable form."""
+    return {name: written(value) for name, value in state.items()}
+
+
 _PLAIN = frozenset((bool, float, int, str, type(None)))
 
 

@@ -15,7 +15,7 @@ _DEEPEST = 6
 """Objects that are nested more deeply, as in a linked list, show only their class."""
 
 
-def plain_state(state: Mapping[str, Any], hidden: Container[str] = ()) -> dict[str, str]:
+def fields_as_text(state: Mapping[str, Any], hidden: Container[str] = ()) -> dict[str, str]:
     """Format each field as a Python expression. An object's attributes become fields, such as ``core.term``.
 
     Objects show only their class if it is from distlab, the standard library or one of the ``hidden`` modules.
@@ -38,7 +38,7 @@ class _Objects:
 
     def open(self, value: Any) -> dict[str, Any]:
         """Return the attributes of a plain object, or {} for any other value."""
-        cls = type(value)
+        cls: Any = type(value)
         if cls.__repr__ is not object.__repr__ or id(value) in self._opened:
             return {}
         package = cls.__module__.partition(".")[0]
@@ -53,7 +53,7 @@ class _Objects:
         return attributes
 
     def text(self, value: Any) -> str:
-        cls = type(value)
+        cls: Any = type(value)
         if attributes := self.open(value):
             self._depth += 1
             fields = [f"{name}={written(item, self.text)}" for name, item in attributes.items()]

@@ -217,3 +217,9 @@ class Silence(io.TextIOWrapper):
         check_printed(self.printed)
         self._recent.append(text if len(text) <= 2 * _KEPT else f"{text[:_KEPT]}...{text[-_KEPT:]}")
         return len(text)
+
+
+def next_input() -> None:
+    """Mark the start of another input of a test, so that the report omits what the program printed before."""
+    if isinstance(sys.stdout, Silence):
+        sys.stdout.forget_lines()

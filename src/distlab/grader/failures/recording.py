@@ -27,7 +27,7 @@ from distlab.grader.failures.own_errors import described, note_error
 from distlab.grader.reports.result import State
 from distlab.trace import EVERYTHING, Trace
 from distlab.trace.files import write
-from distlab.trace.state_text import plain_state
+from distlab.trace.state_text import fields_as_text
 from distlab.trace.story import Story
 
 _States = dict[str, Any]
@@ -117,7 +117,7 @@ def _with_states(part: Part, solution: Solution, states: _States) -> Part:
     def state_of(node: Node) -> dict[str, str]:
         """An error must not escape from here, because it would count as a crash of the student's handler."""
         try:
-            return plain_state(node._distlab_state(), hidden)
+            return fields_as_text(node._distlab_state(), hidden)
         except UndeclaredState:  # the simulator reports it after the handler
             return {}
         except Exception as error:

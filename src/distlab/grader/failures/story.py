@@ -202,7 +202,9 @@ class _Telling:
         """Add the step with one effect of each class."""
         end = self._narrator.end
         effects = (e for e in self._variety.effects[step] if e.kind not in DISK and e.id <= end)
-        steps.add(self._events[step], *first_of_each(effects, lambda effect: type(effect.what)))
+        steps.add(
+            self._events[step], *first_of_each(effects, lambda effect: type(effect.what).__name__)
+        )
         self._varied.append(step)
 
     def _is_of_invariant(self) -> bool:

@@ -88,19 +88,19 @@ class StoryState:
             changes(self._view(node, old, step - 1), self._view(node, new, self._last_of(step)))
         )
         yield from (f"{name}: {change}" for name, change in shown.items())
-        said = {change.replace("'", "") for change in shown.values()}
+        said = Counter(change.replace("'", "") for change in shown.values())
         before, after = self._states.get(step, ({}, {}))
         is_start = self._events[step].kind == Kind.START
         if is_start:
             before = self._fields(node, step - 1) or after
         is_detailed = self._narrator.is_detailed
-        own = [
-            (name, change)
-            for name, change in changes(before, after, self._disputed if is_detailed else None)
-            if name not in shown and change.replace("'", "") not in said
-        ]
-        # Fields that change in every step, such as the time of the last heartbeat, explain the least.
-        own.sort(key=lambda item: self._often[node, item[0]])
+        own = []
+        for name, change in changes(before, after, self._disputed if is_detailed else None):
+            if name in shown or said[change.replace("'", "")] > 0:  # a column stands for one field
+                said[change.replace("'", "")] -= 1
+            else:
+                own.append((name, change))
+        own.sort(key=lambda item: self._dullness(node, item[0]))
         chosen = dict(own[: max(2, MOST_CHANGES - len(shown))])
         if is_detailed:
             long = [item for item in own if len(item[1]) > SHORT_CHANGE]
@@ -110,6 +110,12 @@ class StoryState:
         others = [n for n in after if before.get(n) != after[n] and n not in {*chosen, *shown}]
         if others and is_detailed:
             yield f"{'also ' * bool(chosen)}changed: {', '.join(others)}"
+
+    def _dullness(self, node: str, name: str) -> tuple[bool, int]:
+        """A field explains little if no cited step read it, as with a file's bookkeeping, or if it keeps changing."""
+        cited = (self.activities.get(step_of(event)) for event in self._narrator.evidence)
+        is_read = any(name.partition(".")[0] in each.reads for each in cited if each)
+        return not is_read, self._often[node, name]
 
     def _weight(self, change: str) -> tuple[int, bool]:
         """Rank a change by its disputed values, and then by whether it overwrites something."""
