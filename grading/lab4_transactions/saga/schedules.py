@@ -17,6 +17,7 @@ from distlab.faults import (
     Duplicate,
     Fault,
     FillDisk,
+    Noise,
     Nth,
     Survival,
 )
@@ -60,6 +61,13 @@ SCHEDULES = (
         "each step must have its own timeout",
         [book(5 * MS, "trip", *(step(n % 4) for n in range(7)))],
         moody=1,
+        fine=True,
+    ),
+    schedule(
+        "a long saga on a slow network",
+        "the round trips alone outlast the timeout of one step",
+        [book(5 * MS, "trip", *(step(n % 4) for n in range(9)))],
+        noise=Noise(delay=(20 * MS, 20 * MS)),
         fine=True,
     ),
     schedule(

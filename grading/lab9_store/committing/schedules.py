@@ -21,9 +21,12 @@ BOTH = "put apple 1, put fig 1"
 READ_BOTH = "get apple, get fig"
 
 
-def stays_prepared(duration: int) -> Fault:
-    """Return a fault that keeps the first outcome from reaching g2, however soon g2 asks for it."""
-    return Fault(Doing("g1a", "send", "Resolve"), Cut("g1a", "g2a", duration * MS))
+def stays_prepared(duration: int) -> list[Fault]:
+    """Return faults that keep the first outcome from g2, however soon it asks and whichever replica answers."""
+    return [
+        Fault(Doing("g1a", "send", "Resolve"), Cut(replica, "g2a", duration * MS))
+        for replica in ("g1a", "g1b")
+    ]
 
 
 def cut_after_the_votes(source: str, to: str, duration: int) -> Fault:
@@ -77,7 +80,7 @@ SCHEDULES = (
         "a prepared key is read and written",
         "The transaction has committed, but g2 does not know that yet. Operations on fig must wait.",
         transact(80, BOTH),
-        stays_prepared(165),
+        *stays_prepared(165),
         transact(120, READ_BOTH, "c2"),
         get(120, "fig", "c2"),
         append(125, "fig", "+2", "c2"),
@@ -104,7 +107,7 @@ SCHEDULES = (
         "an old commit and an old read follow a newer read",
         "Neither may lower the clock, or the delayed write gets a version below the newer snapshot.",
         transact(80, BOTH),
-        stays_prepared(75),
+        *stays_prepared(75),
         transact(100, "wait 100, get {fig}-a"),
         clog(110, "roota", "g2a", 250),
         put(115, "{fig}-a", "2", "c2"),
@@ -202,7 +205,7 @@ SCHEDULES = (
         "a partition moves while it is prepared",
         "The new owner must end up with the transaction's row.",
         transact(80, BOTH),
-        stays_prepared(265),
+        *stays_prepared(265),
         move(100, "fig", "g3"),
         clients=1,
         heal=360,
@@ -213,7 +216,7 @@ SCHEDULES = (
         put(60, "{fig}-a", "0", "c2"),
         put(60, "{fig}-b", "0", "c2"),
         transact(80, BOTH),
-        stays_prepared(95),
+        *stays_prepared(95),
         move(100, "fig", "g3"),
         *(Fault(Nth("g3a", "g2a", n, "Pull"), Drop()) for n in (2, 3)),
         config={"chunk_size": 30},
@@ -224,7 +227,7 @@ SCHEDULES = (
         "The outcome must move with the partition, for the client and for the other partition.",
         transact(80, BOTH),
         cut(85, "g1a", "c1", 300),
-        stays_prepared(415),
+        *stays_prepared(415),
         move(100, "apple", "g3"),
         clients=1,
         heal=510,
@@ -244,7 +247,7 @@ SCHEDULES = (
         "a major merge is requested while a transaction is prepared",
         "The transaction commits below the merge version, so g2 must wait for it.",
         transact(80, BOTH),
-        stays_prepared(265),
+        *stays_prepared(265),
         major_merge(120),
         clients=1,
         heal=360,
@@ -253,7 +256,7 @@ SCHEDULES = (
         "transactions are prepared on both sides of a merge version",
         "The newer transaction does not delay the merge, but g2 must still wait for the older one.",
         transact(80, BOTH),
-        stays_prepared(265),
+        *stays_prepared(265),
         major_merge(120),
         transact(140, "put {fig}-a 2, put grape 2", "c2"),
         heal=360,

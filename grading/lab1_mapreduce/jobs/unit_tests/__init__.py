@@ -95,6 +95,9 @@ REEXECUTION = (
     unit_test("a late Gone is ignored", workers.late_gone_stops_nothing, "worker"),
 )
 RECOVERY = (
+    unit_test(
+        "a failure counts once despite a late heartbeat", masters.failure_counts_once, "master"
+    ),
     unit_test("work continues after Abandon", workers.works_again_after_abandon, "worker"),
     unit_test(
         "a worker returns after many lease expiries",

@@ -219,6 +219,25 @@ def failures_are_counted_exactly(solution: Solution) -> None:
             )
 
 
+def failure_counts_once(solution: Solution) -> None:
+    """Check that a resent failure report does not count again after a delayed heartbeat of its attempt."""
+    master = _Master(solution, maps=1, max_failures=2)
+    attempt = master.attempt("worker-1", p.RunMap)
+    failure = p.AttemptFailed(attempt, "killed", None)
+    master.report("worker-1", failure)
+    master.deliver(p.Heartbeat(attempt), "worker-1")
+    master.report("worker-1", failure)
+    master.answer("worker-1")
+    master.deliver(p.Submit(master.spec), "client")
+    require(
+        not master.said(p.JobOver),
+        "The master aborted a job after one failed attempt, although config.max_failures is 2 in this test. "
+        "The worker reported that failure twice, and a delayed heartbeat of the attempt arrived in between.",
+        "a new attempt of the task",
+        "an aborted job",
+    )
+
+
 def returning_worker_gets_work(solution: Solution) -> None:
     """Check that the only worker gets a task, no matter how often its lease has expired."""
     master = _Master(solution, maps=1)

@@ -9,6 +9,7 @@ from distlab.faults import (
     Doing,
     Drop,
     Duplicate,
+    Noise,
     Pause,
     Survival,
 )
@@ -58,6 +59,15 @@ CONSUMING = (
         members=[{}, {}, {"at": 300}],
         config={**COMMITS, "assignor": "cooperative-sticky", "work": 4 * MS},
         feed=5,
+    ),
+    # Without a backlog, even a member that hands out one record at a time reads all its partitions while it rejoins.
+    schedule(
+        "a fast application commits during a slow rebalance",
+        "records of a partition keep arriving until it is revoked",
+        members=[{}, {}, {"at": 300}],
+        config={**COMMITS, "assignor": "cooperative-sticky", "work": MS // 2},
+        feed=10,
+        noise=Noise(delay=(5 * MS, 5 * MS)),
     ),
     schedule(
         "heartbeat replies are duplicated",
