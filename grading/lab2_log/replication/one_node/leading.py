@@ -117,7 +117,10 @@ class _Leading(Rules):
         adoption, state = self.seen.adopted[-1]
         if state.version in self.seen.proposals or state.version < max(self.seen.states):
             return None
-        if self.event.time <= after(self.run, self.node, adoption.time, PROMPT + MOMENT):
+        grace = (
+            max(PROMPT, self.lag_time // 2) + MOMENT
+        )  # a leader may check twice in each lag_time
+        if self.event.time <= after(self.run, self.node, adoption.time, grace):
             return None
         for follower in sorted(set(state.isr) - {self.node}):
             since = self.member_since(follower)
@@ -125,7 +128,7 @@ class _Leading(Rules):
             if last := perhaps_caught_up(fetches):
                 # A follower may count as caught up for as long as its fetch is held.
                 since = max(since, last.time + last.what.max_wait)
-            if self.event.time > after(self.run, self.node, since, self.lag_time + PROMPT + MOMENT):
+            if self.event.time > after(self.run, self.node, since, self.lag_time + grace):
                 return Breach(
                     f"did not propose to remove {follower} from the ISR, although {follower} had not "
                     f"been caught up for at least {(self.event.time - since) // MS} ms",
