@@ -10,14 +10,13 @@ from pathlib import Path
 import pytest
 
 from benchmarks.graders import stories
-from distlab.cli.student.grade import _easiest_first
 from distlab.cli.views.story import story_lines
 from distlab.core import Message, Node
 from distlab.grade.limits.cpu_limit import Silence
 from distlab.grade.unit_tests import next_input
 from distlab.grader.failures import story
 from distlab.grader.failures.cause.syntax import syntax_of
-from distlab.grader.reports.result import Break, LabResult, PartResult, PromiseResult, State
+from distlab.grader.reports.result import Break, PartResult, PromiseResult, State
 from distlab.grader.sandbox.copies import in_copy
 from distlab.testing import ProtocolFailure, check_protocol
 from distlab.trace.story import Row, Story
@@ -79,6 +78,9 @@ def test_an_exception_in_provided_code_names_the_line_that_set_the_value(report)
         ("print(text); node.send(peer, text)", False),
         ("print(node.queue.pop())", False),
         ("print(text); return text", False),
+        ("print(text); node[text] = 1", False),
+        ("if node.try_commit(): print(text)", False),
+        ("node.save_fingerprint()", False),
         ("pass", False),
     ],
 )
@@ -103,13 +105,9 @@ def test_a_minimized_run_is_not_said_to_have_grown():
 
 
 def test_each_part_explains_the_failure_with_the_fewest_faults_first():
-    def failure(part, size):
-        promise = PromiseResult("X-S1", "", 1, State.FAILED, broken=Break("", "", size=size))
-        return LabResult(1, "lab", "", ()), PartResult(part, "", (), ()), promise
-
     sizes = ["0 faults", "2 faults", "0 faults, with 20% random loss", "11 faults"]
-    first, later = [failure("A", size) for size in sizes], failure("B", "0 faults")
-    assert _easiest_first([*reversed(first), later]) == [*first, later]
+    failed = [PromiseResult("", "", 1, State.FAILED, broken=Break("", "", size=s)) for s in sizes]
+    assert PartResult("A", "", (), tuple(reversed(failed))).easiest_first() == failed
 
 
 class Vote(Message):

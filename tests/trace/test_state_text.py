@@ -1,6 +1,7 @@
 """Reports show all of a node's state, whatever its classes."""
 
 from collections import deque
+from dataclasses import dataclass
 from random import Random
 
 import pytest
@@ -22,14 +23,19 @@ class Slotted:
     def __init__(self):
         self.term = 3
 
+    def __getattr__(self, name):
+        raise KeyError(name)
+
 
 @pytest.mark.parametrize(
     ("value", "fields"),
     [
         (Plain(count=1, inner=Plain(owner=b"")), {"x.count": "1", "x.inner": "Plain(owner=b'')"}),
-        (Slotted(), {"x.term": "3"}),
         ({"a": deque([Plain(n=None)])}, {"x": "{'a': deque([Plain(n=None)])}"}),
-        ([Random(), len, "found at 0x1f>"], {"x": "[<Random>, <len>, 'found at 0x1f>']"}),
+        (
+            [Random(), Random().choice, "found at 0x1f>"],
+            {"x": "[<Random>, <choice>, 'found at 0x1f>']"},
+        ),
     ],
 )
 def test_plain_objects_show_their_attributes_and_no_addresses(value, fields):
@@ -42,7 +48,26 @@ def test_cycles_and_long_chains_end():
     for _ in range(5_000):
         chain = Plain(left=chain, right=chain)
     assert fields_as_text({"x": first}) == {"x.itself": "<Plain>"}
-    assert len(str(fields_as_text({"x": chain}))) < 500
+    assert len(str(fields_as_text({"x": chain}))) < 100_000
+
+
+def test_slots_are_read_without_running_the_objects_code():
+    assert fields_as_text({"x": Slotted()}) == {"x.term": "3"}
+
+
+def test_a_second_reference_does_not_change_a_fields_text():
+    entry = Plain(term=1)
+    assert fields_as_text({"last": entry, "log": [entry]})["log"] == "[Plain(term=1)]"
+
+
+def test_a_cycle_of_dataclasses_and_lists_ends():
+    @dataclass
+    class Link:
+        others: list
+
+    link = Link([])
+    link.others += [link, link.others]
+    assert fields_as_text({"x": Plain(head=link)}) == {"x.head": "Link(others=[<Link>, <list>])"}
 
 
 def test_objects_of_hidden_modules_stay_closed():

@@ -66,7 +66,8 @@ def _violations(entries: list[Entry]) -> Iterator[Verdict]:
                 reason = f"{said} is stale: it lacks {lacking!r}, which the earlier reply to {described(other)} had."
             else:
                 continue
-            yield broken(reason, other.ret, entry.ret, expected=str(other.value), got=str(values))
+            expected = f"a list that is consistent with {other.value}"
+            yield broken(reason, other.ret, entry.ret, expected=expected, got=str(values))
         if not longest or len(values) > len(longest[-1].value):
             longest.append(entry)
 

@@ -58,50 +58,37 @@ def plain_state(state: dict[str, Any]) -> dict[str, str]:
 _PLAIN = frozenset((bool, float, int, str, type(None)))
 
 
-def safe_repr(value: object) -> str:
-    try:
-        return repr(value)
-    except Exception as error:
-        return f"<a {type(value).__name__}, whose __repr__ raised {type(error).__name__}>"
-
-
-def written(value: Any, other: Callable[[Any], str] = safe_repr) -> str:
-    """Format a value as a Python expression, with bytes in readable form. ``other`` formats unknown classes."""
+def written(value: Any, part: Callable[[Any], str] | None = None) -> str:
+    """Format a value as a Python expression, with bytes in readable form. ``part`` formats its items and fields."""
     # A fast path for the common case; the match statement takes twice as long.
     if type(value) in _PLAIN:
         return repr(value)
+    part = part or written
     match value := unpacked(value):
         case bytes() | bytearray() | memoryview():
             return text_of(bytes(value)) or "b''"
         case msgspec.Struct():
-            fields = (
-                f"{name}={written(getattr(value, name), other)}" for name in value.__struct_fields__
-            )
+            fields = (f"{name}={part(getattr(value, name))}" for name in value.__struct_fields__)
             return f"{type(value).__name__}({', '.join(fields)})"
         case dict():
-            items = (
-                f"{written(key, other)}: {written(item, other)}" for key, item in value.items()
-            )
+            items = (f"{part(key)}: {part(item)}" for key, item in value.items())
             return f"{{{', '.join(items)}}}"
         case list():
-            return f"[{', '.join(written(item, other) for item in value)}]"
+            return f"[{', '.join(map(part, value))}]"
         case tuple() if not hasattr(value, "_fields"):
-            return f"({', '.join(written(item, other) for item in value)}{',' * (len(value) == 1)})"
+            return f"({', '.join(map(part, value))}{',' * (len(value) == 1)})"
         case set() | frozenset():
             # Sort the elements, because a set's iteration order differs between runs.
-            return (
-                f"{{{', '.join(sorted(written(item, other) for item in value))}}}"
-                if value
-                else "set()"
-            )
+            return f"{{{', '.join(sorted(map(part, value)))}}}" if value else "set()"
         case type():
             return value.__name__
     if hasattr(value, "__dataclass_fields__"):
-        fields = (
-            f"{name}={written(getattr(value, name), other)}" for name in value.__dataclass_fields__
-        )
+        fields = (f"{name}={part(getattr(value, name))}" for name in value.__dataclass_fields__)
         return f"{type(value).__name__}({', '.join(fields)})"
-    return other(value)
+    try:
+        return repr(value)
+    except Exception as error:
+        return f"<a {type(value).__name__}, whose __repr__ raised {type(error).__name__}>"
 
 
 def _describe(value: Any) -> Any:

@@ -2,17 +2,23 @@
 
 from __future__ import annotations
 
+import inspect
 import re
 import sys
 from collections import deque
 from collections.abc import Container, Mapping
+from contextlib import suppress
+from enum import Enum
+from types import MemberDescriptorType
 from typing import Any
 
 from distlab.core.node import Node
-from distlab.trace.labels import safe_repr, written
+from distlab.trace.labels import written
 
-_DEEPEST = 6
-"""Objects that are nested more deeply, as in a linked list, show only their class."""
+_DEEPEST = 12
+"""Values that are nested more deeply, as in a linked list, show only their class."""
+_MOST_REPEATS = 1_000
+"""How often a field may show a value again. Objects that refer to each other have exponentially many paths."""
 
 
 def fields_as_text(state: Mapping[str, Any], hidden: Container[str] = ()) -> dict[str, str]:
@@ -20,48 +26,73 @@ def fields_as_text(state: Mapping[str, Any], hidden: Container[str] = ()) -> dic
 
     Objects show only their class if it is from distlab, the standard library or one of the ``hidden`` modules.
     """
-    objects = _Objects(hidden)
-    fields: dict[str, Any] = {}
+    fields = {}
     for name, value in state.items():
-        inner = {f"{name}.{key}": item for key, item in objects.open(value).items()}
-        fields |= inner or {name: value}
-    return {name: written(value, objects.text) for name, value in fields.items()}
+        attributes = _attributes(value, hidden)
+        for key, item in attributes.items():
+            fields[f"{name}.{key}"] = _Field(hidden, id(value)).text(item)
+        if not attributes:
+            fields[name] = _Field(hidden).text(value)
+    return fields
 
 
-class _Objects:
-    """Opens each object once, because objects may refer to each other."""
+def _is_plain(cls: Any) -> bool:
+    return cls.__repr__ is object.__repr__
 
-    def __init__(self, hidden: Container[str]) -> None:
+
+def _attributes(value: object, hidden: Container[str]) -> dict[str, Any]:
+    """Return the attributes of a plain object without running its code, or {} for any other value."""
+    cls = type(value)
+    if not _is_plain(cls):
+        return {}
+    package = cls.__module__.partition(".")[0]
+    if package == "distlab" or package in sys.stdlib_module_names or cls.__module__ in hidden:
+        return {}
+    attributes = {}
+    with suppress(AttributeError):
+        attributes.update(object.__getattribute__(value, "__dict__"))
+    for base in cls.__mro__:
+        for name, member in vars(base).items():
+            if isinstance(member, MemberDescriptorType):
+                with suppress(AttributeError):  # the slot is empty
+                    attributes[name] = member.__get__(value)
+    return attributes
+
+
+class _Field:
+    """Formats one field, even if its value contains itself."""
+
+    def __init__(self, hidden: Container[str], *owners: int) -> None:
         self._hidden = hidden
-        self._opened: set[int] = set()
-        self._depth = 0
-
-    def open(self, value: Any) -> dict[str, Any]:
-        """Return the attributes of a plain object, or {} for any other value."""
-        cls: Any = type(value)
-        if cls.__repr__ is not object.__repr__ or id(value) in self._opened:
-            return {}
-        package = cls.__module__.partition(".")[0]
-        is_ours = package == "distlab" or cls.__module__ in self._hidden
-        if is_ours or package in sys.stdlib_module_names or self._depth >= _DEEPEST:
-            return {}
-        self._opened.add(id(value))
-        attributes = dict(getattr(value, "__dict__", {}))
-        for base in cls.__mro__:
-            slots = (name for name in vars(base).get("__slots__", ()) if name[:2] != "__")
-            attributes |= {name: getattr(value, name) for name in slots if hasattr(value, name)}
-        return attributes
+        self._path = list(owners)
+        self._seen: dict[int, object] = {}
+        self._repeats = 0
 
     def text(self, value: Any) -> str:
-        cls: Any = type(value)
-        if attributes := self.open(value):
-            self._depth += 1
-            fields = [f"{name}={written(item, self.text)}" for name, item in attributes.items()]
-            self._depth -= 1
+        if isinstance(value, int | float | str | bytes | None):
+            return written(value)
+        is_repeat = id(value) in self._seen and not isinstance(value, tuple | frozenset | Enum)
+        self._repeats += is_repeat
+        is_too_much = len(self._path) > _DEEPEST or (is_repeat and self._repeats > _MOST_REPEATS)
+        if is_too_much or id(value) in self._path:
+            return f"<{type(value).__name__}>"
+        self._seen[id(value)] = value
+        self._path.append(id(value))
+        text = self._opened(value)
+        self._path.pop()
+        return text
+
+    def _opened(self, value: Any) -> str:
+        cls = type(value)
+        if attributes := _attributes(value, self._hidden):
+            fields = (f"{name}={self.text(item)}" for name, item in attributes.items())
             return f"{cls.__name__}({', '.join(fields)})"
+        if _is_plain(cls) or isinstance(value, Node):
+            return f"<{cls.__name__}>"
         if isinstance(value, deque):
-            return f"deque({written(list(value), self.text)})"
-        if cls.__repr__ is object.__repr__ or isinstance(value, Node) or callable(value):
-            return f"<{getattr(value, '__name__', cls.__name__)}>"
+            return f"deque({self.text(list(value))})"
+        if inspect.ismethod(value):  # its repr would include its whole object
+            return f"<{value.__name__}>"
+        text = written(value, self.text)
         # Addresses differ between runs.
-        return re.sub(r" at 0x[0-9a-fA-F]+>", ">", safe_repr(value))
+        return re.sub(r" at 0x[0-9a-fA-F]+>$", ">", text) if text.endswith(">") else text

@@ -83,6 +83,11 @@ def one_output_of_each_map(run: Run) -> Verdict:
         }
         expected = [b"census %d" % doc for doc in range(len(job.spec.inputs))]
         for part, key in enumerate(job.parts):
+            if expected and key not in run.store:
+                reason = (
+                    f"The job succeeded, but the output of reduce task {part} is not in the store."
+                )
+                return broken(reason, job.entry.ret, expected=repr(key), got="no such object")
             consumed: dict[bytes, list[bytes]] = {}
             for line in lines_of(run.store.get(key, b"")):
                 name, _, values = line.partition(b"\t")

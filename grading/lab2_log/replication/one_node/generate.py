@@ -66,7 +66,7 @@ def _leading(random: Random, elects: bool) -> Scenario:
     if elects:
         calls += [_election(at, 0) for at in random.sample(range(length), random.randrange(3))]
     calls.sort(key=lambda call: call.at)
-    # A restart begins every wait anew, so some runs end their faults early.
+    # A restart begins every wait again, so some runs end their faults early.
     heal = random.choice([length // 4, length])
     return Scenario(tuple(calls), Plan((), heal * MS), shape=shape)
 

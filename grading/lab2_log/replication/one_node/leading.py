@@ -74,7 +74,7 @@ class _Leading(Rules):
                 self.seen.proposals.setdefault(message.version, self.event)
 
     @note(receives=(LeaderAndIsr, PartitionAltered))
-    def hears(self, news: LeaderAndIsr | PartitionAltered) -> None:
+    def learns(self, news: LeaderAndIsr | PartitionAltered) -> None:
         state = news.state
         self.seen.states[state.version] = state
         self.seen.epochs.setdefault(state.leader_epoch, (self.event, self.seen.least))

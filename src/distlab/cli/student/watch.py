@@ -95,7 +95,7 @@ def _failures(report: Report) -> list[Failure]:
         Failure(report, lab, part, promise)
         for lab in report.labs
         for part in lab.parts
-        for promise in part.promises
+        for promise in part.easiest_first()
         if promise.state in BROKEN
     ]
 

@@ -35,7 +35,7 @@ def explained(
     promise's hints, which the reader opens one at a time. ``stories`` holds each counterexample's step-by-step
     account. ``stubs`` holds the part's functions, whose steps the reader also opens one at a time.
     """
-    broken = [p for p in part.promises if p.state in BROKEN and p.broken is not None]
+    broken = [p for p in part.easiest_first() if p.state in BROKEN and p.broken is not None]
     different = {p.broken: p for p in reversed(broken)}
     sections = (
         _section(p, pictures, hints.get(p.code, ()), stories) for p in reversed(different.values())

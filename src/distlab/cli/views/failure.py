@@ -137,7 +137,11 @@ class FailureScreen:
         The step at which a run fails may be correct code that received bad input from another file.
         """
         broken = self.promise.broken or Break("", "")
-        if broken.cause is not None and broken.cause.basis not in (Basis.COVERAGE, Basis.RUN):
+        if broken.cause is not None and broken.cause.basis not in (
+            Basis.COVERAGE,
+            Basis.RUN,
+            Basis.VALUE,
+        ):
             return broken.cause.places[0].file
         frames = broken.problem.frames if broken.problem else ()
         if broken.source is Source.UNIT_TEST or len(self.part.modules) == 1:

@@ -112,7 +112,7 @@ def _place(line: tuple[str, int, str]) -> list[str]:
 def _with_states(part: Part, solution: Solution, states: _States) -> Part:
     """Return a copy of the part whose node classes record their states in ``states``."""
     size = 0
-    hidden = {f"{solution.lab.package}.{module}" for module in solution.borrowed()}
+    hidden = {f"{solution.lab.package}.{Path(file).stem}" for file in solution.others}
 
     def state_of(node: Node) -> dict[str, str]:
         """An error must not escape from here, because it would count as a crash of the student's handler."""

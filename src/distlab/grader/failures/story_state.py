@@ -17,7 +17,7 @@ from distlab.grader.failures.state_changes import (
     take_probes,
 )
 from distlab.grader.failures.story_dataflow import Dataflow, states_from_messages
-from distlab.grader.failures.story_events import step_of
+from distlab.grader.failures.story_events import HANDLED, step_of
 from distlab.grader.failures.story_fields import students_fields
 from distlab.trace import Event, Kind
 from distlab.trace.story import state_table
@@ -84,9 +84,11 @@ class StoryState:
     def changes(self, node: str, step: int) -> Iterator[str]:
         """Yield a step's changes to the node's row in the state table, and then the changes to its other fields."""
         old, new = self._probes.around.get(step, (None, None))
-        shown = dict(
-            changes(self._view(node, old, step - 1), self._view(node, new, self._last_of(step)))
-        )
+        # Effects wait for syncs, so those of an earlier step may come after this step's beginning.
+        earlier = (e for e in self._run.trace.of(*HANDLED) if e.node == node and e.id < step)
+        start = max([step - 1, *(self._last_events.get(event.id, 0) for event in earlier)])
+        end = max(start, self._last_of(step))
+        shown = dict(changes(self._view(node, old, start), self._view(node, new, end)))
         yield from (f"{name}: {change}" for name, change in shown.items())
         said = Counter(change.replace("'", "") for change in shown.values())
         before, after = self._states.get(step, ({}, {}))

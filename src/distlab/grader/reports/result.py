@@ -238,6 +238,10 @@ class PartResult(Struct, frozen=True):
         """Whether every checked promise passed. Full points do not imply this, because some have no points."""
         return all(promise.state in ACCEPTED for promise in self.promises)
 
+    def easiest_first(self) -> list[PromiseResult]:
+        """Return the promises by the faults that their failures need. A program may have several bugs."""
+        return sorted(self.promises, key=lambda each: each.broken.faults if each.broken else 0)
+
     @property
     def is_not_started(self) -> bool:
         return all(promise.state is State.NOT_STARTED for promise in self.promises)

@@ -197,4 +197,4 @@ def _words(problem: Problem) -> str:
     if not problem.frames:
         return what
     last = problem.frames[-1]
-    return f"{what} in {problem.frames[0].function} ({last.file}:{last.line})"
+    return f"{what} in {last.function} ({last.file}:{last.line})"

@@ -9,7 +9,9 @@ from distlab.grade.runs.perform import definition, frame_at
 from distlab.grade.solution import Solution
 from distlab.grader.failures.activity import Activities
 from distlab.grader.failures.cause.locator import MOST_PLACES
+from distlab.grader.failures.own_errors import attempting
 from distlab.grader.failures.recording import Recording
+from distlab.grader.failures.story_events import HANDLED
 from distlab.grader.reports.result import Basis, Cause, Frame, State
 from distlab.trace import Event, Kind
 from distlab.trace.labels import milliseconds
@@ -24,6 +26,14 @@ def suppliers(
     part: Part, solution: Solution, recording: Recording
 ) -> tuple[Cause | None, list[int]]:
     """Return the lines and their events. There are none if the exception was raised by the student's own code."""
+    with attempting("look for the cause", solution):
+        return _suppliers(part, solution, recording)
+    return None, []
+
+
+def _suppliers(
+    part: Part, solution: Solution, recording: Recording
+) -> tuple[Cause | None, list[int]]:
     problem, run = recording.performance.problem, recording.performance.run
     if run is None or problem is None or problem.state is not State.CRASHED:
         return None, []
@@ -34,7 +44,7 @@ def suppliers(
         event
         for event in run.trace.events
         if (event.node, event.incarnation) == (crash.node, crash.incarnation)
-        and (str(event.id) in recording.states or event is crash)
+        and event.kind in HANDLED
     ]
     activities = Activities(part, solution, run.scenario, {event.id for event in life})
     if crash.id not in activities.of or not activities.of[crash.id].raised_in_provided_code:

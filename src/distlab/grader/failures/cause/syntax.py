@@ -11,7 +11,10 @@ _MUTATORS = frozenset(
     {"add", "append", "appendleft", "extend", "insert", "setdefault", "update"}
     | {"clear", "discard", "pop", "popitem", "popleft", "remove"}
 )
-_PRINTING = re.compile(r"print$|\bstd(out|err)\.|(?i:log\w*)\.(debug|info|warning|error)$")
+_PRINTING = re.compile(
+    r"(\w+[._])?[dp]?print|sys\.std\w+\.\w+|(?i:.*log\w*)\.(debug|info|warning|error)"
+)
+_FORMATTING = frozenset({"str", "repr", "len", "sorted", "format", "join", "now", "monotonic"})
 
 
 class Syntax(NamedTuple):
@@ -52,15 +55,20 @@ def syntax_of(function: ast.FunctionDef) -> Syntax:
 
 
 def _only_prints(nodes: list[ast.AST]) -> bool:
-    """Return whether each call that is a statement prints or logs, and nothing is returned or raised."""
-    calls = []
+    """Return whether the function prints or logs, has no result, and calls nothing else that may do work."""
+    calls = [node for node in nodes if isinstance(node, ast.Call)]
+    prints = [call for call in calls if _PRINTING.fullmatch(ast.unparse(call.func))]
+    printed = {node for call in prints for node in ast.walk(call)}
     for node in nodes:
         match node:
             case ast.Return(ast.expr()) | ast.Yield() | ast.YieldFrom() | ast.Raise():
                 return False
-            case ast.Expr(ast.Call(called)):
-                calls.append(ast.unparse(called))
-    return bool(calls) and all(map(_PRINTING.search, calls))
+            case ast.Subscript(ctx=ast.Store() | ast.Del()) | ast.AugAssign():
+                return False
+            case ast.Call(called) if node not in printed:
+                if ast.unparse(called).rpartition(".")[2] not in _FORMATTING:
+                    return False
+    return bool(prints)
 
 
 def body_of(function: ast.FunctionDef) -> list[ast.stmt]:
