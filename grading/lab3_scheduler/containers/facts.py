@@ -145,7 +145,7 @@ def _reported(running: dict[int, Attempt], event: Event, named: Collection[int])
     for job, attempt in list(running.items()):
         if attempt.lease.container in named:
             attempt.until = None
-        elif job < event.cause:
+        elif job < (event.cause or event.id):  # a live trace lacks the timers
             attempt.until = attempt.until or event.time
             if event.time - attempt.event.time >= MOMENT:
                 attempt.said = event.id
