@@ -21,7 +21,7 @@ def test_a_run_whose_states_cannot_be_formatted_is_recorded_without_them(
     scenario = part.schedules[0].scenario
     assert recording.record(part, solution, scenario).states
 
-    def endless(state: dict[str, Any]) -> list[str]:
+    def endless(state: dict[str, Any], hidden) -> list[str]:
         while True:
             pass
 
