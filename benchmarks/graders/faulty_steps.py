@@ -8,7 +8,7 @@ the run with the reference's code during that one step.
 import importlib
 from collections import defaultdict, deque
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, nullcontext
+from contextlib import ExitStack, closing, contextmanager, nullcontext
 from functools import wraps
 from types import FunctionType
 from typing import Any
@@ -40,9 +40,8 @@ class FaultySteps:
         self._is_repaired = False
         self._fields: set[str] = set()
         self.solution = reference
-        copy = Copy(lambda: lambda _: (self._run(), self._fields))
-        right, self._fields = copy.ask(None)
-        copy.close()
+        with closing(Copy(lambda: lambda _: (self._run(), self._fields))) as copy:
+            right, self._fields = copy.ask(None)
         self.solution = load_mutant(lab, structs.replace(bug, by=self._switchable()))
         self._outcomes = self._run()
         pairs = zip(self._outcomes.items(), right.values(), strict=False)

@@ -1,13 +1,14 @@
 """How often a failure's story shows a step in which the known bug's code changed the outcome.
 
-Each bug's witness is told as for a student, but without the likely cause, which needs the reference. A step counts only
-if a terminal of 100 columns shows it. A hash of their names divides the bugs: tune the stories on one half only.
+Each bug gets the report that a student would, but without the likely cause, which needs the reference. A step counts
+only if a terminal of 100 columns shows it. A hash of their names divides the bugs: tune on one half only.
 """
 
 import argparse
 import gc
 import re
 import zlib
+from contextlib import closing
 from statistics import median
 from typing import NamedTuple
 
@@ -65,9 +66,8 @@ def of_lab(number: str, half: str, every: int, only: str = "") -> list[Told]:
     gc.freeze()
     results = []
     for name in names[::every]:
-        copy = Copy(lambda: lambda bug: told(lab, reference, find_mutant(lab, bug)))
-        results.append(copy.ask(name))
-        copy.close()
+        with closing(Copy(lambda: lambda bug: told(lab, reference, find_mutant(lab, bug)))) as copy:
+            results.append(copy.ask(name))
     return results
 
 

@@ -24,7 +24,7 @@ class LeaderLog(NamedTuple):
     committed: int
     """The offset below which all in-sync replicas have the records."""
     high_watermark: int
-    """The part of ``committed`` that the leader has heard of."""
+    """The offset below which the leader knows that the records are committed."""
 
 
 def end_of(batches: tuple[Span, ...]) -> int:
@@ -49,6 +49,6 @@ def history(seed: int) -> list[LeaderLog]:
             committed = random.randint(committed, len(batches))
             candidates.clear()
         candidates.append(batches)
-        heard = random.randint(0, committed)
-        logs.append(LeaderLog(batches, end_of(batches[:committed]), end_of(batches[:heard])))
+        known = random.randint(0, committed)
+        logs.append(LeaderLog(batches, end_of(batches[:committed]), end_of(batches[:known])))
     return logs

@@ -80,9 +80,9 @@ class _Leading(Rules):
         self.seen.epochs.setdefault(state.leader_epoch, (self.event, self.seen.least))
 
     @note(sends=Heard)
-    def adopts(self, heard: Heard) -> None:
+    def adopts(self, reply: Heard) -> None:
         adopted = self.seen.adopted
-        state = self.seen.states.get(heard.version)
+        state = self.seen.states.get(reply.version)
         if state and (not adopted or adopted[-1][1].version < state.version):
             adopted.append((self.event, state))
 

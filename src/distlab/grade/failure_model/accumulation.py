@@ -54,9 +54,8 @@ def combined_length(struck: Sequence[Fault], heal_at: int | None, rest: int, str
                 jumps.append((when, by))
             case Fault(when, _):
                 outages.append((when, length_of(fault, heal_at)))
-    delay = max(
-        straggle, _greatest_delay(delays)
-    )  # noise spares a message that has a planned fault
+    # Noise spares a message that has a planned fault.
+    delay = max(straggle, _greatest_delay(delays))
     return max(delay + _longest_outage(outages, rest), _greatest_offset(jumps), *copies)
 
 

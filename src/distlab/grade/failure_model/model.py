@@ -164,9 +164,8 @@ class FailureModel:
                 continue
             straggle = noise.straggle_by if noise.straggle and faults.Delay in each.actions else 0
             for place, struck in _by_place(each, plan, cluster).items():
-                limit = self.longest(
-                    each.actions[0], *place
-                )  # another allowance may be more generous
+                # Another allowance may be more generous.
+                limit = self.longest(each.actions[0], *place)
                 if (
                     limit < FOREVER
                     and combined_length(struck, plan.heal_at, limit, straggle) > limit

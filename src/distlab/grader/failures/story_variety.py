@@ -85,10 +85,16 @@ class Variety:
         """Return the last step of each reaction that keeps recurring. Those that do the most come first."""
         last = {
             reaction: steps[-1].id
-            for (_, reaction), (first, *_) in self._alike.items()
-            if self._is_loop(steps := self.alike(first.id, end), end)
+            for reaction, steps in self._groups(end)
+            if self._is_loop(steps, end)
         }
         return [last[each] for each in sorted(last, key=lambda each: -len(each.outcome))]
+
+    def _groups(self, end: int) -> Iterator[tuple[Reaction, list[Event]]]:
+        """Yield each node's equal reactions up to the event ``end``."""
+        for (_, reaction), steps in self._alike.items():
+            if steps[0].id <= end:
+                yield reaction, self.alike(steps[0].id, end)
 
     def _is_loop(self, steps: Sequence[Event], end: int) -> bool:
         if len(steps) < OFTEN:
@@ -132,10 +138,8 @@ class Variety:
         reactions = {step: its for step, its in self._reactions.items() if step <= end}
         counts = Counter(level for its in reactions.values() for level in its.levels())
         normal = {its for step, its in reactions.items() if step < self._first_fault}
-        for (_, reaction), (first, *_) in self._alike.items():
-            steps = self.alike(first.id, end)
-            if not steps:
-                continue
+        for reaction, steps in self._groups(end):
+            first = steps[0]
             is_loop = is_stuck and self._is_loop(steps, end)
             shared = UNUSUAL * (1 / counts[reaction] - 1 / counts[reaction[:1]])
             shared += (reaction not in normal) + is_loop

@@ -68,7 +68,8 @@ def _last_write(
     field: str, life: list[Event], activities: Activities, recording: Recording
 ) -> Iterator[Supplier]:
     for step in reversed(life):
-        if (activity := activities.of.get(step.id)) is None:
+        activity = activities.of.get(step.id)
+        if activity is None or not (field in activity.assigned or field in activity.used):
             continue
         before, after = recording.states.get(str(step.id), ({}, {}))
         changed = {name.partition(".")[0] for name in after if before.get(name) != after[name]}
