@@ -102,19 +102,33 @@ def test_logging_and_standard_error_show_only_the_reported_run(caplog, capsys):
     assert not capsys.readouterr().err
 
 
+class ChattyProbe(Counter):
+    def probe(self):
+        logging.getLogger("shop").warning("probed")
+        return self.count
+
+
+@pytest.mark.parametrize("argument", ["check", "eventually"])
+def test_a_check_logs_only_in_its_report(argument, caplog):
+    def nothing_is_counted(run):
+        total = sum(run.probes.values())
+        logging.getLogger("shop").warning("total %d", total)
+        return total == 0
+
+    with pytest.raises(ProtocolFailure, match="WARNING:shop:total 1") as failure:
+        counters(ChattyProbe, **{argument: nothing_is_counted})
+    assert "total 0" not in str(failure.value)
+    assert not caplog.messages
+
+
 def test_other_logging_is_untouched(caplog):
     def in_a_thread(nodes):
         with ThreadPoolExecutor() as pool:
             pool.submit(logging.getLogger("shop").warning, "thread")
 
     before = sys.stderr, logging.Logger.callHandlers
-    counters(
-        always=in_a_thread,
-        check=lambda run: logging.getLogger("shop").warning("check"),
-        runs=1,
-        walks=False,
-    )
-    assert set(caplog.messages) == {"thread", "check"}
+    counters(always=in_a_thread, runs=1, walks=False)
+    assert set(caplog.messages) == {"thread"}
     assert (sys.stderr, logging.Logger.callHandlers) == before
 
 

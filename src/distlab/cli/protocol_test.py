@@ -23,7 +23,7 @@ from distlab.grader.failures.counterexample import load
 from distlab.grader.lints.lint import ORDER, lint
 from distlab.grader.protocols.checking import Check, Checking, EndlessCheck, Summary
 from distlab.grader.protocols.faults import Allowed, Faults, known
-from distlab.grader.protocols.output import logging_as_prints
+from distlab.grader.protocols.output import held_logging, logging_as_prints
 from distlab.grader.protocols.scenarios import Scenarios, Workload, handwritten
 from distlab.grader.protocols.search import Budget, ProtocolTest
 from distlab.grader.reports.result import Break
@@ -118,9 +118,10 @@ def check_protocol(
         protocol_replay.answer_if_asked(test, name)
         if live and (verdict := checking.judge(checking.check, test.run_live(seed))).is_broken:
             raise ProtocolFailure(f"The live run failed: {verdict.reason}", summary)
-        if not live and (failure := test.search(Budget(runs, seconds, walks, adversary), seed)):
-            report = _report(test, failure, name)
-            raise ProtocolFailure(report, summary, load(failure.counterexample).scenario)
+        with held_logging():
+            if not live and (failure := test.search(Budget(runs, seconds, walks, adversary), seed)):
+                report = _report(test, failure, name)
+                raise ProtocolFailure(report, summary, load(failure.counterexample).scenario)
     except EndlessCheck:
         reason = "Your check did not return. Look for an infinite loop."
         raise ProtocolFailure(reason, summary) from None

@@ -1,21 +1,27 @@
 """Treats a simulated node's ``logging`` and standard error like its ``print``.
 
 A search makes thousands of runs, and only the lines of the reported run are of use. The simulator adds printed lines to
-that run's trace. Anything that is written outside a simulation, or by another thread, goes where it always does.
+that run's trace. Checks run outside the simulation, so :func:`held_logging` collects their records instead. Anything
+else, including the output of other threads, goes where it always does.
 """
 
 from __future__ import annotations
 
+import io
 import logging
 import sys
 import threading
+from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from typing import Any, TextIO
 
 from distlab.sim.simulation import NodeOutput
 
+HELD_LINES = 5
 _FORMATTER = logging.Formatter(logging.BASIC_FORMAT)
+_held: ContextVar[deque[str] | None] = ContextVar("held", default=None)
 
 
 class _StandardError:
@@ -36,6 +42,25 @@ class _StandardError:
         return getattr(self._real, name)
 
 
+def _formatted(record: logging.LogRecord) -> str:
+    """Use a handler, which reports a record with wrong arguments instead of raising an exception."""
+    handler = logging.StreamHandler(io.StringIO())
+    handler.setFormatter(_FORMATTER)
+    handler.emit(record)
+    return handler.stream.getvalue()
+
+
+@contextmanager
+def held_logging() -> Iterator[deque[str]]:
+    """Within :func:`logging_as_prints`, keep the last lines that are logged outside a simulation, and print none."""
+    lines: deque[str] = deque(maxlen=HELD_LINES)
+    token = _held.set(lines)
+    try:
+        yield lines
+    finally:
+        _held.reset(token)
+
+
 @contextmanager
 def logging_as_prints() -> Iterator[None]:
     real_stream = sys.stderr
@@ -44,12 +69,12 @@ def logging_as_prints() -> Iterator[None]:
 
     # Any logger may have handlers, and may get more during a run. All records pass through this method.
     def call_handlers(logger: logging.Logger, record: logging.LogRecord) -> None:
-        if not stream.is_simulated():
+        if stream.is_simulated():
+            sys.stdout.write(_formatted(record))
+        elif (held := _held.get()) is not None:
+            held.extend(_formatted(record).splitlines())
+        else:
             real_call(logger, record)
-            return
-        handler = logging.StreamHandler(sys.stdout)
-        handler.setFormatter(_FORMATTER)
-        handler.emit(record)
 
     logging.Logger.callHandlers = call_handlers  # type: ignore[method-assign, assignment]
     sys.stderr = stream
