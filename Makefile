@@ -64,6 +64,9 @@ live:   ## run a lab as real processes under real faults  [LAB= PART= INPUT= SOL
 combine: ## run a capstone on your own earlier labs  [LAB=11 PART= SOLUTION= EARLIER=]
 # END UNRELEASED
 plot:   ## run a lab's experiments on your code and plot the results  [LAB=8 SOLUTION= OUT= INPUT=]
+# BEGIN UNRELEASED before lab 9
+drill:  ## find and repair the cause of an outage in a live service  [SEED= MINUTES=]
+# END UNRELEASED
 doctor: ## check that this machine is ready  [HOSTS=]
 submit: ## create the file to hand in
 update: ## install a new release and keep your work  [INPUT= EDITED=1]
