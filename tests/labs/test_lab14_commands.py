@@ -37,6 +37,13 @@ def test_a_syntax_error_is_in_no_function(tmp_path):
     assert f"ended in SyntaxError (labs/{LAB}/office.py:1)" in output
 
 
+def test_an_infinite_loop_is_reported_in_the_terms_of_a_script(tmp_path):
+    solve(tmp_path, "while True: pass")
+    output = " ".join(output_of(tmp_path, *GRADE, code=1).split())
+    assert f"ended in a timeout in <module> (labs/{LAB}/office.py:1)" in output
+    assert "handler" not in output
+
+
 def test_the_quiz_says_why_it_has_no_questions(tmp_path):
     solve(tmp_path, "")
     done = run_distlab(tmp_path, "quiz", "--part", "14a")

@@ -264,6 +264,9 @@ def problem_of(
             text = (
                 "Livelock: the program kept handling events until the run reached its time limit."
             )
+        case Stuck() if part is not None and part.has_scripts:
+            state, kind = State.STUCK, Stuck.__name__
+            text = "The script ran up to the time limit without waiting. Look for an infinite loop."
         case Stuck():
             state, text, kind = (
                 State.STUCK,

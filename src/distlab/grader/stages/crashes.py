@@ -34,6 +34,7 @@ from types import MappingProxyType
 from msgspec import Struct
 
 from distlab.grade.lab import Part, Promise, Run
+from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.scenario import Scenario
 from distlab.grader.reports.result import Problem, State
 from distlab.grader.stages.relevance import can_break
@@ -194,6 +195,8 @@ def _place(problem: Problem) -> Place:
 def _words(problem: Problem) -> str:
     """Describe a crash briefly, such as ``KeyError in on_done (labs/lab1_mapreduce/master.py:88)``."""
     what = problem.text.partition(":")[0] if problem.state is State.CRASHED else problem.text
+    if problem.state is State.STUCK and problem.kind == Stuck.__name__:
+        what = "a timeout"
     if not problem.frames:
         return what
     last = problem.frames[-1]
