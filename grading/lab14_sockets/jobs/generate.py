@@ -1,4 +1,4 @@
-"""Random scenarios of part 14B: bursts of jobs under any faults, or a worker that keeps falling silent."""
+"""Random scenarios of part 14B: bursts of jobs under any faults, or a worker that falls silent."""
 
 from random import Random
 
@@ -13,7 +13,29 @@ from grading.lab14_sockets.shared.generate import draw_faults, draw_noise, draw_
 
 
 def generate(random: Random) -> Scenario:
-    return _flapping(random) if random.random() < 0.2 else _bursts(random)
+    (draw,) = random.choices([_flapping, _silent_while_idle, _bursts], weights=[2, 1, 7])
+    return draw(random)
+
+
+def _silent_while_idle(random: Random) -> Scenario:
+    """There is a job for every worker, but one has fallen silent, which the broker may not have noticed yet."""
+    workers = random.randint(2, 3)
+    victim = random.choice(WORKERS[:workers])
+    start = random.randint(300, 1000)
+    arrival = start + random.randint(700, 2000)
+    return from_steps(
+        Fault(At(start * MS), _silence(random, victim, 4000)),
+        *(ask(arrival + n, "broker", job=f"job{n}", ms=300) for n in range(workers)),
+        heal_at=(start + 4000) * MS,
+        noise=draw_noise(random),
+        workers=workers,
+        limit=random.choice([workers, 8]),
+    )
+
+
+def _silence(random: Random, worker: str, ms: int) -> Pause | Clog:
+    silences: list[Pause | Clog] = [Pause(worker, ms * MS), Clog(worker, "broker", ms * MS)]
+    return random.choice(silences)
 
 
 def _flapping(random: Random) -> Scenario:
@@ -23,11 +45,7 @@ def _flapping(random: Random) -> Scenario:
     end = 300
     for _ in range(random.choice([2, 2, 3])):
         length = random.randint(1200, 2600)
-        silences: list[Pause | Clog] = [
-            Pause("worker1", length * MS),
-            Clog("worker1", "broker", length * MS),
-        ]
-        faults.append(Fault(At(end * MS), random.choice(silences)))
+        faults.append(Fault(At(end * MS), _silence(random, "worker1", length)))
         end += length + random.randint(20, 300)
     times = range(end - random.choice([100, 500, 2000]), end + 3000, 400)
     return from_steps(

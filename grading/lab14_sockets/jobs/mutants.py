@@ -89,3 +89,14 @@ mutants.edit(
     ),
     breaks="SK-S4",
 )
+mutants.edit(
+    "takes-sending-for-hearing",
+    "broker",
+    "Restarts a worker's timeout when it sends a job, and so notices a silence too late.",
+    ("SILENCE = 1.5", "SILENCE = 2"),
+    (
+        "self.job_of[worker] = job",
+        "self.job_of[worker] = job\n            self.heard_at[worker] = now",
+    ),
+    breaks="SK-L2",
+)
