@@ -27,6 +27,7 @@ def lines_about(pair: Pair) -> list[str]:
 @pytest.mark.parametrize(
     "pair",
     [
+        Pair("2", "A", "vouches-for-a-gap", "syncs-each-batch"),
         Pair("2", "B", "committed-isr-only", "follows-at-leisure"),
         Pair("3", "C", "nobody-is-safe", "queues-take-turns"),
     ],

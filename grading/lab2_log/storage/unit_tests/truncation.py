@@ -33,6 +33,13 @@ class SnapshotDisk:
         self._disk.sync(*paths)
 
 
+def bench_with(files: Files) -> Bench:
+    """Return a new bench whose disk has a copy of these files."""
+    bench = Bench(Node)
+    vars(bench.files).update(vars(deepcopy(files)))
+    return bench
+
+
 def crash_during_truncation(solution: Solution) -> None:
     """After a crash at any sync of ``truncate``, the log recovers as a prefix and accepts new batches."""
     batches = [_batch(offset, "x" * 40) for offset in range(BATCHES)]
@@ -73,8 +80,7 @@ def _interrupted_truncations(
     log.truncate(disk, end)
     for number, snapshot in enumerate(disk.snapshots, start=1):
         for loses_power in (True, False):
-            crashed = Bench(Node)
-            vars(crashed.files).update(vars(deepcopy(snapshot)))
+            crashed = bench_with(snapshot)
             if loses_power:
                 crashed.crash()
             cause = "The power failed" if loses_power else "The process was killed"
