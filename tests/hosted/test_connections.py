@@ -81,6 +81,26 @@ def test_a_stream_pushes_back_and_delivers_everything(tmp_path):
     assert output_of(cluster_of(tmp_path, a=script)) == ["reading", "drained", "20000000", "b''"]
 
 
+@pytest.mark.parametrize("method", ["close_clients", "abort_clients"])
+def test_a_server_disconnects_its_clients(tmp_path, method):
+    script = f"""
+        import asyncio
+        async def handle(reader, writer):
+            await reader.read()
+            print("disconnected")
+        async def main():
+            server = await asyncio.start_server(handle, port=1)
+            clients = [await asyncio.open_connection("localhost", 1) for _ in range(2)]
+            await asyncio.sleep(0.1)
+            server.{method}()
+            await asyncio.sleep(0.1)
+            print([await reader.read() for reader, _ in clients])
+        asyncio.run(main())
+    """
+    expected = ["disconnected", "disconnected", "[b'', b'']"]
+    assert output_of(cluster_of(tmp_path, a=script)) == expected
+
+
 def test_a_datagram_can_be_answered_and_duplicated(tmp_path):
     script = """
         import asyncio

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import traceback
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from inspect import CO_COROUTINE
 from pathlib import Path
 from types import CodeType, FrameType
@@ -48,7 +48,7 @@ class Variables:
         """Keep the present values for a report, because the stacks are about to be unwound."""
         self._frozen = self.shown(), self.waits()
 
-    def _scopes(self) -> Iterator[tuple[str, dict[str, Any]]]:
+    def _scopes(self) -> Iterator[tuple[str, Mapping[str, Any]]]:
         modules = self._process.modules
         yield "", vars(modules.main)
         for number, frames in self._stacks():

@@ -57,11 +57,13 @@ class Server(asyncio.AbstractServer):
         self._machine = current().machine
         self._port = self._machine.bind(port, self._accept, is_tcp=True)
         self._closed = asyncio.Event()
+        self.clients: dict[Stream, None] = {}  # ordered, so that a run repeats
         self.sockets = (SocketView((LOOPBACK, self._port)),)
 
     def _accept(self, connection: Connection, greeting: Greeting) -> None:
-        stream = Stream(self._loop, self._machine, self._factory)
+        stream = Stream(self._loop, self._machine, self._factory, self)
         stream.attach(connection)
+        self.clients[stream] = None
         connection.send(Accept, ())
         stream.opened(greeting)
 
@@ -84,6 +86,14 @@ class Server(asyncio.AbstractServer):
             self._machine.release(self._port, is_tcp=True)
             self._closed.set()
 
+    def close_clients(self) -> None:
+        for stream in list(self.clients):
+            stream.close()
+
+    def abort_clients(self) -> None:
+        for stream in list(self.clients):
+            stream.abort()
+
     async def wait_closed(self) -> None:
         await self._closed.wait()
 
@@ -91,7 +101,10 @@ class Server(asyncio.AbstractServer):
 class Stream(asyncio.Transport):
     """The machine calls the methods of an ``Owner`` from outside the program, so those only schedule their work."""
 
-    def __init__(self, loop: Any, machine: Machine, factory: Factory) -> None:
+    def __init__(
+        self, loop: Any, machine: Machine, factory: Factory, server: Server | None = None
+    ) -> None:
+        self._server = server
         self._loop = loop
         self._machine = machine
         self._factory = factory
@@ -200,6 +213,8 @@ class Stream(asyncio.Transport):
             return
         self._is_over = self._is_closing = True
         self._connection.close()
+        if self._server is not None:
+            del self._server.clients[self]
         if self.connected and not self.connected.done():
             self.connected.set_exception(
                 ConnectionRefusedError(errno.ECONNREFUSED, "Connect call failed")
