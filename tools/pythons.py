@@ -15,6 +15,8 @@ ROOT = Path(__file__).resolve().parent.parent
 VERSIONS = ("3.11", "3.12", "3.13", "3.14", "3.15")
 """The supported versions, oldest first."""
 LIVE_RUNS = ("tests/live/test_lab1_live.py", "tests/live/test_hosts.py", "tests/hosted")
+INTROSPECTION = "tests/cli/test_protocol_in_a_project.py"
+"""Tests of code that reads bytecode and stack frames, which differ between versions."""
 
 
 def interpreter(version: str) -> str:
@@ -61,7 +63,7 @@ def main() -> int:
     # An outer make passes its own PYTHON in MAKEFLAGS.
     environment = os.environ | {"PYTHON": python, "MAKEFLAGS": ""}
     slow = [".venv/bin/python", "-m", "tools.check", "--step=types", "--step=slow tests"]
-    tests = [["make", "test"], slow]
+    tests = [["make", "test"], slow, [".venv/bin/pytest", "--quiet", INTROSPECTION]]
     if asked.brief:
         steps = (f"--step={name}" for name in ("bytecode", "engine tests", "grader tests"))
         tests = [["make", "dev"], [".venv/bin/python", "-m", "tools.check", "--quick", *steps]]
