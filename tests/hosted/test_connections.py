@@ -95,6 +95,8 @@ def test_a_server_disconnects_its_clients(tmp_path, method):
             server.{method}()
             await asyncio.sleep(0.1)
             print([await reader.read() for reader, _ in clients])
+            for _, writer in clients:
+                writer.close()
         asyncio.run(main())
     """
     expected = ["disconnected", "disconnected", "[b'', b'']"]
