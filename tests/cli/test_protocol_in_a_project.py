@@ -109,16 +109,15 @@ class ChattyProbe(Counter):
 
 
 @pytest.mark.parametrize("argument", ["check", "eventually"])
-def test_a_check_logs_only_in_its_report(argument, caplog):
+def test_checks_and_probes_log_only_in_the_reported_run(argument, caplog):
     def nothing_is_counted(run):
         total = sum(run.probes.values())
         logging.getLogger("shop").warning("total %d", total)
         return total == 0
 
-    with pytest.raises(ProtocolFailure, match="WARNING:shop:total 1") as failure:
+    with pytest.raises(ProtocolFailure):
         counters(ChattyProbe, **{argument: nothing_is_counted})
-    assert "total 0" not in str(failure.value)
-    assert not caplog.messages
+    assert caplog.messages == ["probed"] * 3 + ["total 1"]
 
 
 def test_other_logging_is_untouched(caplog):

@@ -16,6 +16,7 @@ from distlab.cli.protocol_call import running_test
 from distlab.core import MS, SECOND
 from distlab.core.cluster import Cluster
 from distlab.core.errors import ScenarioError
+from distlab.grade.problems import State
 from distlab.grade.runs.claim_functions import may_mean_no_by_none
 from distlab.grade.scenario import Scenario
 from distlab.grader.engine.replay import Outcome, Replayed
@@ -23,7 +24,7 @@ from distlab.grader.failures.counterexample import load
 from distlab.grader.lints.lint import ORDER, lint
 from distlab.grader.protocols.checking import Check, Checking, EndlessCheck, Summary
 from distlab.grader.protocols.faults import Allowed, Faults, known
-from distlab.grader.protocols.output import held_logging, logging_as_prints
+from distlab.grader.protocols.output import logging_as_prints, muted_logging
 from distlab.grader.protocols.scenarios import Scenarios, Workload, handwritten
 from distlab.grader.protocols.search import Budget, ProtocolTest
 from distlab.grader.reports.result import Break
@@ -118,10 +119,12 @@ def check_protocol(
         protocol_replay.answer_if_asked(test, name)
         if live and (verdict := checking.judge(checking.check, test.run_live(seed))).is_broken:
             raise ProtocolFailure(f"The live run failed: {verdict.reason}", summary)
-        with held_logging():
-            if not live and (failure := test.search(Budget(runs, seconds, walks, adversary), seed)):
-                report = _report(test, failure, name)
-                raise ProtocolFailure(report, summary, load(failure.counterexample).scenario)
+        if not live and (failure := test.search(Budget(runs, seconds, walks, adversary), seed)):
+            report = _report(test, failure, name)
+            saved = load(failure.counterexample)
+            if failure.problem is None or failure.problem.state is State.CRASHED:
+                test.repeat_with_logging(saved)
+            raise ProtocolFailure(report, summary, saved.scenario)
     except EndlessCheck:
         reason = "Your check did not return. Look for an infinite loop."
         raise ProtocolFailure(reason, summary) from None
@@ -168,6 +171,7 @@ def _progress(summary: Summary) -> Callable[[float], None]:
     return show
 
 
+@muted_logging()
 def _report(test: ProtocolTest, failure: Break, name: str) -> str:
     from distlab.cli.progress import evidence_for, note_shown
     from distlab.cli.views.failure import FailureScreen

@@ -14,7 +14,6 @@ from distlab.core.errors import ScenarioError
 from distlab.grade.lab import Promise, Run
 from distlab.grade.limits.cpu_limit import Stuck, processor_time
 from distlab.grade.runs.invariants import HOLDS, Claim, Monitor, NodeIsDown, Result, claims
-from distlab.grader.protocols.output import held_logging
 
 Check = Callable[[Run], Verdict | bool | None]
 
@@ -88,16 +87,14 @@ class Checking:
         if claim in self.eventually and run.time < run.notes[END]:
             return unknown("The run has not ended.")
         try:
-            with processor_time(), held_logging() as logged:
+            with processor_time():
                 verdict, kind = self._result(claim, run)
                 if claim is self.check:
                     self._count(run, verdict)
         except Stuck:
             raise EndlessCheck from None
         is_first_kind = verdict.is_broken and self._first_kinds.setdefault(claim, kind) == kind
-        if not is_first_kind:
-            return kept()
-        return replace(verdict, reason="\n".join([verdict.reason, *logged]))
+        return verdict if is_first_kind else kept()
 
     def suspicion(self, run: Run) -> str | None:
         """Return a key for the reason why an unfinished run deserves to be finished and judged, or None."""

@@ -1,17 +1,15 @@
 """Treats a simulated node's ``logging`` and standard error like its ``print``.
 
 A search makes thousands of runs, and only the lines of the reported run are of use. The simulator adds printed lines to
-that run's trace. Checks run outside the simulation, so :func:`held_logging` collects their records instead. Anything
-else, including the output of other threads, goes where it always does.
+that run's trace. Checks and probes run outside the simulation, so the search mutes their logging. Anything else,
+including the output of other threads, goes where it always does.
 """
 
 from __future__ import annotations
 
-import io
 import logging
 import sys
 import threading
-from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
@@ -19,9 +17,8 @@ from typing import Any, TextIO
 
 from distlab.sim.simulation import NodeOutput
 
-HELD_LINES = 5
 _FORMATTER = logging.Formatter(logging.BASIC_FORMAT)
-_held: ContextVar[deque[str] | None] = ContextVar("held", default=None)
+_is_muted = ContextVar("is_muted", default=False)
 
 
 class _StandardError:
@@ -42,23 +39,14 @@ class _StandardError:
         return getattr(self._real, name)
 
 
-def _formatted(record: logging.LogRecord) -> str:
-    """Use a handler, which reports a record with wrong arguments instead of raising an exception."""
-    handler = logging.StreamHandler(io.StringIO())
-    handler.setFormatter(_FORMATTER)
-    handler.emit(record)
-    return handler.stream.getvalue()
-
-
 @contextmanager
-def held_logging() -> Iterator[deque[str]]:
-    """Within :func:`logging_as_prints`, keep the last lines that are logged outside a simulation, and print none."""
-    lines: deque[str] = deque(maxlen=HELD_LINES)
-    token = _held.set(lines)
+def muted_logging() -> Iterator[None]:
+    """Within :func:`logging_as_prints`, drop what this thread logs outside a simulation."""
+    token = _is_muted.set(True)
     try:
-        yield lines
+        yield
     finally:
-        _held.reset(token)
+        _is_muted.reset(token)
 
 
 @contextmanager
@@ -70,10 +58,10 @@ def logging_as_prints() -> Iterator[None]:
     # Any logger may have handlers, and may get more during a run. All records pass through this method.
     def call_handlers(logger: logging.Logger, record: logging.LogRecord) -> None:
         if stream.is_simulated():
-            sys.stdout.write(_formatted(record))
-        elif (held := _held.get()) is not None:
-            held.extend(_formatted(record).splitlines())
-        else:
+            handler = logging.StreamHandler(sys.stdout)
+            handler.setFormatter(_FORMATTER)
+            handler.emit(record)
+        elif not _is_muted.get():
             real_call(logger, record)
 
     logging.Logger.callHandlers = call_handlers  # type: ignore[method-assign, assignment]

@@ -25,11 +25,12 @@ from distlab.grade.runs.perform import judge, operation_of, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.stability import quiet_from
 from distlab.grader.engine.grading import Grading
-from distlab.grader.failures.counterexample import known, load
+from distlab.grader.failures.counterexample import Counterexample, known, load
 from distlab.grader.failures.explain import Explainer, Found
 from distlab.grader.protocols import PROTOCOL
 from distlab.grader.protocols.attacks import WorkloadAttacks
 from distlab.grader.protocols.checking import END, IS_FAIR, MONITOR, Checking, Summary
+from distlab.grader.protocols.output import muted_logging
 from distlab.grader.protocols.scenarios import Scenarios, with_earlier_triggers
 from distlab.grader.protocols.walks import Walks
 from distlab.grader.reports.result import Break
@@ -113,6 +114,7 @@ class ProtocolTest:
         files = [*files, *dict.fromkeys(source_files(cluster))]
         self.solution = Solution(self.lab, "own", files or [Path.cwd() / "<stdin>"])
 
+    @muted_logging()
     def search(self, budget: Budget, seed: int) -> Break | None:
         """Return the first failure, minimized and saved. Handwritten and saved scenarios run first."""
         part, solution, began = self.part, self.solution, time.process_time()
@@ -138,6 +140,13 @@ class ProtocolTest:
                 end = began + 2 * budget.seconds
                 explainer.limit_time(lambda: end - time.process_time())
             return explainer.smaller(found)
+
+    def repeat_with_logging(self, saved: Counterexample) -> None:
+        """Run a failure once more, so that the user's log handlers get the records of its probes and its check."""
+        performance = perform(self.part, self.solution, saved.scenario)
+        for promise in self.part.promises:
+            if promise.code == saved.promise and performance.problem is None:
+                judge(promise, performance)
 
     def _shortened(self, found: Found, until: float) -> Found:
         def fails(scenario: Scenario) -> bool:
