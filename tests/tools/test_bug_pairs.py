@@ -30,6 +30,10 @@ def lines_about(pair: Pair) -> list[str]:
         Pair("2", "A", "vouches-for-a-gap", "syncs-each-batch"),
         Pair("2", "B", "committed-isr-only", "follows-at-leisure"),
         Pair("3", "C", "nobody-is-safe", "queues-take-turns"),
+        Pair("9", "B", "overwrites-manifest-in-place", "syncs-each-partition"),
+        Pair("9", "C", "ignores-cursor", "discards-late"),
+        Pair("9", "F1", "accepts-old-survey", "drains-disjoint-machines-together"),
+        Pair("9", "F1", "accepts-old-survey", "waits-after-restart"),
     ],
     ids=str,
 )

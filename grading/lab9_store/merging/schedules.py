@@ -145,6 +145,17 @@ SCHEDULES = (
         for n in (4, 5, 9, 10, 13, 14, 15)
         for unsynced in (Survival.SOME, Survival.ALL)
     ),
+    # The numbers above hit the manifest only if a program syncs its tables as often as ours does.
+    *(
+        schedule(
+            f"power fails before sync {n} of a manifest, and tears the last write",
+            "Recovery must find a complete manifest, and all tables that it lists.",
+            *TWO_MERGES,
+            base.power_cut("g1a", "sync", "manifest", n, unsynced=Survival.TORN),
+            heal=200,
+        )
+        for n in (1, 2, 3)
+    ),
     *(
         schedule(
             f"power fails at {time} ms",

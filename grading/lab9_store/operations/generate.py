@@ -11,7 +11,8 @@ from distlab.faults import At, Clog, Fault, Plan, Redeliver
 from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from grading.lab9_store.operations.facts import BROKEN_SERVER, GROUPS, SERVERS
-from grading.lab9_store.operations.schedules.drain import fail, start, stop
+from grading.lab9_store.operations.fakes import SURVEY_INTERVAL
+from grading.lab9_store.operations.schedules.drain import fail, slow_commands, start, stop
 from grading.lab9_store.operations.schedules.weights import (
     INVALID_WEIGHTS,
     UNUSABLE_TEXTS,
@@ -51,7 +52,26 @@ def _with_faults(
     return Scenario(ordered, plan, noise, shape)
 
 
+def _handover(random: Random) -> Scenario:
+    """A drain is replaced by another of the same group, at any time after the start. Every survey arrives twice."""
+    first, second = random.sample(["m1", "m2", "m3"], 2)
+    ttl = random.choice([200, 400])
+    began = random.randrange(1, 1200)
+    stopped = began + random.randrange(50, 100)
+    calls = start(began, 1, first), stop(stopped, 1), start(stopped + 1, 2, second)
+    faults = [Fault(*slow_commands(began, random.randrange(1, ttl)))]
+    for sent in range(began * MS, (began + ttl) * MS, SURVEY_INTERVAL):
+        again = At(sent + random.randrange(ttl // 2, ttl + 50) * MS)
+        faults.append(Fault(again, Redeliver("fleet", "drainer", "Survey", sent)))
+    plan = Plan(tuple(faults), (began + 2 * ttl + 50) * MS)
+    return Scenario(calls, plan, shape={"config": {"command_ttl": ttl * MS}})
+
+
 def drain(random: Random) -> Scenario:
+    return _handover(random) if random.random() < 0.1 else _any_drains(random)
+
+
+def _any_drains(random: Random) -> Scenario:
     calls, at, names = list[Call](), 0, list(GROUPS)
     pace, stops = random.choice([80, 250]), random.choice([0.2, 0.8])
     for number in sorted(random.sample(range(1, 13), random.randint(1, 4))):

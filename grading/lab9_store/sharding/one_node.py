@@ -351,7 +351,17 @@ def walk(random: Random, draws: Sequence[Draw], weights: Sequence[int], **shape:
     return Scenario(tuple(calls), Plan((), random.choice([MS, at // 3, at])), shape=shape)
 
 
+def _round_trips(random: Random) -> Scenario:
+    """A partition of several chunks leaves and returns. A walk seldom writes enough rows before it moves one."""
+    put = {"session": "c1", "verb": "put", "key": "apple"}
+    calls = [Call(at * MS, WORLD, "Ask", put) for at in range(20, random.randint(80, 140), 10)]
+    calls += [Call(at * MS, WORLD, "Reassign", {"key": "apple"}) for at in range(140, 400, 20)]
+    return Scenario(tuple(calls))
+
+
 def generate(random: Random) -> Scenario:
+    if random.random() < 0.2:
+        return _round_trips(random)
     scenario = walk(random, (ask, reassign, repeat), (random.choice([2, 4]), 4, 1))
     if random.random() < 0.5:
         return scenario
@@ -361,4 +371,4 @@ def generate(random: Random) -> Scenario:
     return replace(scenario, calls=(early, *later))
 
 
-MOVES = OneNode(node=SERVER, cluster=cluster, generate=generate, runs=35, late=30 * MS)
+MOVES = OneNode(node=SERVER, cluster=cluster, generate=generate, runs=44, late=30 * MS)
