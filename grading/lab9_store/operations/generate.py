@@ -12,7 +12,7 @@ from distlab.grade import draw
 from distlab.grade.scenario import Call, Scenario
 from grading.lab9_store.operations.facts import BROKEN_SERVER, GROUPS, SERVERS
 from grading.lab9_store.operations.fakes import SURVEY_INTERVAL
-from grading.lab9_store.operations.schedules.drain import fail, slow_commands, start, stop
+from grading.lab9_store.operations.schedules.drain import fail, start, stop
 from grading.lab9_store.operations.schedules.weights import (
     INVALID_WEIGHTS,
     UNUSABLE_TEXTS,
@@ -59,7 +59,7 @@ def _handover(random: Random) -> Scenario:
     began = random.randrange(1, 1200)
     stopped = began + random.randrange(50, 100)
     calls = start(began, 1, first), stop(stopped, 1), start(stopped + 1, 2, second)
-    faults = [Fault(*slow_commands(began, random.randrange(1, ttl)))]
+    faults = [Fault(At(began * MS), Clog("drainer", "fleet", random.randrange(1, ttl) * MS))]
     for sent in range(began * MS, (began + ttl) * MS, SURVEY_INTERVAL):
         again = At(sent + random.randrange(ttl // 2, ttl + 50) * MS)
         faults.append(Fault(again, Redeliver("fleet", "drainer", "Survey", sent)))
