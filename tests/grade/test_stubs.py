@@ -1,5 +1,8 @@
 """A part is written when its own stubs are gone, and a live run suits the parts that are."""
 
+import ast
+import re
+
 import pytest
 
 from distlab.cli.views.live_parts import whose_code
@@ -91,3 +94,52 @@ def test_a_run_names_the_parts_that_it_leaves_out(solve):
 def test_every_live_run_has_been_measured(name):
     runs = LiveRuns(load_definition(name))
     assert runs.coverage.runs.keys() == runs.options.keys(), "run make regenerate"
+
+
+def remove_stubs(folder, part, later, leftover):
+    """Rewrite the part's files without the stubs of a later part. ``leftover`` says what remains of that part."""
+    unshared = set(later.modules) - set(part.modules)
+
+    class Rewriter(ast.NodeTransformer):
+        def visit_Raise(self, node):
+            return ast.Pass() if "NotImplementedError" in ast.unparse(node) else node
+
+        def visit_FunctionDef(self, node):
+            is_stub = ast.unparse(node.body[-1]).startswith("raise NotImplementedError")
+            return None if is_stub and leftover != "handlers" else self.generic_visit(node)
+
+        def visit_ImportFrom(self, node):
+            if leftover != "imports":
+                node.names = [each for each in node.names if each.name not in unshared]
+            return node if node.names else None
+
+    for module in part.modules:
+        file = folder / f"{module}.py"
+        file.write_text(ast.unparse(Rewriter().visit(ast.parse(file.read_text()))))
+    if leftover == "nothing":
+        for module in unshared:
+            (folder / f"{module}.py").unlink()
+
+
+@pytest.mark.parametrize("leftover", ["nothing", "files", "imports", "handlers"])
+@pytest.mark.parametrize(("first", "second"), [("3A", "3E1"), ("1B", "1C")])
+def test_a_part_whose_stubs_were_removed_stays_unwritten(solve, tmp_path, first, second, leftover):
+    lab = solve(first)
+    part, later = lab.part(first[1:]), lab.part(second[1:])
+    remove_stubs(tmp_path / "labs" / lab.name, part, later, leftover)
+    assert [each for each in lab.parts if each not in unwritten(lab)] == [part]
+    runs = LiveRuns(lab)
+    assert runs.own_parts(runs.whole) == []
+    assert runs.own_parts(runs.default(has_input=False)) == [part]
+
+
+@pytest.mark.parametrize("name", ["1C", "3E1"])
+def test_a_part_that_ignores_its_own_files_is_written(solve, tmp_path, name):
+    lab = solve(name, {"1C": "1B", "3E1": "3A"}[name])
+    part, folder = lab.part(name[1:]), tmp_path / "labs" / lab.name
+    for module in part.modules[:2]:
+        (folder / f"{module}.py").rename(folder / f"my_{module}.py")
+        for file in folder.glob("*.py"):
+            file.write_text(re.sub(rf"\b{module}\b", f"my_{module}", file.read_text()))
+        (folder / f"{module}.py").write_text(f"raise NotImplementedError('{name}: write this')")
+    assert part not in unwritten(lab)

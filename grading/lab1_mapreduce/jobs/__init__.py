@@ -140,6 +140,7 @@ PARTS = (
         code="C",
         title="Failures",
         modules=("recovery", "commit", "scheduling", "shuffle", "master", "worker"),
+        recognized_by=("on_heartbeat",),
         failure_model=failure_models.CRASHES,
         generate=generate.worker_faults,
         schedules=deaths.SCHEDULES,

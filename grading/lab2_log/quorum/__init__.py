@@ -237,6 +237,7 @@ PART_D4 = Part(
     title="Raft: snapshots and reads",
     page=PAGE,
     modules=("snapshots", "reads", "raft", "raft_state"),
+    recognized_by=("on_install_snapshot",),
     cluster=cluster.stage,
     failure_model=failure_models.QUORUM,
     generate=generate.draw_d4,

@@ -247,6 +247,7 @@ PART_E1 = Part(
     title="Another RM takes over",
     page=PAGE,
     modules=("leadership", "inheritance", "manager", "node_manager", "master"),
+    recognized_by=("on_master_unknown", "store"),
     cluster=cluster,
     failure_model=failure_models.RM_RESTART,
     generate=generate.draw_e,

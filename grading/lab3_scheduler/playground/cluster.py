@@ -25,7 +25,6 @@ from grading.lab3_scheduler.playground.master import KeptMaster, KeptMasterConfi
 from grading.lab3_scheduler.playground.node import KeptNode, KeptNodeConfig
 from grading.lab3_scheduler.playground.settings import QueueSettings, Settings, size_text
 from grading.lab3_scheduler.playground.spool import DamagedFile
-from labs.lab3_scheduler.failover import MasterUnknown
 
 
 def playground(
@@ -63,8 +62,7 @@ def _parts(solution: Solution, settings: Settings) -> list[str]:
         parts.append("B")
         if "C" not in unavailable and any(queue.min_cpus for queue in settings.queues.values()):
             parts.append("C")
-    # A student who skips 3E1 may have deleted its stubs.
-    if "E1" not in missing and MasterUnknown in KeptMaster.handlers:
+    if "E1" not in missing:
         parts.append("E1")
     return parts
 

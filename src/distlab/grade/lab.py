@@ -337,6 +337,11 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     rules: Sequence[type] = ()
     """The classes of the part's rules. :func:`distlab.grade.rules.with_rules` sets this field and the next."""
     one_node: OneNode | None = None
+    recognized_by: Sequence[str] = ()
+    """If the part extends an earlier part's files: names, such as those of handlers, that all its solutions use.
+
+    A student who rewrites those files removes the stubs, and the part counts as unwritten until it uses these names.
+    """
 
     def __post_init__(self) -> None:
         model, generate = self.failure_model, self.generate

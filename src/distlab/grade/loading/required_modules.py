@@ -3,6 +3,9 @@
 The part's *entry* modules, which the lab starts or calls, are always required. They are the modules that no other
 module of the part imports in the reference solution. Any other module is required only if the student's program
 imports it.
+
+A part is unwritten while a required module has one of its stubs. But a student who rewrites a file also removes the
+stubs of the later parts, so such a part must also use the names in :attr:`~distlab.grade.lab.Part.recognized_by`.
 """
 
 from __future__ import annotations
@@ -16,10 +19,11 @@ from distlab.core.overlay import text_of
 from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.needs import unreached_stubs
 from distlab.grade.project.layout import (
+    grading_folder,
     root,
     solutions_folder,
 )
-from distlab.grade.project.stubs import parts_with_stubs
+from distlab.grade.project.stubs import may_use, parts_with_stubs
 
 
 def needed(lab: Lab, part: Part, reference: Path, written: Path) -> set[str]:
@@ -81,9 +85,13 @@ def unusable(lab: Lab, ignoring: Collection[str] = ()) -> list[Part]:
     """
     folder = root() / "labs" / lab.name
     reference = solutions_folder(lab.name) / "reference"
+    absent = [part for part in lab.parts if _is_absent(lab, part, folder)]
     found = []
     for part in lab.parts:
         incomplete = _incomplete_modules(folder, part, ignoring)
+        for other in absent:
+            if other is part or other.code not in ignoring:
+                incomplete |= set(other.modules) & set(part.modules)
         # The first test is a shortcut for complete parts, because ``needed`` parses every module.
         if incomplete and incomplete & needed(lab, part, reference, folder):
             found.append(part)
@@ -105,6 +113,21 @@ def written(lab: Lab, ignoring: Collection[str] = ()) -> set[str]:
 def written_for(lab: Lab, part: Part) -> set[str]:
     """Return the modules in ``labs/`` that can run instead of ours in the tests of ``part``."""
     return written(lab, ignoring=unreached_stubs(root(), lab, part))
+
+
+def _is_absent(lab: Lab, part: Part, folder: Path) -> bool:
+    """Return whether a name that identifies the part is in neither its files nor the student's additional ones."""
+    if not part.recognized_by:
+        return False
+    others = {module for other in lab.parts for module in other.modules}
+    others.update(file.stem for file in (grading_folder(lab.name) / "given").glob("*.py"))
+    required = needed(lab, part, solutions_folder(lab.name) / "reference", folder)
+    files = [folder / f"{module}.py" for module in sorted(required)]
+    for file in folder.rglob("*.py"):
+        is_additional = file.parent != folder or file.stem not in others
+        if is_additional and not file.name.startswith("test_"):
+            files.append(file)
+    return not all(any(may_use(file, name) for file in files) for name in part.recognized_by)
 
 
 def _incomplete_modules(folder: Path, part: Part, ignoring: Collection[str]) -> set[str]:

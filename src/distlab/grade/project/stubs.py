@@ -1,4 +1,4 @@
-"""Finds the stubs that are left in a student's file, and the parts to which they belong."""
+"""Finds the signs of unwritten parts in a student's file: the stubs that are left, and names that it never uses."""
 
 from __future__ import annotations
 
@@ -52,3 +52,35 @@ def _part_named_by(arguments: list[ast.expr]) -> str:
         case [ast.Constant(str(message))] if label := re.match(_LABEL, message):
             return label[1]
     return ANY_PART
+
+
+def may_use(file: Path, name: str) -> bool:
+    """Return whether the file uses this name, or has it but cannot be parsed."""
+    source = file.read_text("utf-8-sig", errors="replace") if file.is_file() else ""
+    try:
+        return name in source and name in _names_in(source)
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return True
+
+
+@lru_cache(maxsize=256)
+def _names_in(source: str) -> frozenset[str]:
+    return frozenset(_used_names(ast.parse(source)))
+
+
+def _used_names(node: ast.AST) -> Iterator[str]:
+    """Imports and emptied functions do not count, because they are often left over from the skeleton."""
+    match node:
+        case ast.FunctionDef() if all(map(_does_nothing, node.body)):
+            return
+        case ast.Name(name) | ast.Attribute(attr=name) | ast.FunctionDef(name):
+            yield name
+    for child in ast.iter_child_nodes(node):
+        yield from _used_names(child)
+
+
+def _does_nothing(statement: ast.stmt) -> bool:
+    match statement:
+        case ast.Pass() | ast.Expr(ast.Constant()) | ast.Return(None | ast.Constant(None)):
+            return True
+    return False
