@@ -9,6 +9,7 @@ from __future__ import annotations
 import datetime
 import os
 import random
+import sys
 import time
 from collections.abc import Callable
 from functools import partial
@@ -54,7 +55,10 @@ def clocks(elapsed: Callable[[str], int]) -> Replacements:
         functions[f"{name}_ns"] = partial(nanoseconds, name)
     # Like a built-in function, a static method does not bind when a class stores it.
     unbound = {name: staticmethod(function) for name, function in functions.items()}
-    return {time: unbound, datetime: {"datetime": _Datetime}}
+    classes: dict[str, type] = {"datetime": _Datetime}
+    if sys.version_info >= (3, 14):
+        classes["date"] = _Date
+    return {time: unbound, datetime: classes}
 
 
 def _calendar() -> dict[str, Any]:
@@ -79,6 +83,13 @@ class StandsForBase(type):
         base = cls.__bases__[-1]
         is_replacement = not any(isinstance(each, StandsForBase) for each in cls.__bases__)
         return type.__instancecheck__(base if is_replacement else cls, value)
+
+
+class _Date(datetime.date, metaclass=StandsForBase):
+    """In new versions of Python, ``today`` calls ``time.time`` only for a subclass."""
+
+    __module__ = "datetime"
+    __qualname__ = "date"  # for pickle
 
 
 class _Datetime(datetime.datetime, metaclass=StandsForBase):

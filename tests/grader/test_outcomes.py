@@ -181,6 +181,12 @@ def test_dependence_on_the_hash_seed_is_found(tmp_path: Path) -> None:
     assert "PYTHONHASHSEED" in result.broken.reason
 
 
+def test_the_hash_seed_is_not_blamed_for_other_differences(tmp_path: Path) -> None:
+    result = outcome(tmp_path, with_line("import os; self.send(sender, Stored(os.getppid()))"))
+    assert result.state is State.NOT_DETERMINISTIC
+    assert "from one process to the next" in result.broken.reason
+
+
 def test_a_file_that_cannot_be_parsed_names_its_line(tmp_path: Path) -> None:
     result = outcome(
         tmp_path, reference().replace("def on_start(self) -> None:", "def on_start(self -> None:")

@@ -41,7 +41,11 @@ def check(tmp_path, monkeypatch):
         "zmq.Context().socket(zmq.PUB).bind('ipc://made')",
         "zmq.Context().socket(zmq.SUB).conflate = 1",
         "zmq.Context().socket(zmq.REQ).connect('tcp://127.0.0.2:1')",
-        "import uvloop",
+        "zmq.Context().socket(zmq.SUB).join('group')",
+        "asyncio.get_running_loop().remove_writer(3)",
+        "await asyncio.get_running_loop().sock_accept(None)",
+        "(await asyncio.start_server(print)).sockets[0].fileno()",
+        "(await asyncio.get_running_loop().create_datagram_endpoint(asyncio.Protocol))[0].set_protocol(0)",
     ],
 )
 def test_what_is_not_simulated_cannot_be_caught_and_has_no_effect(check, tmp_path, statement):
@@ -90,6 +94,8 @@ def test_an_exception_that_is_retrieved_later_is_no_failure(check):
         ("import sys\nsys.exit(3)", r"(?s)exited with 3.*a\.py:2"),
         ("x = (", "SyntaxError"),
         ("import gone", "No module"),
+        ("import uvloop", r"(?s)uvloop is not simulated.*a\.py:1"),
+        ("import sys\nsys.stdout.fileno()", r"(?s)is not simulated.*a\.py:2"),
     ],
 )
 def test_a_script_that_fails_is_reported(check, script, words):

@@ -14,6 +14,10 @@ class NotSimulated(StudentError):
     """The program has left the subset that the simulator supports."""
 
 
+class ModuleNotSimulated(NotSimulated, ModuleNotFoundError):
+    """A program may catch this, and do without the module."""
+
+
 class Ended(SystemExit):
     """Unwinds the stack of a process that has ended. asyncio lets a ``SystemExit`` pass."""
 

@@ -36,7 +36,7 @@ class Runner:
         config = self._config
         sys.argv = [config.file, *(() if config.function else config.arguments)]
         sys.path.insert(0, config.path)
-        sys.stdout = Output(partial(self._report, "printed"))
+        sys.stdout = Output("<stdout>", partial(self._report, "printed"))
         self._follow_loops()
         threading.Thread(target=self._listen, daemon=True).start()
         self._report("started")

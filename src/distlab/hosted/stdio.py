@@ -4,29 +4,58 @@ from __future__ import annotations
 
 import io
 from collections.abc import Callable
-from types import SimpleNamespace
 from typing import Any, NoReturn
 
-from distlab.hosted.current import refuse
+from distlab.hosted.current import NotSimulated, refuse
+from distlab.hosted.missing import models
+from distlab.hosted.repeatable.identity import without_addresses
 
 
+class _NoDescriptor(NotSimulated, io.UnsupportedOperation):
+    """Libraries catch this when they look for a terminal."""
+
+
+class _Buffer(io.BufferedIOBase):
+    def __init__(self, output: Output) -> None:
+        self._output = output
+
+    def writable(self) -> bool:
+        return True
+
+    def write(self, data: Any) -> int:
+        self._output.write(bytes(data).decode(errors="replace"))
+        return len(data)
+
+
+@models(io.TextIOWrapper, "sys.stdout")
 class Output(io.TextIOBase):
     encoding = "utf-8"
+    errors = "strict"
+    line_buffering = write_through = True
+    mode = "w"
+    name = ""
 
-    def __init__(self, forward: Callable[[str], None]) -> None:
+    def __init__(self, name: str, forward: Callable[[str], None]) -> None:
+        self.name = name
         self._forward = forward
         self._text = io.StringIO()
 
-    def write(self, text: str) -> int:
-        size = self._text.write(text)
-        self._forward(text)
-        return size
+    def writable(self) -> bool:
+        return True
 
-    @property
-    def buffer(self) -> Any:
-        return SimpleNamespace(
-            write=lambda data: self.write(data.decode(errors="replace")), flush=self.flush
-        )
+    def write(self, text: str) -> int:
+        shown = without_addresses(text)
+        self._text.write(shown)
+        self._forward(shown)
+        return len(text)
+
+    def fileno(self) -> NoReturn:
+        raise _NoDescriptor(f"the file descriptor of {self.name} is not simulated")
+
+    def detach(self) -> Any:
+        return _Buffer(self)
+
+    buffer = property(detach)
 
     def reconfigure(self, **options: object) -> None:
         """Accept a request for line buffering. Nothing is buffered."""

@@ -60,9 +60,13 @@ SLOW_TURNS = 6
 """The factor by which wall-clock time may exceed the CPU limit when interval timers are unavailable."""
 
 
+_real_times = os.times
+"""The signal handler also runs inside simulated programs, whose ``os.times`` reads the simulated clock."""
+
+
 def _used() -> float:
     """Return the user CPU time of this process, in seconds. A browser cannot separate user time from other time."""
-    return os.times().user if HAS_TIMERS else time.process_time()
+    return _real_times().user if HAS_TIMERS else time.process_time()
 
 
 class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time(5):``

@@ -12,6 +12,7 @@ from distlab.hosted.aio.socket_view import SocketView
 from distlab.hosted.current import current, refuse
 from distlab.hosted.machine import LOCAL_HOSTS, LOOPBACK
 from distlab.hosted.messages import Datagram
+from distlab.hosted.missing import models
 
 LARGEST = 65_507
 MOST_UNREAD = 256
@@ -34,6 +35,7 @@ async def create_endpoint(
     return endpoint, protocol
 
 
+@models(vars(asyncio.selector_events)["_SelectorDatagramTransport"], "DatagramTransport")
 class Endpoint(asyncio.DatagramTransport):
     def __init__(
         self, loop: Any, protocol: asyncio.DatagramProtocol, local: Any, remote: Any

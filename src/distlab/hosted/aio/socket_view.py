@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import socket
-from typing import NoReturn
 
 from distlab.hosted.current import refuse
+from distlab.hosted.missing import models
 
 
+@models(socket.socket, "socket")
 class SocketView:
     family = socket.AF_INET
 
@@ -29,8 +30,3 @@ class SocketView:
         tuning = socket.SO_RCVBUF, socket.SO_SNDBUF, socket.SO_KEEPALIVE, socket.SO_REUSEADDR
         if level != socket.IPPROTO_TCP and not (level == socket.SOL_SOCKET and option in tuning):
             refuse("this socket option")
-
-    def __getattr__(self, name: str) -> NoReturn:
-        if name.startswith("_") or not hasattr(socket.socket, name):
-            raise AttributeError(name)
-        refuse(f"socket.{name}")

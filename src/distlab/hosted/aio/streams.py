@@ -12,6 +12,7 @@ from distlab.hosted.aio.socket_view import SocketView
 from distlab.hosted.current import current, refuse, running
 from distlab.hosted.machine import LOOPBACK, Connection, Greeting, Machine
 from distlab.hosted.messages import Accept, Frames
+from distlab.hosted.missing import models
 
 HIGH_WATER = 64 * 1024
 SPLIT_CHANCE = 0.1
@@ -50,6 +51,7 @@ async def create_server(
     return server
 
 
+@models(asyncio.Server, "Server")
 class Server(asyncio.AbstractServer):
     def __init__(self, loop: Any, factory: Factory, port: int) -> None:
         self._loop = loop
@@ -58,7 +60,10 @@ class Server(asyncio.AbstractServer):
         self._port = self._machine.bind(port, self._accept, is_tcp=True)
         self._closed = asyncio.Event()
         self.clients: dict[Stream, None] = {}  # ordered, so that a run repeats
-        self.sockets = (SocketView((LOOPBACK, self._port)),)
+
+    @property
+    def sockets(self) -> tuple[SocketView]:
+        return (SocketView((LOOPBACK, self._port)),)
 
     def _accept(self, connection: Connection, greeting: Greeting) -> None:
         stream = Stream(self._loop, self._machine, self._factory, self)
@@ -98,6 +103,7 @@ class Server(asyncio.AbstractServer):
         await self._closed.wait()
 
 
+@models(asyncio.Transport, "Transport")
 class Stream(asyncio.Transport):
     """The machine calls the methods of an ``Owner`` from outside the program, so those only schedule their work."""
 
@@ -119,11 +125,16 @@ class Stream(asyncio.Transport):
         self._is_closing = False
         self._is_over = False
 
-    def __hash__(self) -> int:
-        return self._connection.end
-
     def get_protocol(self) -> asyncio.Protocol:
         return self.protocol
+
+    def set_protocol(self, protocol: Any) -> None:
+        if hasattr(protocol, "get_buffer"):
+            refuse("a BufferedProtocol")
+        self.protocol = protocol
+
+    def get_write_buffer_limits(self) -> tuple[int, int]:
+        return self._high_water // 4, self._high_water
 
     def set_write_buffer_limits(self, high: int | None = None, low: int | None = None) -> None:
         self._high_water = HIGH_WATER if high is None else high
@@ -155,9 +166,7 @@ class Stream(asyncio.Transport):
 
     def _open(self) -> None:
         if not self._is_over:
-            self.protocol = self._factory()
-            if hasattr(self.protocol, "get_buffer"):
-                refuse("a BufferedProtocol")
+            self.set_protocol(self._factory())
             self.protocol.connection_made(self)
             if self.connected and not self.connected.done():
                 self.connected.set_result(None)

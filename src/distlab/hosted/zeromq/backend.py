@@ -12,6 +12,7 @@ from typing import Any, NoReturn, cast
 import zmq
 
 from distlab.hosted.current import current, refuse, running
+from distlab.hosted.missing import models
 from distlab.hosted.zeromq.sockets import IDLE_CALL, SocketState
 
 MOST_SOCKETS = 1023
@@ -22,6 +23,7 @@ def _is_inside(process: object) -> bool:
     return process is not None and running() is process and not current().is_dead
 
 
+@models(zmq.backend.Context, "Context")
 class Context:
     # pyzmq takes any attribute that the class lacks for an option.
     _process: Any = None
@@ -65,6 +67,7 @@ def _is_gone(state: SocketState) -> bool:
     return state.is_closed and not state.sessions
 
 
+@models(zmq.backend.Frame, "Frame")
 class Frame(array):  # type: ignore[type-arg]
     """An array, because before Python 3.12 a class can be a buffer only by inheritance."""
 
@@ -98,6 +101,7 @@ class Frame(array):  # type: ignore[type-arg]
         return self.tobytes()
 
 
+@models(zmq.backend.Socket, "Socket")
 class Socket:
     context: Any = None
     underlying = 0
@@ -170,6 +174,18 @@ class Socket:
         frame: Frame = sys.modules["zmq"].Frame(data)
         vars(frame)["more"] = bool(self.get(zmq.RCVMORE))
         return frame
+
+    def recv_into(self, buffer: Any, /, *, nbytes: int = 0, flags: int = 0) -> int:
+        """Return the size of the whole frame, even if only its start fits."""
+        view = memoryview(buffer).cast("B")
+        if view.readonly:
+            raise BufferError("Object is not writable.")
+        if not 0 <= nbytes <= view.nbytes:
+            raise ValueError(f"nbytes={nbytes} does not fit a buffer of {view.nbytes} bytes")
+        data = self.open_state().receive(int(flags))
+        start = data[: nbytes or view.nbytes]
+        view[: len(start)] = start
+        return len(data)
 
     def close(self, linger: int | None = None) -> None:
         if not self.closed:
