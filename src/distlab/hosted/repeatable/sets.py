@@ -12,6 +12,7 @@ from __future__ import annotations
 import operator
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView
 from itertools import chain
+from reprlib import recursive_repr
 from types import GenericAlias
 from typing import Any
 
@@ -148,9 +149,10 @@ class _Reading:
         pairs = zip(_builtin(self).__iter__(self), self._distlab_order, strict=False)
         return map(operator.itemgetter(1), pairs)
 
+    @recursive_repr("set(...)")
     def __repr__(self) -> str:
-        text: str = _builtin(self).__repr__(self)
-        return text.removeprefix("set(")[:-1] if type(self) is Set and self else text
+        text = "{" + ", ".join(map(repr, self)) + "}" if self else ""
+        return text if text and type(self) is Set else f"{type(self).__name__}({text})"
 
     def __reduce__(self: Any) -> tuple[Any, ...]:
         return type(self), (list(self),), getattr(self, "__dict__", None)
