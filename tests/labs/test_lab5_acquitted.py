@@ -16,7 +16,15 @@ from labs.lab5_streaming.hosting import TaskBase
 from labs.lab5_streaming.stream import Channel, Element, EndOfInput
 from tests.labs.acquittal import assert_acquitted
 
-ALL_AT_ONCE = (watermarks, "combinations", lambda _, size: [()] if size == 0 else [])
+
+def slowest_active_partition(source: Any, now: int) -> int:
+    """A limit that forgets the watermarks that were correct while only some partitions had timed out."""
+    pairs = zip(source._marks, source._last_read_at, strict=True)
+    active = [mark for mark, read_at in pairs if now - read_at < source._idle_after]
+    return min(active, default=max(source._marks))
+
+
+ALL_AT_ONCE = (watermarks.Source, "highest", slowest_active_partition)
 NEVER_WAITS = (watermarks, "_has_waited", lambda *_: False)
 ALWAYS_OPEN = (windows, "_was_open", lambda *_: True)
 

@@ -11,6 +11,7 @@ from grading.lab5_streaming.event_time.cluster import cluster
 from grading.lab5_streaming.event_time.generate import SMALLER, generate
 from grading.lab5_streaming.event_time.judges import watermarks, windows
 from grading.lab5_streaming.event_time.schedules import WATERMARKS, WINDOWS
+from grading.lab5_streaming.event_time.unit_tests import source_clock
 from grading.lab5_streaming.event_time.unit_tests import watermarks as watermark_unit_tests
 from grading.lab5_streaming.event_time.unit_tests import windows as window_unit_tests
 
@@ -84,9 +85,7 @@ PART_B1 = Part(
             judge=watermarks.nobody_is_held_back,
             needs=(SILENT, ALL_SILENT, BACK),
             unit_tests=(
-                unit_test(
-                    "when a partition becomes idle", watermark_unit_tests.silence, "watermarks"
-                ),
+                unit_test("when a partition becomes idle", source_clock.silence, "watermarks"),
                 unit_test(
                     "processing-time timers fire without further input",
                     watermark_unit_tests.rings,

@@ -85,6 +85,12 @@ WATERMARKS = (
         ],
     ),
     schedule(
+        "an idle partition resumes ahead of the watermark, and then lags",
+        "it must hold the watermark back again",
+        feeds=[[[(10 * n, 3 * n) for n in range(40)], [(0, 5), (20, 6), (205, 68), (300, 70)]]],
+        idle_after=150,
+    ),
+    schedule(
         "an idle source resumes behind the watermark",
         "it must neither lower the downstream watermark nor hold it back",
         feeds=[

@@ -11,8 +11,17 @@ from typing import Any
 
 from distlab.core import MS, Timer
 from distlab.grade.mutants import Variants
-from labs.lab5_streaming.eventtime import MAX_TIME, MIN_TIME, Due, Tick, Window
-from labs.lab5_streaming.stream import Channel, Credit, Key, Records, Status, Watermark, records_of
+from labs.lab5_streaming.eventtime import MAX_TIME, MIN_TIME, TICK, Due, Tick, Window
+from labs.lab5_streaming.stream import (
+    Channel,
+    Credit,
+    Element,
+    Key,
+    Records,
+    Status,
+    Watermark,
+    records_of,
+)
 from labs.lab5_streaming.timed import TimedTask
 from labs.lab5_streaming.timers import Timers
 from labs.lab5_streaming.watermarks import SourceClock, Valve
@@ -142,6 +151,80 @@ class RemindsThatItIsIdle(TimedTask):
         ):
             self.broadcast(Status(True))
         super().on_tick(timer)
+
+
+@watermarks()
+@dataclass
+class PeriodicWatermarks(SourceClock):
+    """A source clock whose valve learns of events only at a tick, one partition at a time."""
+
+    unreported: dict[int, int] = field(default_factory=dict)
+    """The watermark of each partition that has had events since the last tick."""
+
+    def seen(self, partition: int, times: tuple[int, ...], now: int) -> list[Watermark | Status]:
+        self.last_event_at[partition] = now
+        self.unreported[partition] = self.disorder[partition].seen(times)
+        return []
+
+    def tick(self, now: int) -> list[Watermark | Status]:
+        updates: list[Watermark | Status] = []
+        for partition, watermark in sorted(self.unreported.items()):
+            self.idle_partitions.discard(partition)
+            updates += self.valve.status(partition, False)
+            updates += self.valve.watermark(partition, watermark)
+        self.unreported.clear()
+        return updates + super().tick(now)
+
+
+@watermarks()
+@dataclass
+class WatermarkEverySecondTick(SourceClock):
+    """A source clock that also detects idle partitions in ``seen``, and holds the resulting watermarks for up to the
+    allowed 20 ms. It returns only the latest of them.
+    """
+
+    held: list[Watermark | Status] = field(default_factory=list)
+    ticks: int = 0
+
+    def seen(self, partition: int, times: tuple[int, ...], now: int) -> list[Watermark | Status]:
+        updates = super().seen(partition, times, now) + super().tick(now)
+        self.held += [one for one in updates if isinstance(one, Watermark)]
+        return [one for one in updates if isinstance(one, Status)]
+
+    def tick(self, now: int) -> list[Watermark | Status]:
+        self.ticks += 1
+        updates = super().tick(now)
+        if updates or self.ticks % 2 == 0:
+            updates = self.held[-1:] + updates
+            self.held = []
+        return updates
+
+
+@watermarks()
+class ForwardsWatermarksAtTicks(TimedTask):
+    """A task that fires its timers immediately, but forwards only its latest watermark at each ``Tick``, even if it
+    is not a source.
+    """
+
+    unsent: Watermark | None = None
+
+    def broadcast(self, element: Element) -> None:
+        if isinstance(element, Watermark):
+            if self.unsent is None and self.clock is None:
+                self.set_timer(Tick(), TICK)
+            self.unsent = element
+            return
+        self.forward_watermark()
+        super().broadcast(element)
+
+    def on_tick(self, timer: Tick) -> None:
+        super().on_tick(timer)
+        self.forward_watermark()
+
+    def forward_watermark(self) -> None:
+        if self.unsent is not None:
+            super().broadcast(self.unsent)
+            self.unsent = None
 
 
 @windows()

@@ -4,9 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
+from distlab.core import Address
+from distlab.grade.lab import Run
 from distlab.grade.runs.trusted import trusted
-from labs.lab5_streaming.eventtime import MAX_TIME, MIN_TIME, Due, Window
-from labs.lab5_streaming.stream import Status, Watermark
+from distlab.trace import Event
+from labs.lab5_streaming.eventtime import MAX_TIME, MIN_TIME, TICK, Due, Window
+from labs.lab5_streaming.stream import Channel, Status, Watermark
+
+SOURCE_DELAY = 2 * TICK
+"""The maximum delay between an event or an idle timeout and the source's watermark that results from it (ST-L2)."""
 
 
 class CorrectValve:
@@ -39,6 +45,77 @@ class CorrectValve:
         self._had_choice |= self.is_idle and self.has_ended_input
         if not self._had_choice or self.last == MAX_TIME:
             self.least = self.last
+
+
+def input_numbers(run: Run, node: str) -> dict[Channel, int]:
+    ends = run.notes["configs"][Address(node)].inputs
+    channels = [Channel(end.edge, sender) for end in ends for sender in end.senders]
+    return {channel: number for number, channel in enumerate(channels)}
+
+
+def update_valve(valve: CorrectValve, numbers: dict[Channel, int], event: Event) -> None:
+    what = event.what
+    if isinstance(what, Watermark):
+        valve.watermark(numbers[Channel(what.edge, Address(event.peer))], what.time)
+    elif isinstance(what, Status):
+        valve.status(numbers[Channel(what.edge, Address(event.peer))], what.is_idle)
+
+
+class SourceLimits:
+    """The range of a correct source's watermark, whether it is sent after each batch or periodically.
+
+    Call all methods in the order of time.
+    """
+
+    def __init__(self, partitions: int, bound: int, idle_after: int, opened_at: int) -> None:
+        self._bound = bound
+        self._idle_after = idle_after
+        self._last_read_at = [opened_at] * partitions
+        self._marks = [MIN_TIME] * partitions
+        self._history: list[tuple[int, list[int]]] = []
+        """The time of each read, with the watermarks of all partitions after it."""
+        self._ticks_until_counted = [0] * partitions
+        """A periodic source notices only at a later tick that a resumed partition has caught up."""
+        self._highest = MIN_TIME
+        self.silent_until = -1
+        """The time of the latest read that ended a silence of all partitions."""
+
+    def read(self, partition: int, timestamp: int, now: int) -> None:
+        self.highest(now)
+        if self.all_silent(now):
+            self.silent_until = now
+        self._last_read_at[partition] = now
+        self._marks[partition] = max(self._marks[partition], timestamp - self._bound - 1)
+        self._history.append((now, list(self._marks)))
+        self.highest(now)
+
+    def tick(self, now: int) -> None:
+        self.highest(now)
+        self._ticks_until_counted = [max(0, ticks - 1) for ticks in self._ticks_until_counted]
+
+    def all_silent(self, now: int) -> bool:
+        return all(now - read_at >= self._idle_after for read_at in self._last_read_at)
+
+    def highest(self, now: int) -> int:
+        """Advance to ``now``, and return the highest watermark that has been correct at any time so far."""
+        counted = []
+        for partition, mark in enumerate(self._marks):
+            if now - self._last_read_at[partition] >= self._idle_after or mark < self._highest:
+                self._ticks_until_counted[partition] = SOURCE_DELAY // TICK
+            elif not self._ticks_until_counted[partition]:
+                counted.append(mark)
+        self._highest = min(counted, default=max(self._marks, default=MIN_TIME))
+        return self._highest
+
+    def lowest(self, now: int) -> int:
+        """Return the watermark that the source must have sent before ``now``."""
+        due = now - SOURCE_DELAY
+        marks = next((marks for at, marks in reversed(self._history) if at < due), None)
+        if marks is None:
+            return MIN_TIME
+        pairs = zip(marks, self._last_read_at, strict=True)
+        active = [mark for mark, read_at in pairs if due - read_at <= self._idle_after]
+        return min(active, default=max(marks))
 
 
 class PlainTimers:
