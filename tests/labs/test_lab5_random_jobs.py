@@ -19,6 +19,17 @@ def test_random_jobs_give_the_plain_answer(name, share):
         assert covered[situation] >= 5, covered
 
 
+@pytest.mark.parametrize("seed", [30, 82, 136])
+def test_a_job_with_periodic_watermarks_continues_with_another_parallelism(seed):
+    solution = load_solution(LAB, LAB.part("B1"), "variant:watermark-every-second-tick")
+    assert check_random_job(solution, seed)["resumed"]
+
+
+def test_late_records_that_an_operator_holds_survive_a_restart():
+    solution = load_solution(LAB, LAB.part("B2"), "variant:puts-aside-in-bulk")
+    assert check_random_job(solution, 22)["late"]
+
+
 @pytest.mark.nightly
 def test_every_correct_variant_runs_random_jobs_and_passes_the_system_test():
     from grading.lab5_streaming.own_job import WHOLE_JOB

@@ -9,16 +9,19 @@ from dataclasses import dataclass
 from operator import itemgetter
 from typing import Any
 
+import msgspec
+
 from distlab.jobs import failure_in_job, shown
 from distlab.streams import State, WindowResult
 from grading.lab5_streaming.own_job.chain import LATE, chain_for, several
 from grading.lab5_streaming.own_job.encoding import late_line, pickled
 from grading.lab5_streaming.own_job.reading.times import as_datetime
-from labs.lab5_streaming.process import Function
-from labs.lab5_streaming.stream import Key, Records, records_of
+from labs.lab5_streaming.process import Function, Saved
+from labs.lab5_streaming.stream import Key, Records, key_group, records_of
 from labs.lab5_streaming.window_recovery import Held, RecoverableWindows, WrongWindows
 
 _CACHED_KEYS = 10_000
+_GROUP_WATERMARKS = "group watermarks"
 
 
 @dataclass
@@ -44,6 +47,9 @@ class JobWindows(RecoverableWindows):
                     self.move_to(watermark)
             rows.append((key, time, blob))
         self.add(records_of(rows))
+        if any(watermark is not None for _, watermark in records.values):
+            # An operator may hold late records until a watermark, and a replay would lose them.
+            self.move_to(self.inner_context.watermark)
         self.pass_on(context)
 
     def pass_on(self, context: Any) -> None:
@@ -56,6 +62,38 @@ class JobWindows(RecoverableWindows):
             raise WrongWindows(
                 f"the input has ended, but no window has emitted {len(self.held):,} records"
             )
+
+    def snapshot(self, context: Any) -> Any:
+        saved = super().snapshot(context)
+        watermark = self.inner_context.watermark
+        saved.union[_GROUP_WATERMARKS] = [[number, watermark] for number in saved.groups]
+        return saved
+
+    def restore(self, context: Any, kept: Any) -> None:
+        """Continue at the highest watermark of the old subtasks, and fire the windows that the others had not reached.
+
+        They differ if the source's watermarks are periodic, because one that travels with a record reaches only that
+        record's subtask. It holds for all of them, since the job has a single source.
+        """
+        saved = msgspec.convert(kept or {}, Saved)
+        # Snapshots of earlier releases lack the groups' watermarks.
+        if _GROUP_WATERMARKS not in saved.union or len(set(saved.union["watermarks"])) == 1:
+            super().restore(context, kept)
+            return
+        fired_until = dict(saved.union[_GROUP_WATERMARKS])
+        for group in saved.groups.values():
+            for held in group.cells.get("records", {}).values():
+                self.add(records_of(held))
+        self.move_to(max(saved.union["watermarks"]))
+        replayed = self.inner_context.emitted
+        self.inner_context.emitted = []
+        for results, tag in replayed:
+            rows = zip(results.keys, results.times, results.values, strict=True)
+            new = [
+                (key, time, ids) for key, time, ids in rows if time > fired_until[key_group(key)]
+            ]
+            self.inner_context.emit(records_of(new), tag)
+        self.pass_on(context)
 
     def emit_window(self, context: Any, start: int, end: int, records: list[Held]) -> None:
         step = self._stage.head

@@ -59,7 +59,6 @@ class FileSource(Operator):
     def poll(self, context: Any) -> int | None:
         chain = self._chain
         chain.has_filled_a_batch = False
-        times = []
         for _ in range(self._settings.batch):
             if (event := self.input.next_event()) is None:
                 break
@@ -67,7 +66,7 @@ class FileSource(Operator):
             if isinstance(record, BadLine):
                 chain.write(BAD, json_line(replace(record, text=record.text[:_MAX_SAVED_TEXT])))
             else:
-                times.append(time)
+                self.count += 1
                 if time > self.latest:
                     self.latest = time
                 oldest_allowed = self.latest - self._source.max_delay
@@ -77,9 +76,9 @@ class FileSource(Operator):
             if chain.has_filled_a_batch:  # return to the task, which applies backpressure
                 break
         chain.flush()
-        if times:
-            self.count += len(times)
-            context.seen(0, tuple(times))
+        if self.count:
+            # Even without new records, because a periodic watermark may have been unsent at the restored checkpoint.
+            context.seen(0, (self.latest,))
         if self.input.has_ended:
             return None
         return self._settings.pace if event else _WAIT_FOR_LINES
