@@ -13,12 +13,15 @@ from labs.lab5_streaming.barriers import Alignment, BarrierTask
 from labs.lab5_streaming.checkpoints import (
     Abort,
     Acknowledge,
+    Decline,
+    Mode,
     Snapshot,
     Trigger,
     copy_of,
     part_key,
 )
-from labs.lab5_streaming.stream import Barrier, Channel
+from labs.lab5_streaming.eventtime import Alarm
+from labs.lab5_streaming.stream import Barrier, Channel, Element
 
 variant = Variants("D1")
 
@@ -146,3 +149,62 @@ class ReactsAsLateAsAllowed(StoresInTheBackground):
 
     def on_react(self, timer: React) -> None:
         super().on_abort(Abort(timer.checkpoint))
+
+
+@variant()
+class PausesAfterItsSnapshot(BarrierTask):
+    """A task that reads no input for the allowed 20 ms after its last barrier, unless it has finished.
+
+    It also declines a checkpoint that a newer barrier supersedes, as Flink does, and after a restart it wakes only
+    when its first processing-time timer is due.
+    """
+
+    is_paused: bool = False
+
+    def readable(self) -> list[Channel]:
+        return [] if self.is_paused else super().readable()
+
+    def handle(self, channel: Channel, element: Element) -> None:
+        current = self.alignment.checkpoint
+        is_newer = isinstance(element, Barrier) and element.checkpoint > current
+        if is_newer and self.alignment.barrier_channels:
+            self.send(self.config.coordinator, Decline(current, "a newer checkpoint has begun"))
+        super().handle(channel, element)
+
+    def arrived(self, channel: Channel, element: Element) -> None:
+        # The 20 ms count from a barrier's arrival, so it must not wait for an earlier pause.
+        if isinstance(element, Barrier):
+            self.is_paused = False
+        super().arrived(channel, element)
+
+    def snapshot_and_forward_barrier(self, checkpoint: int) -> None:
+        super().snapshot_and_forward_barrier(checkpoint)
+        self.is_paused = self.config.mode is Mode.ALIGNED and not self.is_over
+        self.set_timer(Later(checkpoint), 20 * MS)
+
+    def on_later(self, timer: Later) -> None:
+        self.is_paused = False
+        self.run()
+
+    def restore_task(self, kept: Snapshot) -> None:
+        super().restore_task(kept)
+        self.cancel_timer(Alarm())
+        self.schedule_alarm_wakeup()
+
+
+@variant()
+@dataclass
+class RemembersEachAbort(Alignment):
+    """The lecture's alignment, which keeps a set of aborted checkpoints and ends only the alignment that an abort
+    names.
+    """
+
+    aborted: set[int] = field(default_factory=set)
+
+    def barrier(self, channel: Channel, checkpoint: int) -> bool:
+        return checkpoint not in self.aborted and super().barrier(channel, checkpoint)
+
+    def abort(self, checkpoint: int) -> None:
+        self.aborted.add(checkpoint)
+        if checkpoint == self.checkpoint:
+            self.barrier_channels.clear()

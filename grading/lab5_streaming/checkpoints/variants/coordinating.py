@@ -13,6 +13,7 @@ from labs.lab5_streaming.checkpoints import (
     Interval,
     Overdue,
     complete_key,
+    complete_prefix,
     job_prefix,
     number_of,
     part_key,
@@ -185,3 +186,83 @@ class StartsAsOftenAsAllowed(Coordinator):
         if isinstance(timer, Interval) and self.started_at is not None:
             after = max(0, self.started_at + after - self.monotonic())
         super().set_timer(timer, after)
+
+
+@variant()
+class RepeatsItsAborts(Coordinator):
+    """A coordinator that answers each late reply with another Abort, and aborts the interrupted checkpoint after a
+    restart. It reserves its IDs in the store, so it can delete the snapshots of an aborted checkpoint.
+    """
+
+    aborted: set[int]
+
+    def job_runs(self) -> None:
+        super().job_runs()
+        self.aborted = set()
+        if self.checkpoint_id > self.find_checkpoint_to_restore():
+            self.send_to_tasks(self.config.tasks, Abort(self.checkpoint_id))
+
+    def on_interval(self, timer: Interval) -> None:
+        reservation = f"{job_prefix(self.config.job)}begun/{self.checkpoint_id + 1:08}"
+        self.store.put_if_absent(reservation, b"")
+        super().on_interval(timer)
+
+    def abort_checkpoint(self, checkpoint: int) -> None:
+        super().abort_checkpoint(checkpoint)
+        self.aborted.add(checkpoint)
+        for task in self.config.tasks:
+            self.store.delete(part_key(self.config.job, checkpoint, task))
+
+    def on_acknowledge(self, said: Acknowledge, sender: Address) -> None:
+        if said.checkpoint in self.aborted:
+            self.send(sender, Abort(said.checkpoint))
+        super().on_acknowledge(said, sender)
+
+    def on_decline(self, said: Decline, sender: Address) -> None:
+        if said.checkpoint in self.aborted:
+            self.send(sender, Abort(said.checkpoint))
+        super().on_decline(said, sender)
+
+
+@variant()
+class NotifiesAtItsNextInterval(Coordinator):
+    """A coordinator with the lecture's periodic timer, which fires first when the job starts and is ignored during a
+    checkpoint. It sends Complete only at that timer or after 15 ms, and keeps three completed checkpoints.
+    """
+
+    unannounced: int = 0
+    """The completed checkpoint of which the tasks have not been notified, or 0."""
+
+    def job_runs(self) -> None:
+        super().job_runs()
+        self.on_interval(Interval())
+
+    def job_failed(self) -> None:
+        super().job_failed()
+        self.unannounced = 0
+
+    def on_interval(self, timer: Interval) -> None:
+        self.set_timer(Interval(), self.config.interval)
+        self.announce()
+        if not self.awaiting_acks:
+            super().on_interval(timer)
+
+    def complete(self) -> None:
+        job = self.config.job
+        self.store.put_if_absent(complete_key(job, self.checkpoint_id), b"")
+        retained = sorted(map(number_of, self.store.keys(complete_prefix(job))))[-3:]
+        for key in self.store.keys(job_prefix(job)):
+            if number_of(key) not in retained:
+                self.store.delete(key)
+        self.unannounced = self.checkpoint_id
+        self.set_timer(Later(self.checkpoint_id), 15 * MS)
+        if self.all_finished:
+            self.cancel_timer(Interval())
+
+    def on_later(self, timer: Later) -> None:
+        self.announce()
+
+    def announce(self) -> None:
+        if self.unannounced:
+            self.send_to_tasks(self.config.tasks, Complete(self.unannounced))
+            self.unannounced = 0
