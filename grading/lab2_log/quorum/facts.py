@@ -136,7 +136,10 @@ class Facts:
         self._gives_vote(event, event.peer, vote.term)
         claim = self.candidates.get((event.peer, vote.term))
         bound = self._bounds.get(event.node)
-        if claim is not None and bound is not None and claim[:2] < bound[1:3]:
+        # Entries of the vote's own term arrived after the election, so this may repeat an earlier, correct vote.
+        if claim is None or bound is None or bound[0] >= vote.term:
+            return
+        if claim[:2] < bound[1:3]:
             self._note(
                 "up to date",
                 f"Server {event.node} voted for {event.peer}, whose log is less up to date than its own.",

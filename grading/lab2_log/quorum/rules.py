@@ -16,6 +16,7 @@ from distlab.trace import Event
 from grading.lab2_log.quorum.facts import facts
 from grading.lab2_log.quorum.fakes.scripted_peers import STUDENT, in_words
 from grading.lab2_log.quorum.judges.rules.logs import last_sent
+from grading.lab2_log.quorum.judges.rules.pairing import replies_directly
 from labs.lab2_log.quorum import (
     AppendEntries,
     AppendReply,
@@ -41,7 +42,9 @@ class _AmongMocks(Rules):
         return bool(run.scenario.shape.keys() & {ONE_NODE, "play"})
 
     def answered(self, *classes: type) -> Event | None:
-        """Return the request whose handler sent the current reply, or None if another handler sent it."""
+        """Return the request that the current reply belongs to, or None if that is unknown."""
+        if not replies_directly(self.run):
+            return None
         for request in reversed(self.received(*classes)):
             if request.id == self.event.cause and request.peer == self.event.peer:
                 return request
@@ -180,6 +183,9 @@ class Acknowledgements(_AmongMocks):
         _, end = last_sent(request.what)
         # A higher index does no harm if another request of this leader has covered it.
         covered = [last_sent(e.what)[1] for e in self.received(AppendEntries, term=reply.term)]
+        # Nor does an index that was committed in an earlier term, by another leader or by this server.
+        covered += [e.what.commit for e in self.received(AppendEntries) if e.what.term < reply.term]
+        covered += [e.what.match for e in self.received(AppendReply, success=True)]
         if end <= reply.match <= max([end, *covered]):
             return None
         return Breach(

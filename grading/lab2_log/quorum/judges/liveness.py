@@ -16,6 +16,7 @@ from grading.lab2_log.quorum.judges.rules import is_checked
 from grading.lab2_log.quorum.judges.safety import last_event
 from labs.lab2_log.quorum import (
     AddServer,
+    AppendEntries,
     AppendReply,
     NotLeader,
     PreVote,
@@ -24,6 +25,7 @@ from labs.lab2_log.quorum import (
     RemoveServer,
     Request,
     RequestVote,
+    ServerConfig,
     Status,
 )
 
@@ -139,6 +141,8 @@ def leader_stays(run: Run) -> Verdict:
         return kept()
     for event in run.trace.sent(RequestVote):
         if event.time >= since:
+            if _may_fail_quorum_check(run, before):
+                return kept()
             return broken(
                 f"Server {event.node} started an election for term {event.what.term}, although the leader "
                 f"of term {before} could still reach a majority. A needless election interrupts a working "
@@ -149,6 +153,18 @@ def leader_stays(run: Run) -> Verdict:
                 got=f"an election for term {event.what.term}",
             )
     return kept()
+
+
+def _may_fail_quorum_check(run: Run, term: int) -> bool:
+    """Return whether the term's leader fell silent after the minimum election timeout without a majority's replies."""
+    config = ServerConfig(facts(run).initial)
+    leader = facts(run).leaders[term][0]
+    last = max((e.time for e in run.trace.sent(AppendEntries) if e.what.term == term), default=0)
+    # Stepping down sends no message, but it happened before the next heartbeat was due.
+    since = last + config.heartbeat - config.election[0]
+    replies = run.trace.delivered(AppendReply)
+    active = {e.peer for e in replies if e.node == leader and since < e.time <= last}
+    return len(active | {leader}) < config.majority
 
 
 def has_caught_up(run: Run) -> Verdict:

@@ -9,7 +9,7 @@ from msgspec import structs
 from distlab.core import Address
 from distlab.grade.mutants import Mutants
 from labs.lab2_log import election, replication
-from labs.lab2_log.quorum import AppendEntries, AppendReply, Entry
+from labs.lab2_log.quorum import AppendEntries, AppendReply, Entry, RequestVote
 from labs.lab2_log.raft import Raft
 from labs.lab2_log.raft_log import RaftLog
 
@@ -19,6 +19,7 @@ become_follower = election.become_follower
 is_majority = election.is_majority
 begin_leadership = replication.begin_leadership
 send_entries = replication.send_entries
+on_request_vote = election.on_request_vote
 
 
 @mutant("RF-S3", replaces="replication:on_append_entries")
@@ -112,3 +113,31 @@ def all_in_one_message(server: Raft, peer: Address) -> None:
     server.config = structs.replace(config, batch=len(server.raft_log.entries))
     send_entries(server, peer)
     server.config = config
+
+
+@mutant("RF-S4", replaces="election:on_request_vote", part="D1")
+def repeats_vote_in_a_new_term(server: Raft, request: RequestVote, sender: Address) -> None:
+    """The voter does not compare logs for the candidate that it last voted for, even if the term is new."""
+    if server.voted_for == sender:
+        log = server.raft_log
+        request = RequestVote(request.term, log.last_index, log.last_term)
+    on_request_vote(server, request, sender)
+
+
+@mutant("RF-S3")
+class AppendsEarlyRequestUnchecked(Raft):
+    """The follower keeps a request that came early, and appends it after the next request even if a gap remains."""
+
+    early: AppendEntries | None = None
+
+    def on_append_entries(self, request: AppendEntries, sender: Address) -> None:
+        super().on_append_entries(request, sender)
+        log, early = self.raft_log, self.early
+        if request.prev_index > log.last_index:
+            if request.entries and early is None:
+                self.early = request
+            return
+        self.early = None
+        if early is not None and early.prev_index >= log.last_index:
+            moved = structs.replace(early, prev_index=log.last_index, prev_term=log.last_term)
+            super().on_append_entries(moved, sender)

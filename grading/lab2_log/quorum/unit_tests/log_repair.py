@@ -132,11 +132,13 @@ def follower_accepts_every_repair(solution: Solution, *, crashes: bool = False) 
                 server.crash()
                 server.start()
             status: Status = server.node.probe()
+            # The follower may have kept a rejected request, and so have more of the leader's log.
+            ends = [last_of(log[:length]) for length in range(end, len(log) + 1)]
             require(
-                (status.last_term, status.last_index) == last_of(log[:end]),
+                (status.last_term, status.last_index) in ends,
                 f"{setting} It acknowledged entry {end}{' and restarted' if crashes else ''}, but its log "
-                "does not end with that entry.",
-                f"a log that ends with entry {end} of term {log[end - 1]}",
+                "does not end with that entry or a later one of the leader's.",
+                f"the leader's log, at least up to entry {end} of term {log[end - 1]}",
                 f"a log that ends with entry {status.last_index} of term {status.last_term}",
             )
 
@@ -150,7 +152,8 @@ def _offer(server: Bench, log: Log, start: int, end: int, setting: str, *, fits:
     """Send the entries after ``start`` up to ``end``, and require success exactly if they fit the server's log."""
     replies = sent(server.deliver(append(log[-1], _entries(log), start, end), "s2"), AppendReply)
     replies = replies or sent(server.advance(STEP), AppendReply)
-    reply = replies[-1] if replies else None
+    # A rejection beside an acknowledgement may belong to an earlier request.
+    reply = max(replies, key=lambda each: each.success, default=None)
     require(
         reply is not None and reply.success == fits,
         f"{setting} It did not {'accept' if fits else 'reject'} an AppendEntries with prev_index {start}.",

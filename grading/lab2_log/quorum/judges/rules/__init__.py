@@ -20,6 +20,7 @@ from grading.lab2_log.quorum.facts import Wrong, facts
 from grading.lab2_log.quorum.judges.rules import elections, replication, replies
 from grading.lab2_log.quorum.judges.rules.knowledge import Knowledge
 from grading.lab2_log.quorum.judges.rules.logs import Logs
+from grading.lab2_log.quorum.judges.rules.pairing import replies_directly
 from labs.lab2_log.quorum import Status
 
 CHECKS: dict[type, list[Any]] = {
@@ -52,7 +53,10 @@ def is_checked(run: Run) -> bool:
 
 def _violations(run: Run) -> Iterator[Wrong]:
     logs = Logs(run, facts(run))
-    servers = {str(name): Knowledge(name, logs) for name in run.cluster.with_role("server")}
+    servers = {
+        str(name): Knowledge(name, logs, replies_directly=replies_directly(run))
+        for name in run.cluster.with_role("server")
+    }
     events = [event for event in _messages(run) if event.node in servers]
     # A sync may hold a message back, so it belongs right after the event whose handler sent it.
     events.sort(key=lambda event: event.cause if event.kind == Kind.SEND else event.id)

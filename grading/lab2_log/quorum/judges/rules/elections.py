@@ -83,7 +83,6 @@ def _is_owed(server: Knowledge, request: Event, term: int) -> bool:
 def _check_vote(server: Knowledge, event: Event) -> Iterator[Wrong]:
     yield from _check_term(server, event)
     vote, name = event.what, server.name
-    is_pre_vote = isinstance(vote, PreVoteReply)
     if (
         not vote.granted
         and (request := server.answered_by(event))
@@ -91,27 +90,31 @@ def _check_vote(server: Knowledge, event: Event) -> Iterator[Wrong]:
     ):
         reason = f"Server {name} denied a RequestVote of {event.peer}, although it had voted for that server."
         yield Wrong("grant", reason, (request.id, event.id), "a grant", "a denial")
-    if not vote.granted or (not is_pre_vote and vote.term in server.voted_in):
+    # Once the term has a leader, the voter's log may have grown since it cast the vote that it now repeats.
+    if not vote.granted or vote.term in server.leader_commits:
         return
-    key = (PreVote, event.peer, vote.asked) if is_pre_vote else (RequestVote, event.peer, vote.term)
-    (own, shown_by), (claim, asked_in) = server.least_log_end(), server.claims.get(key, (None, 0))
+    own, shown_by = server.least_log_end()
+    claim, asked_in = server.claims.get((event.peer, vote.term), (None, 0))
     if claim is not None and claim < own:
-        what = "granted a pre-vote to" if is_pre_vote else "voted for"
         yield Wrong(
-            "pre-vote" if is_pre_vote else "voter's log",
-            f"Server {name} {what} {event.peer}, whose log is less up to date than its own.",
+            "voter's log",
+            f"Server {name} voted for {event.peer}, whose log is less up to date than its own.",
             (shown_by, asked_in, event.id),
             f"a denial, because the voter's log reaches entry {own[1]} of term {own[0]}",
             f"a grant for a log that ends with entry {claim[1]} of term {claim[0]}",
         )
+
+
+def _check_pre_vote(server: Knowledge, event: Event) -> Iterator[Wrong]:
+    yield from _check_term(server, event)
     if (
-        is_pre_vote
+        event.what.granted
         and server.contact
         and server.answered_by(event)
-        and server.has_recent_leader(event.time, vote.term)
+        and server.has_recent_leader(event.time, event.what.term)
     ):
         reason = (
-            f"Server {name} granted a pre-vote, although it had a message from its leader within the minimum "
+            f"Server {server.name} granted a pre-vote, although it had a message from its leader within the minimum "
             "election timeout."
         )
         yield Wrong("pre-vote", reason, (server.contact.id, event.id), "a denial", "a grant")
@@ -136,7 +139,7 @@ def _tally(voters: set[str], members: frozenset[str]) -> tuple[str, str]:
 CHECKS = {
     PreVote: _check_campaign,
     RequestVote: _check_campaign,
-    PreVoteReply: _check_vote,
+    PreVoteReply: _check_pre_vote,
     VoteReply: _check_vote,
     AppendEntries: _check_leader,
     InstallSnapshot: _check_leader,

@@ -35,8 +35,9 @@ def own_term(message: object) -> int:
 class Knowledge:
     """Lower and upper bounds on a server's state. Upper bounds survive restarts, because it may persist anything."""
 
-    def __init__(self, name: str, logs: Logs) -> None:
+    def __init__(self, name: str, logs: Logs, *, replies_directly: bool) -> None:
         self.name, self.logs = name, logs
+        self.replies_directly = replies_directly
         self.acknowledged: Log = ()
         """The entries that the server has acknowledged, and that no later leader may have truncated."""
         self.acknowledged_in = 0
@@ -47,12 +48,14 @@ class Knowledge:
         self.sent_term = self.highest_term = self.led_term = self.told_commit = self.last_event = 0
         self.covered = defaultdict[int, int](int)
         """For each term, the highest index up to which the leader's requests can have made the logs match."""
+        self.early = defaultdict[int, set[tuple[int, int, int]]](set)
+        """For each term: ``prev_index``, ``prev_term`` and last index of each request that does not fit yet."""
         self.leader_commits = defaultdict[int, int](int)
         self.pre_votes = defaultdict[int, set[str]](set)
         self.votes = defaultdict[int, set[str]](set)
         self.voted_in: dict[int, str] = {}
-        self.claims: dict[tuple[type, str, int], tuple[tuple[int, int], int]] = {}
-        """For each kind of vote, candidate and term: the best log end that it claimed, and the event ID."""
+        self.claims: dict[tuple[str, int], tuple[tuple[int, int], int]] = {}
+        """For each candidate and term: the best log end that it claimed, and the event ID."""
         self.matches = defaultdict[int, dict[str, int]](dict)
         """For each term that it led, the highest index that each follower has acknowledged."""
         self.newest_replies = defaultdict[int, dict[str, int]](dict)
@@ -72,12 +75,14 @@ class Knowledge:
         self._last_delivery: Event | None = None
 
     def answered_by(self, send: Event) -> Event | None:
-        """Return the delivery whose handler sent this message, or None if a timer did.
+        """Return the delivery that this message responds to, or None if that is unknown.
 
-        A timer may send a message that was prepared earlier, so that message need not reflect recent deliveries.
+        A timer, or a program that holds messages back, may send a message that was prepared earlier, so that message
+        need not reflect recent deliveries.
         """
         last = self._last_delivery
-        return last if last is not None and last.id == send.cause else None
+        is_direct = self.replies_directly and last is not None and last.id == send.cause
+        return last if is_direct else None
 
     def least_log_end(self) -> tuple[tuple[int, int], int]:
         """Return a lower bound on the term and index of the last entry, and the ID of the event that shows it."""
@@ -124,10 +129,17 @@ class Knowledge:
                 return index
         return 0
 
+    def stored_everywhere_in(self, term: int) -> int:
+        """Return the index that all followers acknowledged in this term, which commits even older entries (§5.4.2)."""
+        memberships = self.logs.memberships(self.logs.of_leader.get(term) or ())
+        followers = set[str]().union(*memberships) - {self.name}
+        return min((self.matches[term].get(peer, 0) for peer in followers), default=0)
+
     def may_know_committed(self, index: int) -> bool:
         if index > max(self.told_commit, self.own_commit):
-            led = (t for t, (leader, *_) in self.logs.facts.leaders.items() if leader == self.name)
-            self.own_commit = max(map(self.committed_in, led), default=0)
+            led = [t for t, (leader, *_) in self.logs.facts.leaders.items() if leader == self.name]
+            commits = [*map(self.committed_in, led), *map(self.stored_everywhere_in, led)]
+            self.own_commit = max(commits, default=0)
         is_known = index <= max(self.told_commit, self.own_commit)
         return is_known or self.has_unknown_log or self.may_be_alone()
 
@@ -147,8 +159,8 @@ class Knowledge:
                 newest[peer] = max(newest.get(peer, 0), event.cause)
                 if success:
                     matches[peer] = max(matches.get(peer, 0), index)
-            case PreVote(_, index, last_term) | RequestVote(_, index, last_term):
-                key, claim = (type(message), peer, term), ((last_term, index), event.id)
+            case RequestVote(_, index, last_term):
+                key, claim = (peer, term), ((last_term, index), event.id)
                 self.claims[key] = max(self.claims.get(key, claim), claim)
             case PreVoteReply(_, asked, True):
                 self.pre_votes[asked].add(peer)
@@ -172,15 +184,26 @@ class Knowledge:
         self.contact = event
         end = last_sent(message)[1]
         is_snapshot = isinstance(message, InstallSnapshot)
-        start = 0 if is_snapshot else message.prev_index
+        start, start_term = (0, 0) if is_snapshot else (message.prev_index, message.prev_term)
         if log is None:
             self.has_unknown_log = True
-        elif is_snapshot or (message.prev_term, start) in self.may_have:
-            self.may_have.update(zip(log[start:end], range(start + 1, end + 1), strict=False))
-            self.covered[term] = max(self.covered[term], end)
-        commit = max(self.leader_commits[term], end if is_snapshot else message.commit)
-        self.leader_commits[term] = commit
-        self.told_commit = max(self.told_commit, min(commit, self.covered[term]))
+        else:
+            self.early[term].add((start, start_term, end))
+            self._accept_fitting_requests(term, log)
+        commit = end if is_snapshot else message.commit
+        self.leader_commits[term] = max(self.leader_commits[term], commit)
+        # An index that an earlier leader committed is committed in this leader's log too.
+        known = min(max(self.leader_commits.values()), self.covered[term])
+        self.told_commit = max(self.told_commit, known)
+
+    def _accept_fitting_requests(self, term: int, log: Log) -> None:
+        """A follower may keep a request that it rejected, and accept it once other requests have filled the gap."""
+        for request in sorted(self.early[term]):
+            start, start_term, end = request
+            if (start_term, start) in self.may_have:
+                self.early[term].remove(request)
+                self.may_have.update(zip(log[start:end], range(start + 1, end + 1), strict=False))
+                self.covered[term] = max(self.covered[term], end)
 
     def note_sent(self, event: Event) -> None:
         message = event.what

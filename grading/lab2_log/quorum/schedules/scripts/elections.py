@@ -15,6 +15,7 @@ from grading.lab2_log.quorum.fakes.scripted_peers import (
     entries,
     with_term,
 )
+from grading.lab2_log.quorum.judges.rules.logs import last_sent
 from grading.lab2_log.quorum.schedules.scripts.kinds import (
     FORGOTTEN,
     Scripted,
@@ -132,6 +133,15 @@ def one_vote(script: Script) -> Steps:
     yield from ask_vote(script, "s3", 1, 0, 0)
 
 
+def loser_asks_again(script: Script) -> Steps:
+    """Server s1 votes for s2, but s3 wins and replicates entries. Server s1 may repeat its vote only in that term."""
+    yield from ask_vote(script, "s2", 1, 0, 0)
+    yield from teach(script, "s3", 1, entries(1, 1))
+    yield Rest(FORGOTTEN)
+    for term in (1, 2):
+        yield from ask_vote(script, "s2", term, 0, 0)
+
+
 def vote_after_crash(script: Script) -> Steps:
     """Server s1 votes for s2 and loses power. Then s3 requests its vote in the same term."""
     yield Rest(5 * MS)
@@ -143,7 +153,7 @@ def own_vote(script: Script) -> Steps:
     """Server s1 votes for itself as a candidate. Then s3 requests its vote in the same term."""
     request = yield from to_candidate(script, "s2")
     if request is not None:
-        yield from ask_vote(script, "s3", request.term, 9, 9)
+        yield from ask_vote(script, "s3", request.term, request.last_term, request.last_index)
 
 
 def steps_down_and_is_asked(script: Script) -> Steps:
@@ -153,7 +163,7 @@ def steps_down_and_is_asked(script: Script) -> Steps:
         return
     script.say("s2", AppendEntries(request.term, 0, 0, (), 0))
     yield Rest(20 * MS)
-    yield from ask_vote(script, "s4", request.term, 9, 9)
+    yield from ask_vote(script, "s4", request.term, request.last_term, request.last_index)
 
 
 def late_vote(script: Script) -> Steps:
@@ -324,7 +334,8 @@ def leads_and_is_asked(script: Script) -> Steps:
     first = yield Expect("s2", AppendEntries, within=300 * MS)
     if first is None:
         return
-    script.say("s3", PreVote(first.term + 1, 9, first.term))
+    last_term, last_index = last_sent(first)
+    script.say("s3", PreVote(first.term + 1, last_index, last_term))
     reply = yield Expect("s3", PreVoteReply, within=50 * MS)
     if reply is not None and reply.granted:
         text = (
@@ -553,5 +564,13 @@ SCRIPTS = (
         "the server must retry after every election timeout",
         asks_again,
         2_200 * MS,
+    ),
+    Scripted(
+        "a defeated candidate asks again in the next term",
+        "D1",
+        "the voter must compare the logs again",
+        loser_asks_again,
+        1_000 * MS,
+        shape={"servers": 5},
     ),
 )

@@ -20,6 +20,7 @@ from grading.lab2_log.quorum.fakes.scripted_peers import (
     value_words,
     with_term,
 )
+from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP
 from grading.lab2_log.quorum.schedules.calls import append as append_to
 from grading.lab2_log.quorum.schedules.calls import get, put
 from grading.lab2_log.quorum.schedules.scripts.elections import FIGURE_7
@@ -62,11 +63,24 @@ def figure_7(name: str, script: Script) -> Steps:
         )
         got = f"{status.last_index} entries, the last one of term {status.last_term}"
         script.complain("RF-S3", text, expected="11 entries, the last one of term 8", got=got)
+    status = yield from _announce_commit(script, 8, leader)
     if status is not None and status.commit != 11:
         text = "Server s1 has the leader's whole log but did not advance its commit index to the leader's."
         script.complain(
             "RF-L3", text, expected="commit index 11", got=f"commit index {status.commit}"
         )
+
+
+def _announce_commit(script: Script, term: int, log: tuple[Entry, ...]) -> Steps:
+    """Send heartbeats until s1 has applied ``log``, for as long as RF-L3 allows. Return the status of s1."""
+    interval = 50 * MS
+    for _ in range(CAUGHT_UP // interval):
+        status = script.look()
+        if status is None or status.applied >= len(log):
+            break
+        script.say("s2", append(term, log, len(log), commit=len(log)))
+        yield Rest(interval)
+    return script.look()
 
 
 def commit_table(script: Script) -> Steps:
@@ -226,8 +240,9 @@ def commit_does_not_go_back(script: Script) -> Steps:
     """A delayed message with an old commit index must not lower the commit index of s1."""
     log = entries(1, 1, 1)
     yield from teach(script, "s2", 1, log)
-    script.say("s2", append(1, log, 3, commit=3))
-    yield Rest(15 * MS)
+    before = yield from _announce_commit(script, 1, log)
+    if before is None or before.applied < 3:
+        return  # RF-L3 reports a follower that does not catch up
     script.say("s2", append(1, log, 3, commit=1))
     yield Rest(15 * MS)
     status = script.look()
@@ -525,7 +540,7 @@ SCRIPTS = (
             "D2",
             f"the log of follower {name} must become equal to the leader's, without needless truncation",
             partial(figure_7, name),
-            700 * MS,
+            700 * MS + CAUGHT_UP,
         )
         for name in "abcdef"
     ),
@@ -572,7 +587,7 @@ SCRIPTS = (
         "D2",
         "the commit index must not decrease",
         commit_does_not_go_back,
-        300 * MS,
+        300 * MS + CAUGHT_UP,
     ),
     Scripted(
         "the entry at prev_index has another term",

@@ -51,7 +51,8 @@ def teach(
     prev = len(log)
     for _ in range(tries):
         script.say(leader, append(term, log, prev, commit=commit))
-        reply = yield Expect(leader, AppendReply, within=200 * MS)
+        # A reply from an earlier term says nothing about this leader's log.
+        reply = yield Expect(leader, AppendReply, lambda reply: reply.term >= term, 200 * MS)
         if reply is None:
             continue
         if reply.term > term:
