@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from distlab.core import Address, Timer
+from distlab.core import MS, Address, Message, Timer
 from distlab.grade.mutants import Variants
 from labs.lab2_log import election
 from labs.lab2_log.quorum import (
     PreVote,
+    PreVoteReply,
     RequestVote,
     VoteReply,
 )
@@ -138,3 +139,97 @@ def often_at_either_end(server: Server) -> None:
     least, most = server.config.election
     drawn = server.random.randint(least, most)
     server.set_timer(Election(), server.random.choice((least, drawn, drawn, most)))
+
+
+class Repeat(Timer, frozen=True):
+    """The timer for resending a vote or a RequestVote."""
+
+
+@variant()
+class GrantsWhatItMay(Raft):
+    """Repeats its vote without comparing logs, also unasked and after a restart, and resends its own RequestVote.
+
+    Without a recent leader, it grants every pre-vote, whatever the term and the log.
+    """
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.set_timer(Repeat(), self.config.heartbeat)
+
+    def on_pre_vote(self, request: PreVote, sender: Address) -> None:
+        granted = not election.has_recent_leader(self)
+        self.send(sender, PreVoteReply(self.current_term, request.term, granted))
+
+    def on_request_vote(self, request: RequestVote, sender: Address) -> None:
+        if (request.term, sender) == (self.current_term, self.voted_for):
+            self.send(sender, VoteReply(self.current_term, granted=True))
+        else:
+            super().on_request_vote(request, sender)
+            self.set_timer(Repeat(), self.config.heartbeat)
+
+    def on_pre_vote_reply(self, reply: PreVoteReply, sender: Address) -> None:
+        super().on_pre_vote_reply(reply, sender)
+        self.set_timer(Repeat(), self.config.heartbeat)
+
+    def on_repeat(self, timer: Repeat) -> None:
+        log = self.raft_log
+        if self.role == "candidate":
+            for peer in self.peers:
+                self.send(peer, RequestVote(self.current_term, log.last_index, log.last_term))
+            self.set_timer(timer, self.config.heartbeat)
+        elif self.voted_for is not None and self.voted_for != self.address:
+            self.send(self.voted_for, VoteReply(self.current_term, granted=True))
+
+
+@variant()
+class StaysWithItsLeader(Raft):
+    """Keeps its term when a candidate challenges a known leader: a follower denies the vote, and a leader is silent.
+
+    It also draws one election timeout per start, checks its quorum after each minimum timeout, and asserts that a
+    candidate's log is possible.
+    """
+
+    timeout: int
+
+    def on_start(self) -> None:
+        self.timeout = self.random.randint(*self.config.election)
+        super().on_start()
+
+    def set_timer(self, timer: Timer, after: int) -> None:
+        if isinstance(timer, Election):
+            after = self.timeout
+        elif isinstance(timer, QuorumCheck):
+            after = self.config.election[0]
+        super().set_timer(timer, after)
+
+    def on_election(self, timer: Election) -> None:
+        self.leader = None  # also on a non-member, whose vote may be needed
+        super().on_election(timer)
+
+    def on_request_vote(self, request: RequestVote, sender: Address) -> None:
+        assert request.last_term < request.term, "a candidate has no entry of its new term"
+        if self.leader is None:
+            super().on_request_vote(request, sender)
+        elif self.role != "leader":
+            self.send(sender, VoteReply(self.current_term, granted=False))
+
+
+class Flush(Timer, frozen=True):
+    """The timer for sending the message that is held."""
+
+
+@variant()
+class HoldsItsLastMessage(Raft):
+    """Holds each message for 2 ms, or until it has another one to send, so one request may release another's reply."""
+
+    held: tuple[Address, Message] | None = None
+
+    def send(self, to: Address, message: Message) -> None:
+        self.on_flush(Flush())
+        self.held = (to, message)
+        self.set_timer(Flush(), 2 * MS)
+
+    def on_flush(self, timer: Flush) -> None:
+        if self.held is not None:
+            super().send(*self.held)
+            self.held = None

@@ -104,3 +104,29 @@ class RemembersWhatIsCommitted(Raft):
             self.disk.delete("commit")
             self.disk.append("commit", Committed(self.commit_index))
             self.disk.sync("commit", "/")
+
+
+@variant(replaces="persistence:make_durable")
+def rewrites_everything(server: Server) -> None:
+    """Atomically replaces the whole file at each save, and syncs the directory both before and after the rename."""
+    server.disk.sync("/")
+    _save_snapshot(server)
+
+
+@variant(replaces="persistence:save_entries")
+def syncs_each_entry(server: Server, first: int) -> None:
+    """Writes and syncs one entry at a time, so a long request delays its reply by many syncs."""
+    log = server.raft_log
+    for index in range(first, log.last_index + 1):
+        server.disk.append(FILE, Placed(index, (log.entry_at(index),)))
+        server.disk.sync(FILE)
+        server.disk.sync("/")
+    server.persisted_index = log.last_index
+
+
+@variant()
+class RewritesAfterAFailedSync(Raft):
+    """Writes its whole state to a new file after a failed sync, instead of stopping."""
+
+    def on_sync_failed(self, path: str, error: str) -> None:
+        _save_snapshot(self)
