@@ -33,3 +33,48 @@ variants.edit(
                         return""",
     ),
 )
+variants.edit(
+    "batching-auction",
+    "auction",
+    "Records only the best bid of 250 ms, with its address as the ID, and asks a minority only after 300 ms more.",
+    ("str(self.calls)", "f'{self.calls} {id(asyncio.current_task())}'"),
+    (
+        "calls = [asyncio.create_task(notary.record(item, amount)) for notary in notaries]",
+        """async def ask(rank, notary):
+        await asyncio.sleep(0.3 if 2 * rank > len(notaries) else 0)
+        await notary.record(item, amount)
+
+    calls = {asyncio.create_task(ask(*each)) for each in enumerate(set(notaries))}""",
+    ),
+    ("highest: dict[str, int] = {}", "highest, offers, unclaimed = {}, {}, set()"),
+    (
+        "await record_at_majority(notaries, item, amount)",
+        """offers[item] = max(amount, offers.get(item, 0))
+            await asyncio.sleep(0.25)
+            await record_at_majority(notaries, item, best := offers[item])
+            if best > highest.get(item, 0):
+                highest[item] = best
+                unclaimed.add((item, best))""",
+    ),
+    ("highest.get(item, 0) < amount", "(item, amount) in unclaimed"),
+    ("highest[item] = amount", "unclaimed.remove((item, amount))"),
+    ('"highest": highest[item]', '"highest": amount if is_accepted else highest[item]'),
+)
+variants.edit(
+    "lingering-auction",
+    "auction",
+    "Retries for 450 ms after its decision, with one ID for all records, and lets closed sockets send what they hold.",
+    ("self.socket.connect(endpoint)", "self.endpoint = endpoint"),
+    ('"id": key', '"id": ""'),
+    (
+        'await self.socket.send_multipart([b"", body])\n'
+        "                await asyncio.wait([receipt], timeout=RETRY)",
+        """with self.socket.context.socket(zmq.DEALER) as socket:
+                    socket.connect(self.endpoint)
+                    for _ in range(50):
+                        await socket.send_multipart([b"", body])
+                        if await socket.poll(400):
+                            return""",
+    ),
+    ("call.cancel()", "asyncio.get_running_loop().call_later(0.45, call.cancel)"),
+)
