@@ -9,7 +9,7 @@ import pytest
 from grading.lab2_log.groups import facts as groups
 from grading.lab2_log.groups.judges import coordinators, liveness
 from grading.lab2_log.replication import facts as log
-from grading.lab2_log.replication.judges import commits, waiting
+from grading.lab2_log.replication.judges import commits, elections, waiting
 from grading.lab2_log.storage import facts as storage
 from tests.labs.acquittal import assert_acquitted
 
@@ -55,7 +55,7 @@ HEEDS_ALL = (log.Facts, "heeded", lambda self, life, at: _heeded(self, life, at)
 TELLS_OF_NOW = (storage.LogOracle, "_is_still_so", lambda *_: True)
 ANSWERED_LAST = (waiting, "_asked", last_answers)
 NO_PAUSES = (commits, "Pause", type(None))
-AT_ONCE = (waiting, "MOMENT", -1)
+AT_ONCE = (waiting, "STEADY", -1)
 NEVER_HELD = (log, "held_since", lambda run, node, time: time)
 NEVER_STUCK = (liveness, "_was_stuck", lambda *_: False)
 NEVER_AT_WORK = (liveness, "_polls", lambda run, node: [(0, run.time)])
@@ -117,11 +117,23 @@ def reuse_request_ids(solution: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(solution.module("member"), "crc32", lambda name: 0)
 
 
+def allow_no_slack(solution: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Enforce exactly the 150 ms of LOG-L1, because the usual slack alone would excuse the run."""
+    monkeypatch.setattr(waiting, "MOMENT", 0)
+
+
+def allow_no_delay(solution: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let no leader hold a reply on purpose, so that only its pause can excuse the run."""
+    monkeypatch.setattr(elections, "PROMPT", 0)
+
+
 COMPANIONS = {
+    "ready-for-an-instant": allow_no_slack,
+    "answer-held-by-a-pause": allow_no_delay,
     "answers-behind-the-next-beat": "variant:drops-late-answers",
     "one-id-in-two-lives": reuse_request_ids,
 }
-"""Maps each run to the variant of another part that it needs."""
+"""Maps each run to the variant of another part, or the patch, that it needs."""
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,13 @@ from grading.lab2_log.replication.one_node.generate import SPEEDS
 from grading.lab2_log.replication.one_node.leading import LeaderRulesB, LeaderRulesC
 from grading.lab2_log.replication.one_node.stages import BROKER_B, BROKER_C
 from grading.lab2_log.replication.schedules import electing, following
-from grading.lab2_log.replication.unit_tests import answering, asking, specifications, three_brokers
+from grading.lab2_log.replication.unit_tests import (
+    answering,
+    asking,
+    followers,
+    specifications,
+    three_brokers,
+)
 
 PAGE = "labs/lab2.md"
 
@@ -63,11 +69,11 @@ _PART_B = Part(
             unit_tests=(
                 unit_test(
                     "a follower's high watermark stays within its log",
-                    asking.no_further_than_its_end,
+                    followers.no_further_than_its_end,
                 ),
                 unit_test(
                     "a follower's high watermark does not pass the leader's",
-                    asking.no_further_than_it_heard,
+                    followers.no_further_than_it_heard,
                 ),
                 unit_test(
                     "ListOffsets returns only committed offsets", answering.times_of_the_committed
@@ -75,6 +81,10 @@ _PART_B = Part(
                 unit_test(
                     "the high watermark waits for a proposed ISR member",
                     asking.waits_for_proposed_member,
+                ),
+                unit_test(
+                    "an overtaken fetch does not lower the high watermark",
+                    specifications.overtaken_fetch,
                 ),
             ),
         ),
@@ -98,7 +108,7 @@ _PART_B = Part(
                 unit_test(
                     "acks=0 gets no reply, even for a corrupt batch", answering.no_answer_is_wanted
                 ),
-                unit_test("a follower syncs before its next fetch", asking.has_what_it_says),
+                unit_test("a follower syncs before its next fetch", followers.has_what_it_says),
             ),
         ),
         Promise(

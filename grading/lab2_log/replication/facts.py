@@ -11,7 +11,6 @@ from msgspec import Struct
 
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
-from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import held_since
 from distlab.trace import Event, Kind
 from grading.lab2_log.replication.cluster import PARTITION
@@ -145,11 +144,9 @@ class Facts:
         known = self.known(life, at)
         return [known] if newest is known else [known, newest]
 
-    def lately_known(self, given: Answer) -> list[PartitionState | None]:
-        """Return the states on which the broker may have based this reply, newest first. A reply may be sent with a
-        short delay.
-        """
-        since = held_since(self.run, given.life[0], given.event.time - MOMENT)
+    def lately_known(self, given: Answer, delay: int) -> list[PartitionState | None]:
+        """Return the states that the broker may have used for a reply held for up to ``delay``, newest first."""
+        since = held_since(self.run, given.life[0], given.event.time - delay)
         news = [
             event.id
             for event in self.news[given.life]

@@ -42,7 +42,8 @@ def high_watermark(run: Run, known: Facts | None = None) -> Verdict:
     A caller may pass ``known`` to restrict the check to a subset of those messages.
     """
     found = known or facts(run)
-    highest: dict[tuple[Life, int], tuple[int, int]] = {}
+    rises: dict[tuple[Life, int], list[tuple[int, int]]] = defaultdict(lambda: [(0, 0)])
+    """For each incarnation and epoch, each new highest high watermark and the ID of the event that reported it."""
     announced = 0
     """The highest high watermark reported so far. It was valid when it was reported, so all records below it stay
     committed.
@@ -51,7 +52,9 @@ def high_watermark(run: Run, known: Facts | None = None) -> Verdict:
         answer, event = served.answer, served.event.id
         state = found.known(served.life, served.at)
         mark, epoch = answer.high_watermark, answer.leader_epoch
-        before, since = highest.get((served.life, epoch), (0, 0))
+        reported = rises[served.life, epoch]
+        # A reply may be sent some time after it was built, but it cannot be older than its request.
+        before, since = next(rise for rise in reversed(reported) if rise[1] < served.asked.id)
         if mark < before:
             return broken(
                 f"Leader {served.life[0]} moved its high watermark back from {before} to {mark} within "
@@ -61,7 +64,8 @@ def high_watermark(run: Run, known: Facts | None = None) -> Verdict:
                 expected=f"high watermark {before} or higher",
                 got=f"high watermark {mark}",
             )
-        highest[served.life, epoch] = mark, event
+        if mark > reported[-1][0]:
+            reported.append((mark, event))
         if mark > announced and state is not None:
             lacking = found.lacking(served.life, state, mark, served.at)
             if lacking and not found.was_committed(served.life[0], mark, served.at):
@@ -106,6 +110,14 @@ def acknowledged(run: Run) -> Verdict:
     the ISR, have the batch.
     """
     found = facts(run)
+    for look in (replicated_when_acknowledged, _on_its_own_disk, _refused_is_refused):
+        if (verdict := look(run, found)).is_broken:
+            return verdict
+    return _committed_by_too_few(found, min_insync(run))
+
+
+def replicated_when_acknowledged(run: Run, found: Facts) -> Verdict:
+    """Check that a large enough ISR had each batch at some time between its request and its acknowledgement."""
     least = min_insync(run)
     for done, end in found.acknowledged(ALL):
         broker, event = done.life[0], done.event.id
@@ -133,10 +145,7 @@ def acknowledged(run: Run) -> Verdict:
             ),
             got="an acknowledgement before that confirmation",
         )
-    for look in (_on_its_own_disk, _refused_is_refused):
-        if (verdict := look(run, found)).is_broken:
-            return verdict
-    return _committed_by_too_few(found, least)
+    return kept()
 
 
 def _on_its_own_disk(run: Run, found: Facts) -> Verdict:

@@ -12,11 +12,12 @@ import msgspec
 from distlab.check import Entry, History, Verdict, broken, kept
 from distlab.check import logs as logged
 from distlab.core import Fail, Ok
-from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
-from distlab.trace import Event, Kind
+from distlab.grade.unit_tests import MOMENT
+from distlab.trace import Kind
 from grading.lab2_log.replication.cluster import PARTITION
 from grading.lab2_log.replication.facts import facts, views
+from grading.lab2_log.replication.judges.waiting import PROMPT
 from grading.lab2_log.storage.fakes.clients import values_of
 from labs.lab2_log.brokers import (
     ALL,
@@ -34,6 +35,9 @@ from labs.lab2_log.brokers import (
     Produced,
     Replica,
 )
+
+SPARE_ROUND_TRIPS = 4
+"""The round trips that RL-L3 allows in addition to one per earlier epoch."""
 
 
 def replicas_agree(run: Run) -> Verdict:
@@ -112,7 +116,9 @@ def only_in_its_epoch(run: Run) -> Verdict:
         is_followers = isinstance(question, OffsetForEpoch) or (
             isinstance(question, Fetch) and question.replica != ""
         )
-        states = found.lately_known(given)
+        # LOG-L1 allows a delay, but a reply that names a later epoch than its request was built in that epoch.
+        is_rebuilt = is_followers and isinstance(answer, Fetched) and answer.leader_epoch > epoch
+        states = found.lately_known(given, MOMENT if is_rebuilt else PROMPT + MOMENT)
         if any(
             state is not None
             and state.leader == broker
@@ -196,18 +202,6 @@ def _as_poll(entry: Entry) -> Entry:
     return msgspec.structs.replace(entry, operation=logged.Poll(), outcome=outcome)
 
 
-def _asked_at(run: Run, answer: Event) -> int:
-    """Return the ID of the event that sent the request for this delivered answer, or the answer's own if unknown."""
-    events, cause = _by_id(run), answer
-    for kind in (Kind.SEND, Kind.DELIVER, Kind.SEND):
-        if cause.cause not in events or (cause := events[cause.cause]).kind != kind:
-            return answer.id
-    return cause.id
-
-
-_by_id = once_per_run(lambda run: run.trace.by_id())
-
-
 def reconciles_in_time(run: Run) -> Verdict:
     """Check RL-L3: in each epoch, a follower may need at most one round trip per earlier epoch, plus four, to
     reconcile its log.
@@ -217,6 +211,9 @@ def reconciles_in_time(run: Run) -> Verdict:
     )
     rounds: Counter[tuple[str, int, int]] = Counter()
     last: dict[tuple[str, int, int], int] = {}
+    first_sent: dict[tuple[str, int, int], int] = {}
+    for event in run.trace.sent(Fetch, OffsetForEpoch):
+        first_sent.setdefault((event.node, event.incarnation, event.what.id), event.id)
     for event in run.trace.of(Kind.DELIVER):
         answer = event.what
         is_cut = (isinstance(answer, EpochOffset) and answer.error == NONE) or (
@@ -226,18 +223,19 @@ def reconciles_in_time(run: Run) -> Verdict:
             told = facts(run).known((event.node, event.incarnation), event.id)
             key = event.node, event.incarnation, told.leader_epoch if told else NO_EPOCH
             # The answers to several copies of one request, which a fault has held back, are one round trip.
-            if key not in last or _asked_at(run, event) > last[key]:
+            asked_at = first_sent.get((event.node, event.incarnation, answer.id), 0)
+            if key not in last or asked_at > last[key]:
                 rounds[key] += 1
                 last[key] = event.id
-    faults = run.tally.get("duplicate", 0)
+    limit = epochs + SPARE_ROUND_TRIPS + run.tally.get("duplicate", 0)
     for key, times in rounds.items():
-        if times > epochs + 4 + faults:
+        if times > limit:
             return broken(
                 f"Follower {key[0]} needed {times} round trips to find where its log diverges from the "
                 "leader's log. It must search backward by a whole leader epoch (term) per round trip, "
                 "not record by record.",
                 last[key],
-                expected=f"at most {epochs + 4 + faults} round trips",
+                expected=f"at most {limit} round trips",
                 got=f"{times} round trips",
             )
     return kept()

@@ -20,6 +20,8 @@ PROMPT = 150 * MS
 
 The judges add ``MOMENT``, for which slow syncs of log maintenance may hold a reply that was sent in time.
 """
+STEADY = PROMPT
+"""How long a batch must stay ready to be committed before a leader that checks periodically has to notice."""
 
 
 def _asked(
@@ -143,7 +145,7 @@ def producers_wait(run: Run) -> Verdict:
 def _could_be_committed(run: Run, found: Facts, life: Life, since: int, end: int) -> int | None:
     """Return the time at which the leader could first commit the records below ``end``, or None if it never could.
 
-    The condition must hold for at least ``MOMENT``, because the leader may propose another ISR member before it
+    The condition must hold for at least ``STEADY``, because the leader may propose another ISR member before it
     evaluates the condition.
     """
 
@@ -158,7 +160,7 @@ def _could_be_committed(run: Run, found: Facts, life: Life, since: int, end: int
     """The IDs of the events after which the ISR or its members' progress may have changed."""
     for event in found.news[life]:
         if event.id > since and is_ready(event.id):
-            last = events[bisect_right(events, event.time + MOMENT, key=lambda e: e.time) - 1].id
+            last = events[bisect_right(events, event.time + STEADY, key=lambda e: e.time) - 1].id
             if all(is_ready(at) for at in changes if event.id < at <= last):
                 return event.time
     return None

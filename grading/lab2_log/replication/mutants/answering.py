@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import structs
 
-from distlab.core import MS, Address
+from distlab.core import MS, Address, Timer
 from distlab.grade.mutants import Mutants
 from labs.lab2_log.batch import checked_head
 from labs.lab2_log.batches import Corrupt
@@ -14,6 +14,8 @@ from labs.lab2_log.brokers import (
     OFFSET_OUT_OF_RANGE,
     REQUEST_TIMED_OUT,
     EpochOffset,
+    Fetch,
+    LeaderAndIsr,
     ListedOffset,
     ListOffsets,
     Produce,
@@ -182,3 +184,34 @@ class LooksEachMillisecond(Broker):
     def set_fetch_timer(self, partition: Partition) -> None:
         if partition.fetches:
             self.set_timer(Due(partition.name), 1 * MS)
+
+
+@mutant("RL-S5", part="B")
+class OvertakenFetchLowersTheWatermark(Broker):
+    """The leader lowers its high watermark to the offset of an in-sync follower's delayed fetch."""
+
+    def on_fetch(self, request: Fetch, sender: Address) -> None:
+        super().on_fetch(request, sender)
+        partition = self.partitions.get(request.partition)
+        if partition is not None and partition.leads and request.replica in partition.isr:
+            partition.high_watermark = min(partition.high_watermark, request.offset)
+
+
+class StepDown(Timer, frozen=True):
+    news: LeaderAndIsr
+    sender: Address
+
+
+@mutant("RL-S7")
+class StepsDownLate(Broker):
+    """A deposed leader serves new requests for another 50 ms."""
+
+    def on_leader_and_isr(self, news: LeaderAndIsr, sender: Address) -> None:
+        partition = self.partitions.get(news.state.partition)
+        if partition is not None and partition.leads and news.state.leader != self.address:
+            self.set_timer(StepDown(news, sender), 50 * MS)
+        else:
+            super().on_leader_and_isr(news, sender)
+
+    def on_step_down(self, timer: StepDown) -> None:
+        super().on_leader_and_isr(timer.news, timer.sender)

@@ -8,10 +8,12 @@ from distlab.grade.rules import Breach, Rules, note, rule
 from distlab.grade.scenario import ONE_NODE
 from distlab.grade.unit_tests import MOMENT
 from distlab.grade.uptime import after, held_since
+from distlab.trace import Event
 from grading.lab2_log.replication.judges.waiting import PROMPT
 from grading.lab2_log.replication.one_node.cluster import follows
 from grading.lab2_log.replication.one_node.evidence import (
     Evidence,
+    SeenFetch,
     perhaps_caught_up,
     surely_caught_up,
 )
@@ -49,6 +51,8 @@ class _Leading(Rules):
         config = run.cluster.members[Address(node)].config
         assert isinstance(config, BrokerConfig)
         self.lag_time = config.lag_time
+        self.grace = max(PROMPT, self.lag_time // 2) + MOMENT
+        """The time that a leader has to propose a removal. It may check twice in each lag_time."""
         self.seen = Evidence()
 
     @classmethod
@@ -96,13 +100,16 @@ class _Leading(Rules):
         if (state := self.basis(proposal)) is None:
             return None
         for follower in sorted(set(state.isr) - {self.node, *proposal.isr}):
+            news = self.seen.epochs[state.leader_epoch][0]
             fetches = self.seen.fetches_in(state.leader_epoch, follower)
-            proof = surely_caught_up([f for f in fetches if f.event.id < self.event.cause])
-            since = f"{follower} was caught up"
-            if not fetches:
-                proof = [self.seen.epochs[state.leader_epoch][0]]
-                since = "the epoch began"
-            if proof and (waited := self.event.time - proof[0].time) < self.lag_time - MOMENT:
+            # The follower may have caught up between the leader's decision and its proposal.
+            earliest = held_since(self.run, self.node, self.event.time - self.grace)
+            moments = [seen.event for seen in fetches if seen.event.time >= earliest]
+            proofs = [self.proof_of_sync(news, fetches, at) for at in (*moments, self.event)]
+            if all(proofs):
+                proof = proofs[-1]
+                waited = self.event.time - proof[0].time
+                since = f"{follower} was caught up" if fetches else "the epoch began"
                 return Breach(
                     f"proposed to remove {follower} from the ISR only {waited // MS} ms after {since}",
                     *proof,
@@ -111,16 +118,19 @@ class _Leading(Rules):
                 )
         return None
 
+    def proof_of_sync(self, news: Event, fetches: list[SeenFetch], at: Event) -> list[Event]:
+        """Return the events, if any, that forbid a follower's removal just before ``at``. ``news`` began the epoch."""
+        earlier = [seen for seen in fetches if seen.event.id < at.id]
+        proof = surely_caught_up(earlier) if earlier else [news]
+        return proof if proof and at.time - proof[0].time < self.lag_time - MOMENT else []
+
     def late_removal(self) -> Breach | None:
         if not self.seen.adopted:
             return None
         adoption, state = self.seen.adopted[-1]
         if state.version in self.seen.proposals or state.version < max(self.seen.states):
             return None
-        grace = (
-            max(PROMPT, self.lag_time // 2) + MOMENT
-        )  # a leader may check twice in each lag_time
-        if self.event.time <= after(self.run, self.node, adoption.time, grace):
+        if self.event.time <= after(self.run, self.node, adoption.time, self.grace):
             return None
         for follower in sorted(set(state.isr) - {self.node}):
             since = self.member_since(follower)
@@ -128,7 +138,7 @@ class _Leading(Rules):
             if last := perhaps_caught_up(fetches):
                 # A follower may count as caught up for as long as its fetch is held.
                 since = max(since, last.time + last.what.max_wait)
-            if self.event.time > after(self.run, self.node, since, self.lag_time + grace):
+            if self.event.time > after(self.run, self.node, since, self.lag_time + self.grace):
                 return Breach(
                     f"did not propose to remove {follower} from the ISR, although {follower} had not "
                     f"been caught up for at least {(self.event.time - since) // MS} ms",

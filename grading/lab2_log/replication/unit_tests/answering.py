@@ -16,7 +16,6 @@ from labs.lab2_log.brokers import (
     NOT_LEADER,
     OFFSET_OUT_OF_RANGE,
     REQUEST_TIMED_OUT,
-    AlterPartition,
     EpochEnd,
     EpochOffset,
     Fetch,
@@ -157,7 +156,7 @@ def times_of_the_committed(solution: Solution) -> None:
             f"A consumer asked leader b1 for the offset of the first committed record and got {got}. The "
             f"log's only record {story}."
         )
-        broker.require(found == [offset], why, f"offset {offset}", got)
+        broker.require(set(found) == {offset}, why, f"offset {offset}", got)
 
 
 # -- part 2C -------------------------------------------------------------------------------------------------------
@@ -219,7 +218,7 @@ def only_leaders_answer(solution: Solution) -> None:
         "Only the leader may serve that request."
     )
     got = ", ".join(f"the error {error}" if error else "a successful reply" for error in errors)
-    broker.require(errors == [NOT_LEADER], why, f"the error {NOT_LEADER}", got or "no reply")
+    broker.require(set(errors) == {NOT_LEADER}, why, f"the error {NOT_LEADER}", got or "no reply")
 
 
 def _follows(solution: Solution) -> tuple[Broker, OffsetForEpoch | Fetch]:
@@ -229,15 +228,16 @@ def _follows(solution: Solution) -> tuple[Broker, OffsetForEpoch | Fetch]:
     broker.produce(1)
     broker.produce(1)
     broker.leads("b2", 1, "b1", "b2")
-    asked = broker.said(OffsetForEpoch, Fetch)
+    asked = broker.await_request()
     broker.require(
-        asked,
+        asked is not None,
         "Broker b1 became a follower of broker b2, but sent no request to b2. A follower must start "
         "replicating from its leader.",
         "an OffsetForEpoch or Fetch request to b2",
         "no request",
     )
-    return broker, asked[-1]
+    assert asked is not None
+    return broker, asked
 
 
 def a_refusal_cuts_nothing(solution: Solution) -> None:
@@ -356,19 +356,18 @@ def news_of_another_epoch(solution: Solution) -> None:
     """A broker must follow a new leader after LeaderAndIsr, even if a PartitionAltered reply had already revealed
     the same state.
     """
-    broker = Broker(solution, min_insync=1, lag_time=NEVER)
+    broker = Broker(solution, min_insync=1)
     broker.leads("b1", 0, "b1")
-    broker.fetch("b2", 0, 0)
-    broker.wait(100 * MS)
-    asked = [m.id for m in broker.said(AlterPartition)]
+    asked = broker.fetch_until_proposed("b2", 0, 0)
     why = (
         "Leader b1 did not ask the controller to add follower b2 to the in-sync replicas, although b2 has "
         "caught up."
     )
-    broker.require(asked, why, "a request (AlterPartition) to add b2", "no request")
+    broker.require(asked is not None, why, "a request (AlterPartition) to add b2", "no request")
+    assert asked is not None
     broker.effects.clear()
     state = PartitionState(PARTITION, ("b1", "b2", "b3"), "b2", 1, ("b1", "b2"), broker.version + 1)
-    answer = PartitionAltered(asked[-1], state)
+    answer = PartitionAltered(asked.id, state)
     broker.receives(
         "the controller's reply to b1's request (PartitionAltered) names b2 as the leader in epoch 1",
         answer,
@@ -433,15 +432,13 @@ def an_answer_that_says_nothing(solution: Solution) -> None:
     """The leader must keep waiting for a proposed ISR member after a deposed controller replies with the unchanged
     state.
     """
-    broker = Broker(solution, min_insync=1, lag_time=NEVER)
+    broker = Broker(solution, min_insync=1)
     broker.leads("b1", 0, "b1")
-    broker.fetch("b2", 0, 0)
-    broker.wait(100 * MS)
-    asked = [m.id for m in broker.said(AlterPartition) if "b2" in m.isr]
-    if not asked:
+    asked = broker.fetch_until_proposed("b2", 0, 0)
+    if asked is None:
         return  # Another test checks that the leader proposes b2.
     state = PartitionState(PARTITION, ("b1", "b2", "b3"), "b1", 0, ("b1",), broker.version)
-    answer = PartitionAltered(asked[-1], state)
+    answer = PartitionAltered(asked.id, state)
     broker.receives(
         "a deposed controller answers b1's request to add b2 with the unchanged partition state",
         answer,

@@ -11,8 +11,9 @@ from typing import Any
 from distlab.core import MS, Message
 from distlab.core.effects import Effect, Stopped
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import Bench, require
+from distlab.grade.unit_tests import MOMENT, Bench, require, sent
 from grading.lab2_log.replication.cluster import IN_TIME
+from grading.lab2_log.replication.judges.elections import SPARE_ROUND_TRIPS
 from grading.lab2_log.replication.judges.waiting import PROMPT
 from grading.lab2_log.storage.fakes import codec
 from labs.lab2_log.brokers import (
@@ -26,6 +27,7 @@ from labs.lab2_log.brokers import (
     UNKNOWN_LEADER_EPOCH,
     AlterPartition,
     BrokerConfig,
+    EpochEnd,
     EpochOffset,
     Fetch,
     Fetched,
@@ -131,6 +133,48 @@ class Broker(Bench):
 
     def wait(self, duration: int) -> None:
         self.after(f"{duration // MS} ms pass", self.advance(duration))
+
+    def await_request(self, since: int = 0) -> Fetch | OffsetForEpoch | None:
+        """Return the follower's latest request in ``effects[since:]``, and wait for one as long as RL-L1 allows."""
+        deadline = self.time + IN_TIME
+        while True:
+            requests = sent(self.effects[since:], Fetch, OffsetForEpoch)
+            if requests or self.time >= deadline:
+                return requests[-1] if requests else None
+            self.advance(MOMENT)
+
+    def await_fetch(self, end: EpochEnd, since: int = 0) -> Fetch | None:
+        """Like :meth:`await_request`, but let leader b1 reply to each OffsetForEpoch with ``end``."""
+        for _ in range(SPARE_ROUND_TRIPS + 1):
+            request = self.await_request(since)
+            if not isinstance(request, OffsetForEpoch):
+                return request
+            since = len(self.effects)
+            reply = EpochOffset(request.id, PARTITION, NONE, end.epoch, end.end_offset)
+            self.receives("b1 replies to an OffsetForEpoch request", reply, "b1")
+        return None
+
+    def first_fetch(self) -> Fetch:
+        """Return the fetch of a follower whose log is empty, and fail the test if it sends none."""
+        fetch = self.await_fetch(EpochEnd(NO_EPOCH, -1))
+        why = f"Broker {self.address} became a follower with an empty log, but sent no fetch to its leader, b1."
+        self.require(fetch is not None, why, "a Fetch request", "no Fetch request")
+        assert fetch is not None
+        return fetch
+
+    def fetch_until_proposed(
+        self, follower: str, offset: int, epoch: int, last_epoch: int = NO_EPOCH
+    ) -> AlterPartition | None:
+        """Repeat a fetch as long as RL-L1 allows, and return the proposal that adds the follower to the ISR, if any."""
+        began, steps = self.time, len(self.steps)
+        proposals: list[AlterPartition] = []
+        while not proposals and self.time < began + IN_TIME:
+            del self.steps[steps:]  # The report lists the repetitions as one step.
+            self.fetch(follower, offset, epoch, last_epoch)
+            self.wait(BrokerConfig().fetch_wait)
+            proposals = [m for m in self.said(AlterPartition) if follower in m.isr]
+        self.steps[-1] = f"{follower} keeps fetching there for {(self.time - began) // MS} ms"
+        return proposals[-1] if proposals else None
 
     def answer(self, request: int) -> Any:
         """Return the broker's reply to the request with this ID, or None if it has not replied yet."""
@@ -238,9 +282,7 @@ def asked_for_is_not_in(solution: Solution) -> None:
     """A follower that the leader has only proposed for the ISR must not count toward ``min_insync``."""
     broker = Broker(solution, min_insync=2, lag_time=NEVER)
     broker.leads("b1", 0, "b1")
-    broker.fetch("b2", 0, 0)
-    broker.wait(100 * MS)
-    if not any("b2" in m.isr for m in broker.said(AlterPartition)):
+    if broker.fetch_until_proposed("b2", 0, 0) is None:
         return  # The leader has not proposed b2, so there is nothing to test.
     refused = broker.produce(ALL)
     broker.wait(PROMPT)
@@ -268,12 +310,7 @@ def waits_for_proposed_member(solution: Solution) -> None:
     broker = Broker(solution, min_insync=1, lag_time=NEVER)
     broker.leads("b1", 0, "b1", "b2")
     broker.fetch("b2", 0, 0)
-    for _ in range(IN_TIME // PROMPT):
-        broker.fetch("b3", 0, 0)
-        broker.wait(PROMPT)
-        if any("b3" in proposal.isr for proposal in broker.said(AlterPartition)):
-            break
-    else:
+    if broker.fetch_until_proposed("b3", 0, 0) is None:
         return  # RL-L1 covers a leader that never proposes a follower.
     broker.steps.append("b1 has asked the controller to list b3 as in sync, and gets no reply")
     broker.produce(1)
@@ -313,20 +350,18 @@ def where_the_epoch_began(solution: Solution) -> None:
     """A new leader must propose a follower for the ISR once it reaches the offset at which the epoch started, and no
     earlier.
     """
-    broker = Broker(solution, min_insync=1, lag_time=NEVER)
-    broker.leads("b1", 0, "b1", "b2")
+    broker = Broker(solution, min_insync=2)  # The ISR is too small, so the high watermark stays 0.
+    broker.leads("b1", 0, "b1")
     for _ in range(3):
         broker.produce(1)
-    broker.leads("b1", 1, "b1", "b2")
+    broker.leads("b1", 1, "b1")
     for offset, may_come in ((2, False), (3, True)):
-        broker.fetch("b3", offset, 1, 0)
-        broker.wait(100 * MS)
-        asked = any("b3" in m.isr for m in broker.said(AlterPartition))
+        asked = broker.fetch_until_proposed("b3", offset, 1, 0) is not None
         broker.require(
             asked == may_come,
             f"Leader b1 {'did not ask' if may_come else 'asked'} the controller to add follower b3 to the "
             f"in-sync replicas when b3's log ended at offset {offset}. The leader's own log ended at "
-            "offset 3 when it was elected. It must ask as soon as b3 reaches that offset, and no earlier.",
+            "offset 3 when it was elected. It must ask once b3 reaches that offset, and no earlier.",
             "a request (AlterPartition) to add b3" if may_come else "no request to add b3",
             "a request (AlterPartition) to add b3" if asked else "no request to add b3",
         )
@@ -336,12 +371,10 @@ def answer_of_yesterday(solution: Solution) -> None:
     """A broker that has become the leader must ignore a late reply to a fetch that it sent as a follower."""
     broker = Broker(solution, "b2", min_insync=1, lag_time=NEVER)
     broker.leads("b1", 0, "b1", "b2")
-    asked = broker.said(Fetch)
-    why = "Broker b2 became a follower with an empty log, but sent no fetch to its leader, b1."
-    broker.require(asked, why, "a Fetch request", "no request")
+    asked = broker.first_fetch()
     broker.leads("b2", 1, "b1", "b2")
     blob = codec.place(codec.seal(codec.batch_of(["a"], [], 1)), 0, 0)
-    answer = Fetched(asked[0].id, PARTITION, high_watermark=0, leader_epoch=0, records=blob)
+    answer = Fetched(asked.id, PARTITION, high_watermark=0, leader_epoch=0, records=blob)
     broker.receives(
         "b1's late reply to an earlier fetch by b2 arrives with one record", answer, "b1"
     )
@@ -357,10 +390,12 @@ def answer_of_yesterday(solution: Solution) -> None:
 
 def behind_and_ahead(solution: Solution) -> None:
     """The leader must reject an older epoch with FENCED_LEADER_EPOCH and a newer one with UNKNOWN_LEADER_EPOCH."""
-    broker = Broker(solution, min_insync=1, lag_time=NEVER)
-    broker.leads("b1", 2, "b1", "b2", "b3")
     for epoch, error in ((1, FENCED_LEADER_EPOCH), (3, UNKNOWN_LEADER_EPOCH)):
-        for asked in (broker.fetch("b2", 0, epoch), broker.ask("b2", epoch, 0)):
+        for is_fetch in (True, False):
+            # Each request gets its own leader, because a newer epoch proves to a leader that its own has ended.
+            broker = Broker(solution, min_insync=1, lag_time=NEVER)
+            broker.leads("b1", 2, "b1", "b2", "b3")
+            asked = broker.fetch("b2", 0, epoch) if is_fetch else broker.ask("b2", epoch, 0)
             broker.wait(PROMPT)
             answer = broker.answer(asked)
             got = "no reply" if answer is None else answer.error or "no error"
@@ -370,79 +405,3 @@ def behind_and_ahead(solution: Solution) -> None:
                 f"the error {error}, but it sent {reply_text(answer)}."
             )
             broker.require(got == error, why, f"the error {error}", reply_text(answer))
-
-
-def no_further_than_its_end(solution: Solution) -> None:
-    """A follower's high watermark must not exceed its log end offset, even if the leader reports a higher one."""
-    broker = Broker(solution, "b2")
-    broker.leads("b1", 0, "b1", "b2")
-    asked = broker.said(Fetch)
-    why = "Broker b2 became a follower with an empty log, but sent no fetch to its leader, b1."
-    broker.require(asked, why, "a Fetch request", "no request")
-    blob = codec.place(codec.seal(codec.batch_of(["a"], [], 1)), 0, 0)
-    answer = Fetched(asked[0].id, PARTITION, high_watermark=5, leader_epoch=0, records=blob)
-    broker.receives("b1 answers b2's fetch with one record and high watermark 5", answer, "b1")
-    view = broker.view()
-    broker.require(
-        view.high_watermark <= view.end,
-        "Follower b2 set its high watermark (commit point) beyond the end of its own log, so it treats "
-        "records that it "
-        "does not have as committed.",
-        f"a high watermark of at most {view.end}",
-        f"high watermark {view.high_watermark}",
-    )
-
-
-def no_further_than_it_heard(solution: Solution) -> None:
-    """A follower's high watermark must not exceed the leader's, even if the follower has more records."""
-    broker = Broker(solution, "b2")
-    broker.leads("b1", 0, "b1", "b2")
-    asked = broker.said(Fetch)
-    why = "Broker b2 became a follower with an empty log, but sent no fetch to its leader, b1."
-    broker.require(asked, why, "a Fetch request", "no request")
-    blobs = [codec.place(codec.seal(codec.batch_of([v], [], 1)), n, 0) for n, v in enumerate("ab")]
-    answer = Fetched(
-        asked[0].id, PARTITION, high_watermark=1, leader_epoch=0, records=b"".join(blobs)
-    )
-    broker.receives("b1 answers b2's fetch with two records and high watermark 1", answer, "b1")
-    mark = broker.view().high_watermark
-    broker.require(
-        mark <= 1,
-        "Follower b2 set its high watermark (commit point) above the one that leader b1 had sent it, so "
-        "it treats an "
-        "uncommitted record as committed.",
-        "a high watermark of at most 1",
-        f"high watermark {mark}",
-    )
-
-
-def has_what_it_says(solution: Solution) -> None:
-    """A power failure must not lose any records below the offset of a fetch that the follower has already sent."""
-    broker = Broker(solution, "b2")
-    broker.leads("b1", 0, "b1", "b2")
-    asked = broker.said(Fetch)
-    why = "Broker b2 became a follower with an empty log, but sent no fetch to its leader, b1."
-    broker.require(asked, why, "a Fetch request", "no request")
-    blobs = [codec.place(codec.seal(codec.batch_of([v], [], 1)), n, 0) for n, v in enumerate("abc")]
-    answer = Fetched(
-        asked[0].id, PARTITION, high_watermark=0, leader_epoch=0, records=b"".join(blobs)
-    )
-    broker.receives("b1 answers b2's fetch with the records at offsets 0 to 2", answer, "b1")
-    for question in broker.said(OffsetForEpoch):
-        broker.receives(
-            "b1 replies that epoch 0 ends at offset 3",
-            EpochOffset(question.id, PARTITION, NONE, 0, 3),
-            "b1",
-        )
-    said = max(fetch.offset for fetch in broker.said(Fetch))
-    broker.crash()
-    broker.after("the power fails, and b2 restarts", broker.start())
-    broker.leads("b1", 0, "b1", "b2")
-    broker.wait(PROMPT)
-    end = broker.view().end
-    why = (
-        f"Follower b2 sent a fetch for offset {said}, which tells the leader that b2 has all earlier "
-        "records on disk. It then lost some of those records in a power failure. A follower must sync "
-        "records before it fetches past them."
-    )
-    broker.require(end >= said, why, f"log end offset {said}", f"log end offset {end}")

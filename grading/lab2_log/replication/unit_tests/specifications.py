@@ -44,6 +44,27 @@ def min_bytes(solution: Solution) -> None:
             )
 
 
+def overtaken_fetch(solution: Solution) -> None:
+    """The high watermark must not decrease when a follower's fetches arrive out of order."""
+    broker = Broker(solution, min_insync=1, lag_time=NEVER)
+    broker.leads("b1", 0, "b1", "b2")
+    for _ in range(2):
+        broker.produce(1)
+    for offset in (2, 1):
+        before = broker.view().high_watermark
+        fetch = Fetch(100 + offset, PARTITION, offset, replica="b2", leader_epoch=0, last_epoch=0)
+        broker.receives(f"follower b2's fetch at offset {offset} arrives", fetch, "b2")
+        broker.wait(PROMPT)
+        mark = broker.view().high_watermark
+        broker.require(
+            mark >= before,
+            f"Leader b1 moved its high watermark back from {before} to {mark} when a delayed fetch "
+            "arrived. Records that were committed must stay committed.",
+            f"high watermark {before}",
+            f"high watermark {mark}",
+        )
+
+
 def _end_of(epoch: int) -> EpochEnd:
     """Return the largest epoch in the leader's log that does not exceed ``epoch``, with its end offset."""
     older = [each for each in EPOCHS if each <= epoch]

@@ -1,4 +1,4 @@
-"""Correct implementations of parts 2B and 2C whose observable behavior differs from the reference solution's."""
+"""Correct implementations of parts 2B and 2C that each differ from the reference solution in one respect."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from labs.lab2_log.brokers import (
     REQUEST_TIMED_OUT,
     BrokerConfig,
     EpochEnd,
+    EpochOffset,
     Fetch,
     Fetched,
     LeaderAndIsr,
@@ -54,10 +55,10 @@ class CommitsOnATick(Broker):
 
 
 class Say(Timer, frozen=True):
-    """A timer for sending a delayed reply to a producer."""
+    """A timer for sending a delayed reply to a producer or follower."""
 
     to: str
-    answer: Produced
+    answer: Produced | EpochOffset
 
 
 class _AnswersLater(Broker):
@@ -275,11 +276,7 @@ class AnswersAsLateAsAllowed(Broker):
             super().send(to, message)
 
     def on_release(self, timer: Release) -> None:
-        answer = timer.answer
-        if isinstance(answer, Fetched):  # The reported high watermark must not decrease.
-            current = self.partitions[answer.partition].high_watermark
-            answer = structs.replace(answer, high_watermark=current)
-        self.send(timer.to, answer)
+        self.send(timer.to, timer.answer)
 
 
 @variant(replaces="follower:next_fetch")
@@ -291,7 +288,7 @@ def fetches_as_often_as_allowed(partition: Partition, number: int, config: Broke
 @variant_c()
 class ChangesEpochsAsSlowlyAsAllowed(Broker):
     """Reconciles in one round trip per earlier epoch plus four, the limit of RL-L3. When it is deposed, it replies to
-    each waiting producer only at the request's timeout.
+    each waiting producer only at the request's timeout. It replies to OffsetForEpoch from a timer.
     """
 
     round_trips: Counter[tuple[str, int]]
@@ -321,5 +318,11 @@ class ChangesEpochsAsSlowlyAsAllowed(Broker):
         partition.produces = []
         super().fail_waiting_requests(partition)
 
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, EpochOffset):
+            self.set_timer(Say(to, message), 3 * MS)
+        else:
+            super().send(to, message)
+
     def on_say(self, timer: Say) -> None:
-        self.send(Address(timer.to), timer.answer)
+        super().send(Address(timer.to), timer.answer)
