@@ -33,7 +33,7 @@ BEGINNING = PartitionState("p", NAMES, "b1", 1, NAMES, 0)
 RETURNS = "b2"
 """The follower that may fall behind and catch up repeatedly. The other follower falls behind at most once."""
 NOW, LONG_AGO, LAG = 1_000, 0, 100
-VERSIONS = 3
+CHANGES = 3
 
 
 class Write(Timer, frozen=True):
@@ -157,13 +157,18 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
 
     class Decides(Node):
         decided: PartitionState
+        changes: int
+        """How often the version has increased. Versions may skip numbers."""
 
         def on_start(self) -> None:
             self.decided = BEGINNING
+            self.changes = 0
 
         def on_alter_partition(self, request: AlterPartition, sender: Address) -> None:
             cluster = Decided({name: BrokerState(1) for name in NAMES}, {"p": self.decided})
             cluster = decisions.apply(cluster, Alter("b1", request), Rules(1))
+            if cluster.partitions["p"].version > self.decided.version:
+                self.changes += 1
             self.decided = cluster.partitions["p"]
             self.send(sender, PartitionAltered(request.id, self.decided))
 
@@ -201,8 +206,8 @@ def _valid(world: Any) -> str | bool:
 
 
 def _came_back(world: Any) -> bool:
-    decided = world["controller"].decided
-    return decided.version >= 2 and len(decided.isr) == 3
+    controller = world["controller"]
+    return controller.changes >= 2 and len(controller.decided.isr) == 3
 
 
 def _is_told_late(world: Any) -> bool:
@@ -214,7 +219,7 @@ def scope(cluster: Cluster) -> Scope:
     return Scope(
         cluster=cluster,
         invariants={"every ISR member must have all committed records": _valid},
-        prune=lambda world: world["controller"].decided.version >= VERSIONS,
+        prune=lambda world: world["controller"].changes >= CHANGES,
         seen={
             "a follower left the ISR and rejoined it": _came_back,
             "a record was committed and the leader had not yet learned of an ISR change": _is_told_late,

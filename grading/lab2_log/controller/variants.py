@@ -2,24 +2,32 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 from msgspec import Struct, structs
 
-from distlab.core import MS, Address, Message
+from distlab.core import MS, Address, Message, Timer
 from distlab.grade.mutants import Variants
+from labs.lab2_log import decisions
 from labs.lab2_log.brokers import (
+    Alive,
     AlterPartition,
     Heard,
     LeaderAndIsr,
     PartitionAltered,
     PartitionState,
 )
-from labs.lab2_log.controller import Controller, Tend
+from labs.lab2_log.controller import CLUSTER_KEY, Controller, Tend
 from labs.lab2_log.membership import InSync
-from labs.lab2_log.metadata import Command
+from labs.lab2_log.metadata import Cluster, Command, Register, Rules, decoded, encoded
+from labs.lab2_log.quorum import Cas
+from labs.lab2_log.replicas import Partition
 
 variant = Variants("E")
 
 SPARED = 150 * MS
+
+_apply = decisions.apply
 
 
 @variant()
@@ -154,3 +162,105 @@ class AnnouncesAsOftenAsAllowed(Controller):
         if self.is_active and last is not None and last.state.version == word.version:
             for _ in range(count, 4):
                 self.send(sender, last)
+
+
+@variant(replaces="decisions:apply")
+def counts_in_tens(cluster: Cluster, command: Command, rules: Rules) -> Cluster:
+    """Increase versions by ten, and remove a leader from the ISR when it restarts after a clean shutdown."""
+    before = cluster.partitions
+    if isinstance(command, Register) and (known := cluster.brokers.get(command.broker)):
+        is_clean = command.previous == known.life and not known.supersedes(
+            command.life, command.sent_at
+        )
+        for state in before.values():
+            if is_clean and state.leader == command.broker:
+                smaller = decisions.remove_from_isr(state, state.leader, rules, is_eligible=True)
+                cluster = decisions.with_partition(cluster, smaller)
+    cluster = _apply(cluster, command, rules)
+    for name, old in before.items():
+        if (new := cluster.partitions[name]) != old:
+            cluster = decisions.with_partition(
+                cluster, structs.replace(new, version=old.version + 10)
+            )
+    return cluster
+
+
+class Propose(Timer, frozen=True):
+    """A timer for sending a proposal that the leader has already decided on."""
+
+    request: AlterPartition
+
+
+@variant()
+class ProposesAsLateAsAllowed(InSync):
+    """Sends each proposal 105 ms after deciding on it, with a new ID for each copy. It admits only a follower that has
+    been caught up within ``lag_time``, and adds such a follower even to a pending proposal.
+    """
+
+    def wanted_isr(self, partition: Partition, state: PartitionState) -> tuple[str, ...]:
+        wanted = super().wanted_isr(partition, state)
+        oldest = self.monotonic() - self.config.lag_time
+        return tuple(
+            b for b in wanted if b in state.isr or partition.progress[b].caught_up >= oldest
+        )
+
+    def maybe_propose_isr(self, partition: Partition, *, again: bool = False) -> None:
+        state = partition.state
+        if again and state is not None and partition.proposal is not None:
+            members = {*partition.proposal, *self.wanted_isr(partition, state)}
+            partition.proposal = tuple(b for b in state.replicas if b in members)
+            partition.proposal_id = self.next_id()
+        super().maybe_propose_isr(partition, again=again)
+
+    def send_to_controllers(self, message: Alive | AlterPartition) -> None:
+        if isinstance(message, AlterPartition):
+            self.set_timer(Propose(message), 105 * MS)
+        else:
+            super().send_to_controllers(message)
+
+    def on_propose(self, timer: Propose) -> None:
+        super().send_to_controllers(timer.request)
+
+
+@variant()
+class RegistersSlowlyAndPipelines(Controller):
+    """Registers the first broker after 850 ms, and a fenced one at its third heartbeat. It pipelines its writes, and
+    announces states only from its periodic timer.
+    """
+
+    started_at: int
+    fenced_heartbeats: Counter[str]
+
+    def on_start(self) -> None:
+        self.started_at = self.monotonic()
+        self.fenced_heartbeats = Counter()
+        super().on_start()
+
+    def on_alive(self, word: Alive, sender: Address) -> None:
+        if not self.cluster.brokers and self.monotonic() < self.started_at + 850 * MS:
+            return
+        known = self.cluster.brokers.get(sender)
+        if known is not None and known.is_fenced and known.life == word.life:
+            self.fenced_heartbeats[sender] += 1
+            if self.fenced_heartbeats[sender] < 3:
+                return
+        else:
+            self.fenced_heartbeats[sender] = 0
+        super().on_alive(word, sender)
+
+    def write_next_decision(self) -> None:
+        pending = self.pending_metadata
+        if pending is None:
+            super().write_next_decision()
+            return
+        cluster = decoded(pending)
+        for command in self.queued_decisions:
+            cluster = decisions.apply(cluster, command, self.config.rules)
+        self.queued_decisions = []
+        self.pending_metadata = encoded(cluster)
+        if self.pending_metadata != pending:
+            self.write_to_quorum(Cas(CLUSTER_KEY, pending, self.pending_metadata))
+
+    def announce_partition_states(self) -> None:
+        if self.last_session_check == self.monotonic():
+            super().announce_partition_states()

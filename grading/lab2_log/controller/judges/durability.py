@@ -9,7 +9,7 @@ from distlab.grade.lab import Run
 from grading.lab2_log.controller import model
 from grading.lab2_log.controller.cluster import newest
 from grading.lab2_log.controller.facts import facts, is_model, isr_of, leaders_facts
-from grading.lab2_log.replication.facts import min_insync, views
+from grading.lab2_log.replication.facts import views
 from grading.lab2_log.replication.judges import commits
 from labs.lab2_log.brokers import ALL, crc_of
 
@@ -44,35 +44,7 @@ def acknowledged(run: Run) -> Verdict:
     """
     if is_model(run):
         return kept()
-    found, least = leaders_facts(run), min_insync(run)
-    for done, end in found.acknowledged(ALL):
-        state = found.known(done.life, done.at)
-        if state is None:
-            continue
-        if len(state.isr) < least:
-            return broken(
-                f"Leader {done.life[0]} acknowledged a batch with acks=all while too few replicas were in "
-                f"sync. The configured minimum (min_insync) is {least}.",
-                done.asked.id,
-                done.event.id,
-                expected=f"at least {least} in-sync replicas, or the error NOT_ENOUGH_REPLICAS",
-                got=f"a successful reply with only {' and '.join(state.isr)} in sync",
-            )
-        lacking = found.lacking(done.life, state, end, done.at)
-        if lacking:
-            return broken(
-                f"Leader {done.life[0]} acknowledged the record at offset {end - 1} with acks=all before "
-                f"follower {lacking[0]} had confirmed that it has the record. The leader must wait for "
-                "every in-sync replica, including those that it has asked the controller to list as in sync.",
-                done.asked.id,
-                done.event.id,
-                expected=(
-                    f"an acknowledgement after {lacking[0]} confirms the record (by fetching at offset "
-                    f"{end})"
-                ),
-                got="an acknowledgement before that confirmation",
-            )
-    return kept()
+    return commits.replicated_when_acknowledged(run, leaders_facts(run))
 
 
 def nothing_lost(run: Run) -> Verdict:

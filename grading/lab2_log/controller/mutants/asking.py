@@ -231,3 +231,15 @@ class DoublesTheLagTime(InSync):
         wanted = super().wanted_isr(partition, state)
         self.config = config
         return wanted
+
+
+@mutant("RL-L2")
+class ShortensTheLagTime(InSync):
+    """The leader proposes to remove a follower 60 ms before lag_time has passed."""
+
+    def wanted_isr(self, partition: Partition, state: PartitionState) -> tuple[str, ...]:
+        config = self.config
+        self.config = structs.replace(config, lag_time=config.lag_time - 60 * MS)
+        wanted = super().wanted_isr(partition, state)
+        self.config = config
+        return wanted

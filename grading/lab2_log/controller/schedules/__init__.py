@@ -384,4 +384,13 @@ SCHEDULES = (
         heal_at=1_700 * MS,
         snapshot_after=3,
     ),
+    # A controller has 1 s for the first election, and only a fault after that is certain to cause one from the ELR.
+    schedule(
+        "all brokers are paused for longer than their sessions",
+        "The next leader must come from the ELR.",
+        *FEW,
+        faults=tuple((At(1_100 * MS), Pause(b, 600 * MS)) for b in BROKERS),
+        able=BROKERS,
+        heal_at=1_700 * MS,
+    ),
 )
