@@ -43,6 +43,7 @@ RELEASES = (
     Release("0.2.0", "From abee0590", "43ae126875a8"),
     Release("0.2.0", "From 18049dd1", "19a078eec06e"),
     Release("0.2.0", "From c48411b7", "49269823db23"),
+    Release("0.3.0", "From 000ae998 (0.3.0)"),
 )
 """All earlier releases, oldest first."""
 
