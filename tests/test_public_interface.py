@@ -14,7 +14,9 @@ from tools.public_interface import commands, make_targets, members, options, par
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated")
 
 HERE = Path(__file__).parent
-every_interface = pytest.mark.parametrize("version", ["0.2.0", "abee0590", "18049dd1", "c48411b7"])
+every_interface = pytest.mark.parametrize(
+    "version", ["0.2.0", "abee0590", "18049dd1", "c48411b7", "000ae998"]
+)
 
 ADAPTED = """
 cli.class_grades.write_calculation cli.class_import.ClassList.write_grades cli.class_import.write_feedback

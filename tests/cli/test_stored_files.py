@@ -107,7 +107,7 @@ def test_a_course_file_opens(commit):
 @needs_sandbox
 @pytest.mark.parametrize(
     ("commit", "points"),
-    [("64a83ddd", "12"), ("abee0590", "15"), ("18049dd1", "15"), ("c48411b7", "15")],
+    [("64a83ddd", "12"), *((commit, "15") for commit in COMMITS[3:])],
 )
 def test_class_results_open_and_get_another_student(project, commit, points):
     students = unpack(commit, "class/", project / "out") / "students"
@@ -129,7 +129,8 @@ def test_class_results_open_and_get_another_student(project, commit, points):
     [
         ("abee0590", {"ada": "11.25"}),
         pytest.param("18049dd1", {"ada": "11.25", "cyd": "12"}, marks=pytest.mark.nightly),
-        ("c48411b7", {"ada": "11.25", "cyd": "12"}),
+        pytest.param("c48411b7", {"ada": "11.25", "cyd": "12"}, marks=pytest.mark.nightly),
+        ("000ae998", {"ada": "11.25", "cyd": "12"}),
     ],
 )
 def test_a_class_keeps_its_stored_seed_and_penalties(project, commit, late):
@@ -174,6 +175,11 @@ def test_a_counterexample_of_a_consensus_protocol_still_fails(
         ("c48411b7", "899be4", "DP-S1"),
         ("c48411b7", "222a0b", "TX2-C1"),
         ("c48411b7", "3ff60b", "EO-S5"),
+        ("000ae998", "899be4", "DP-S1"),
+        ("000ae998", "222a0b", "TX2-C1"),
+        ("000ae998", "3ff60b", "EO-S5"),
+        ("000ae998", "81c6e6", "SK-S1"),
+        ("000ae998", "41223b", "SK-S6"),
     ],
 )
 def test_a_counterexample_of_a_mutant_fails_as_before(project, commit, name, promise, capsys):
@@ -227,6 +233,12 @@ def test_a_run_of_check_protocol_is_replayed_and_tried_first(project, commit, ca
     assert run(["replay", "--id", "75e2eb"]) == FAILED
     assert "still broken: 75e2eb" in capsys.readouterr().out
     assert "saved as 75e2eb" in " ".join(pytest_in(project, "test_counter.py").stdout.split())
+
+
+def test_a_run_of_a_hosted_program_fails_as_before(project, capsys):
+    unpack("000ae998", "hosted/", project)
+    assert run(["replay", "--id", "131ead"]) == FAILED
+    assert "still broken: 131ead breaks counts_once, as before" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(("stage", "name"), [("walk", "ed0c4e"), ("attack", "20cfe5")])

@@ -1,7 +1,7 @@
 """Files that earlier releases really wrote, in one archive for each commit. Never regenerate them.
 
 0ed4a92 and c111e9d9 are release 0.1.0, 64a83ddd is release 0.2.0, and abee0590, 18049dd1 and c48411b7 kept that number.
-An archive contains what its commit could write:
+000ae998 is release 0.3.0. An archive contains what its commit could write:
 
 - ``student/.distlab``: after grading part 0C's mutant ``span-is-the-request``, grading part 0A, and one hint for OP-S1.
 - ``submission.tar.gz``: lab 0, with the reference's ``framing.py`` and ``echo.py``.
@@ -12,7 +12,7 @@ An archive contains what its commit could write:
 The archives since abee0590 also have:
 
 - ``class/settings``: seed 7, a penalty of 25%, and a table in which ada is one day late. The project's absolute path in
-  ``class`` was replaced with ``/course``, which is the only edit in any archive.
+  ``class``, and in ``spool`` below, was replaced with ``/course``, which is the only edit in any archive.
 - ``search/.distlab``: a counterexample that the adversary found in part 13A, and one of part 2D2 or 4A.
 - ``quiz``: a practice sheet about the reference solution of part 0B.
 - ``maelstrom``: the results of a valid run of ``lin-kv``.
@@ -25,18 +25,30 @@ The archives since 18049dd1 also have:
 - ``protocol``: the manual's test of a counter, and the run that ``check_protocol`` saved for it.
 - ``hosts.toml``: the manual's host, and one with every optional key.
 
-The archive of c48411b7 also has:
+The archives since c48411b7 also have:
 
 - in ``search``: a one-node run of part 12C.
-- ``walk`` and ``attack``: a test of a register, and the run that this stage of ``check_protocol`` saved for it. The
-  adversary had a larger budget than usual, because other stages find this bug first.
+- ``walk`` and ``attack`` (only c48411b7): a test of a register, and the run that this stage of ``check_protocol``
+  saved for it. The adversary had a larger budget than usual, because other stages find this bug first.
 - in ``release``: the file by which ``distlab doctor`` recognizes the release.
+
+The archive of 000ae998 also has the following. It has no MapReduce job, because an interrupted one starts again.
+
+- in ``search``: counterexamples of 14A's mutant ``fills-every-copy`` and 14D's mutant ``accepts-a-tie``.
+- ``hosted``: the manual's test of the pyzmq program ``counter.py``, and the run that ``check_protocol`` saved for it.
+- ``streams``: two jobs of lab 5 that were following their input, with ``RUN=old`` in the environment. Each of three
+  keys has a published window, an open window and a total in keyed state. ``jsonl`` has tumbling windows, and got
+  Ctrl-C. ``csv`` has sessions and an input with a UTF-8 byte-order mark, and got ``kill -9``.
+- ``spool``: lab 3's data after ``kill -9`` of every process. Job 1 has failed. In job 2, tasks 0 and 1 have finished,
+  task 2 was running, tasks 3 and 4 are waiting, and task 5 is canceled.
+- ``sql``: lab 4's data after ``kill -9`` of every process. A transfer of 30 between two accounts of 100 is in doubt in
+  both SQLite databases, because the coordinator halted after it had logged the commit.
 """
 
 import tarfile
 from pathlib import Path
 
-COMMITS = ("0ed4a92", "c111e9d9", "64a83ddd", "abee0590", "18049dd1", "c48411b7")
+COMMITS = ("0ed4a92", "c111e9d9", "64a83ddd", "abee0590", "18049dd1", "c48411b7", "000ae998")
 
 
 def files_of(commit, directory=""):
