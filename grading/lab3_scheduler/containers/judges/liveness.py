@@ -9,7 +9,8 @@ from __future__ import annotations
 from distlab.check import Entry, Verdict, bounded_liveness, broken, kept
 from distlab.core import MS, Fail
 from distlab.grade.lab import Run
-from distlab.trace import Kind
+from distlab.grade.unit_tests import MOMENT
+from distlab.trace import Event, Kind
 from grading.lab3_scheduler.containers.cluster import LABELS, slack, work
 from grading.lab3_scheduler.containers.facts import Facts, facts
 from grading.lab3_scheduler.containers.judges import words
@@ -108,7 +109,13 @@ def _kill_is_answered(run: Run, kill: Entry) -> Verdict:
             expected=words.error(UNKNOWN_APP),
             got=words.outcome(kill.outcome),
         )
-    if kill.is_failed and any(one.ended is None or one.ended > kill.ended for one in begun):
+    is_pending = any(one.ended is None or one.ended > kill.ended for one in begun)
+    # An application that only waits for MasterFinished is no longer running, and sends no Allocate.
+    is_running = is_pending and any(
+        (event.node, event.what.app) == (kill.client, name) and event.time > kill.ended + MOMENT
+        for event in run.trace.sent(p.Allocate)
+    )
+    if kill.is_failed and is_running:
         return broken(
             f"A request to kill application {name!r} (KillApp) failed, although that application was "
             "still running.",
@@ -252,12 +259,12 @@ def no_surplus(run: Run) -> Verdict:
 
 def _did_no_work(found: Facts, container: int) -> bool:
     """Return whether a container completed no task for a reason outside the application's control."""
-    told = found.exits.get(container)
+    told, release = found.exits.get(container), found.releases.get(container)
     return (
         (
             told is not None
             and told[1] is not p.Exit.DONE
-            and (container in found.starts or container not in found.releases)
+            and (container in found.starts or release is None or release.id > told[0].id)
         )
         or container in found.refused
         or found.was_left_behind(container)
@@ -265,40 +272,58 @@ def _did_no_work(found: Facts, container: int) -> bool:
 
 
 def late_binding(run: Run) -> Verdict:
-    """Check SC-C2: among tasks with the same size, label and priority, a task that prefers the lease's node starts
+    """Check SC-C2: among tasks with the same size, label and priority, a task that prefers the lease's node is chosen
     first.
+
+    An AM may send its starts in another order than it chose their tasks. So a task does not count as waiting if the
+    AM could already have chosen it, correctly, for the lease with which it later starts.
     """
+    found = facts(run)
     for spec in _admitted(run):
-        never = {task.name: task for task in spec.tasks}
-        seen: set[int] = set()
-        for event in run.trace.of(Kind.SEND):
-            what = event.what
-            if not isinstance(what, p.StartContainer) or what.lease.lease.app != spec.name:
-                continue
-            lease, task = what.lease.lease, what.task
-            if lease.container in seen:
-                continue
-            seen.add(lease.container)
-            fresh = task.name in never
-            never.pop(task.name, None)
-            if not fresh or task.prefers == lease.node:
-                continue
-            for other in never.values():
-                alike = (other.capability, other.label, other.priority) == (
-                    task.capability,
-                    task.label,
-                    task.priority,
-                )
-                if alike and other.prefers == lease.node:
+        waiting = {task.name: task for task in spec.tasks}
+        first_starts: dict[str, Event] = {}
+        for event in found.starts.values():
+            if event.what.lease.lease.app == spec.name:
+                first_starts.setdefault(event.what.task.name, event)
+        for name, event in first_starts.items():
+            while name in waiting and (other := _better_task(event.what, waiting)):
+                chosen = [
+                    task
+                    for task, start in first_starts.items()
+                    if task in waiting
+                    and _was_granted_before(found, start.what.lease.lease, event)
+                    and _better_task(start.what, waiting) is None
+                ]
+                if not chosen:
                     return broken(
-                        f"The ApplicationMaster used a container on node {lease.node} for task "
-                        f"{task.name!r}, although task {other.name!r}, whose data is on that node, was "
+                        f"The ApplicationMaster used a container on node {other.prefers} for task "
+                        f"{name!r}, although task {other.name!r}, whose data is on that node, was "
                         "waiting.",
                         event.id,
                         expected=f"task {other.name!r}",
-                        got=f"task {task.name!r}",
+                        got=f"task {name!r}",
                     )
+                for task in chosen:
+                    del waiting[task]
+            waiting.pop(name, None)
     return kept()
+
+
+def _was_granted_before(found: Facts, lease: p.Lease, event: Event) -> bool:
+    grant = found.grants.get(lease.container)
+    return grant is not None and grant[0].id < event.id
+
+
+def _better_task(start: p.StartContainer, waiting: dict[str, p.Task]) -> p.Task | None:
+    """Return a waiting task that ranks above the started one only because its data is on the lease's node."""
+    task, node = start.task, start.lease.lease.node
+    if task.prefers == node:
+        return None
+    wanted = (task.capability, task.label, task.priority, node)
+    for other in waiting.values():
+        if (other.capability, other.label, other.priority, other.prefers) == wanted:
+            return other
+    return None
 
 
 def few_messages(run: Run) -> Verdict:

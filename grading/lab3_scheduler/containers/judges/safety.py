@@ -194,12 +194,8 @@ def lost_container_ran(run: Run) -> bool:
 
 
 def lease_unused(run: Run) -> bool:
-    """Return whether a lease was voided because no task started in time."""
-    found = facts(run)
-    return any(
-        how is Exit.UNUSED and container not in found.releases
-        for container, (_, how) in found.exits.items()
-    )
+    """Return whether a container ended without a task. Its AM may have released it before the lease expired."""
+    return any(how is Exit.UNUSED for _, how in facts(run).reported_exits.values())
 
 
 def node_was_full(run: Run) -> bool:

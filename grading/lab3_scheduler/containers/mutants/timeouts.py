@@ -46,3 +46,12 @@ class MasterIgnoresPatience(ApplicationMaster):
     def on_start(self) -> None:
         self.config = structs.replace(self.config, patience=5)
         super().on_start()
+
+
+@mutant("SC-L1")
+class VoidsTooLate(ResourceManager):
+    """The RM cancels an unused lease only after two and a half times config.unused_lease."""
+
+    def on_start(self) -> None:
+        self.config = structs.replace(self.config, unused_lease=self.config.unused_lease * 5 // 2)
+        super().on_start()
