@@ -45,6 +45,10 @@ class TxnFacts(Struct):
     """The event in which each participant last sent a no vote."""
     votes: dict[str, int] = {}
     """The event in which each participant's first yes or read vote was delivered."""
+    agreed: dict[str, int] = {}
+    """The event in which the coordinator could first know of each yes or read vote, from a Vote or an Inquiry."""
+    asked_to_vote: set[str] = set()
+    """The participants that received a Prepare."""
     told: dict[str, int] = {}
     """The event in which each participant first received a Decision."""
     worked_on: dict[str, int] = {}
@@ -60,6 +64,10 @@ class TxnFacts(Struct):
     @property
     def holders(self) -> list[Address]:
         return sorted({step.holder for step in self.steps})
+
+    @property
+    def writers(self) -> set[Address]:
+        return {step.holder for step in self.steps if step.amount}
 
     def amount(self, account: str) -> int:
         return next((step.amount for step in self.steps if step.account == account), 0)
@@ -133,6 +141,14 @@ class Facts:
                 self.of(txn).worked_on.setdefault(event.node, event.id)
             case m.Vote(txn, "yes" | "read"):
                 self.of(txn).votes.setdefault(event.peer, event.id)
+                self.of(txn).agreed.setdefault(event.peer, event.id)
+            case m.Prepare(txn):
+                self.of(txn).asked_to_vote.add(event.node)
+            case m.Inquiry(txn):
+                # No Vote need have been sent, because a participant may crash just after it has prepared.
+                known = self.of(txn)
+                if event.peer in known.asked_to_vote and event.peer not in known.no:
+                    known.agreed.setdefault(event.peer, event.id)
             case m.Decision(txn):
                 self.of(txn).told.setdefault(event.node, event.id)
 

@@ -8,7 +8,16 @@ from distlab.core import MS, Address, Message
 from distlab.grade.mutants import Variants
 from labs.lab4_transactions import twophase as m
 from labs.lab4_transactions.coordinator import Coordinator
-from labs.lab4_transactions.participant import Branch, Participant
+from labs.lab4_transactions.participant import (
+    FILE,
+    Branch,
+    Ended,
+    Life,
+    Participant,
+    Prepared,
+    Record,
+)
+from labs.lab4_transactions.wal import scan
 
 variant = Variants("A")
 
@@ -138,3 +147,139 @@ class HoldsLocksAsLongAsAllowed(Participant):
     def on_start(self) -> None:
         self.config = structs.replace(self.config, idle=950 * MS, ask=950 * MS)
         super().on_start()
+
+
+class _CountsInquiries(Coordinator):
+    """Counts an Inquiry as a yes vote, because only a prepared participant sends one."""
+
+    def on_inquiry(self, inquiry: m.Inquiry, participant: Address) -> None:
+        super().on_inquiry(inquiry, participant)
+        self.on_vote(m.Vote(inquiry.txn, "yes"), participant)
+
+
+class _RepliesAfterAcks(Coordinator):
+    """Reports a commit to the client only when all participants have acknowledged it."""
+
+    clients: dict[m.Txn, Address]
+
+    def on_start(self) -> None:
+        self.clients = {}
+        super().on_start()
+
+    def reply_committed(self, client: Address, txn: m.Txn) -> None:
+        if txn in self.unacked:
+            self.clients[txn] = client
+        else:
+            super().reply_committed(client, txn)
+
+    def on_ack(self, ack: m.Ack, participant: Address) -> None:
+        super().on_ack(ack, participant)
+        if ack.txn in self.clients:
+            self.reply_committed(self.clients.pop(ack.txn), ack.txn)
+
+
+class _AbortsEarly(Coordinator):
+    """Aborts when a participant has restarted, spares a refuser the decision, and rejects IDs of future epochs."""
+
+    def on_execute(self, execute: m.Execute, client: Address) -> None:
+        if execute.txn.epoch > self.epoch:
+            self.send(client, m.Rejected(execute.txn, "this ID was never issued"))
+        else:
+            super().on_execute(execute, client)
+
+    def on_worked(self, worked: m.Worked, participant: Address) -> None:
+        active = self.active.get(worked.txn)
+        if active is not None and active.lives.get(participant, worked.life) != worked.life:
+            self.abort(worked.txn, f"{participant} restarted")
+        else:
+            super().on_worked(worked, participant)
+
+    def on_refused(self, refused: m.Refused, participant: Address) -> None:
+        if refused.txn in self.active:
+            self.active[refused.txn].participants.remove(participant)
+        super().on_refused(refused, participant)
+
+
+@variant()
+class InfersVotes(_CountsInquiries, _RepliesAfterAcks, _AbortsEarly):
+    """Infers votes from other messages than Vote, and replies to the client only after phase 2."""
+
+
+class _PreparedWithReply(Prepared, frozen=True, tag="Prepared"):
+    """A prepared record with one more field, which the reference's recovery skips."""
+
+    reply: m.Worked
+
+
+class _RepeatsWorked(Participant):
+    """Repeats the original Worked of a transaction that it has prepared, even after a restart."""
+
+    replies: dict[m.Txn, m.Worked]
+
+    def on_start(self) -> None:
+        super().on_start()
+        bodies, _ = scan(self.disk.read(FILE))
+        records = [m.from_body(body, Life | _PreparedWithReply | Ended) for body in bodies]
+        self.replies = {r.txn: r.reply for r in records if isinstance(r, _PreparedWithReply)}
+
+    def force(self, record: Record) -> None:
+        if isinstance(record, Prepared):
+            reply = self.branches[record.txn].worked
+            assert reply is not None
+            self.replies[record.txn] = reply
+            record = _PreparedWithReply(record.txn, record.changes, reply)
+        super().force(record)
+
+    def on_work(self, work: m.Work, coordinator: Address) -> None:
+        if work.txn in self.replies:
+            self.send(coordinator, self.replies[work.txn])
+        else:
+            super().on_work(work, coordinator)
+
+
+class _AcksAborts(Participant):
+    """Acknowledges an abort too, for which it forces nothing."""
+
+    def on_decision(self, decision: m.Decision, coordinator: Address) -> None:
+        super().on_decision(decision, coordinator)
+        if not decision.commit:
+            self.send(coordinator, m.Ack(decision.txn))
+
+
+class _DropsOrphans(Participant):
+    """Aborts unprepared work when its coordinator has restarted, and has therefore forgotten it."""
+
+    def on_work(self, work: m.Work, coordinator: Address) -> None:
+        for txn, branch in reversed(list(self.branches.items())):
+            is_orphan = txn.coordinator == coordinator and txn.epoch < work.txn.epoch
+            if is_orphan and branch.prepared is None:
+                self.end(txn, "aborted")
+        super().on_work(work, coordinator)
+
+
+class _VotesFreely(Participant):
+    """Checks balances only at its vote, repeats a yes after the commit and with each Inquiry, and refuses idle work."""
+
+    def can_pay(self, steps: tuple[m.Step, ...]) -> bool:
+        return True
+
+    def on_prepare(self, prepare: m.Prepare, coordinator: Address) -> None:
+        branch = self.branches.get(prepare.txn)
+        if branch is not None and branch.prepared is None and not super().can_pay(branch.steps):
+            self.end(prepare.txn, "aborted")
+        if self.finished.get(prepare.txn) == "committed":
+            self.send(coordinator, m.Vote(prepare.txn, "yes"))
+        else:
+            super().on_prepare(prepare, coordinator)
+
+    def on_ask(self, timer: m.Ask) -> None:
+        super().on_ask(timer)
+        self.send(timer.txn.coordinator, m.Vote(timer.txn, "yes"))
+
+    def on_idle(self, timer: m.Idle) -> None:
+        self.refuse(timer.txn, "no Prepare arrived")
+
+
+@variant()
+class RepliesToEverything(_RepeatsWorked, _AcksAborts, _DropsOrphans, _VotesFreely):
+    """Replies even where no reply is needed, but silently aborts the work of a coordinator that has restarted."""

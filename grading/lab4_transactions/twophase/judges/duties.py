@@ -75,9 +75,14 @@ def votes_again(run: Run, _: object) -> Iterator[Verdict]:
 
 @drawn
 def lives_differ(run: Run, _: object) -> Iterator[Verdict]:
-    """Check that no two incarnations of a participant put the same number in Worked."""
+    """Check that no two incarnations of a participant do their work under the same number."""
     lives: dict[tuple[str, int], Event] = {}
+    replies: set[tuple[str, m.Txn, int]] = set()
     for event in run.trace.sent(m.Worked):
+        reply = (event.node, event.what.txn, event.what.life)
+        if reply in replies:  # a participant may recover the reply for a prepared transaction
+            continue
+        replies.add(reply)
         first = lives.setdefault((event.node, event.what.life), event)
         if first.incarnation != event.incarnation:
             reason = f"Participant {event.node} reused an incarnation number (life) after a crash."
@@ -88,7 +93,7 @@ def lives_differ(run: Run, _: object) -> Iterator[Verdict]:
 def costs_little(run: Run, _: object) -> Iterator[Verdict]:
     """TX2-C1: Check the total numbers of syncs and messages against the sum of the transactions' limits."""
     txns, start = facts(run).txns, min((call.at for call in run.scenario.calls), default=0)
-    writers = {txn: {s.holder for s in known.steps if s.amount} for txn, known in txns.items()}
+    writers = {txn: known.writers for txn, known in txns.items()}
     payers: list[str] = [
         txn.coordinator for txn, known in txns.items() if known.is_committed and writers[txn]
     ]

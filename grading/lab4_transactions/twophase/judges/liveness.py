@@ -20,7 +20,7 @@ from grading.lab4_transactions.twophase.judges.expected import (
     shown_by,
     words,
 )
-from labs.lab4_transactions.twophase import Desk, Holdings, Prepare, Transact
+from labs.lab4_transactions.twophase import Desk, Holdings, Transact
 
 LONG_WAIT = 200 * MS
 """The longest time that a transaction may take if later transactions overtake it."""
@@ -183,12 +183,10 @@ def few_syncs(run: Run) -> Verdict:
 def _allowed_syncs(run: Run) -> Counter[str]:
     """Return the number of syncs to which the run's votes and commits entitle each node."""
     allowed = Counter[str]()
-    asked_to_vote = {(event.node, event.what.txn) for event in run.trace.delivered(Prepare)}
     for txn, known in facts(run).txns.items():
-        writers = {step.holder for step in known.steps if step.amount}
-        allowed.update(writer for writer in writers if (writer, txn) in asked_to_vote)
-        if known.is_committed and writers:
-            allowed.update((txn.coordinator, *writers))
+        allowed.update(known.writers & known.asked_to_vote)
+        if known.is_committed and known.writers:
+            allowed.update((txn.coordinator, *known.writers))
     return allowed
 
 

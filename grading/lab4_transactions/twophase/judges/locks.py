@@ -36,6 +36,7 @@ def claims(run: Run) -> list[Claim]:
     """Return the claims at the participants that never crash, in the order of their arrival."""
     nodes = [n for n in run.cluster.with_role("participant") if stays_up(run, n, 0, run.time)]
     queues: dict[str, dict[m.Txn, Claim]] = {node: {} for node in nodes}
+    epochs: dict[str, dict[str, int]] = {node: {} for node in nodes}
     for event in run.trace.of(Kind.SEND, Kind.DELIVER):
         queue, txn = queues.get(event.node), getattr(event.what, "txn", None)
         if queue is None or txn is None:
@@ -51,7 +52,23 @@ def claims(run: Run) -> list[Claim]:
             case m.Decision() | m.Refused() | m.Vote(_, "no" | "read") | Forced() if txn in queue:
                 queue[txn].answered = min(queue[txn].answered, event.time)
                 queue[txn].released = min(queue[txn].released, event.time)
+        _excuse_orphans(queue, epochs[event.node], event)
     return [claim for queue in queues.values() for claim in queue.values()]
+
+
+def _excuse_orphans(queue: dict[m.Txn, Claim], epochs: dict[str, int], event: Event) -> None:
+    """Update the newest epoch that a participant has seen of each coordinator, and end the waits of older epochs.
+
+    A restarted coordinator expects no reply to its earlier Work, so the participant may abort that work silently.
+    """
+    txn = event.what.txn
+    newest = epochs.setdefault(txn.coordinator, txn.epoch)
+    if txn.epoch == newest:
+        return
+    epochs[txn.coordinator] = max(newest, txn.epoch)
+    for other, claim in queue.items():
+        if other.epoch < epochs[other.coordinator]:
+            claim.answered = min(claim.answered, event.time)
 
 
 def conflict(steps: tuple[m.Step, ...], others: tuple[m.Step, ...]) -> bool:

@@ -55,7 +55,7 @@ def _all_agreed(known: TxnFacts) -> Verdict:
     said = known.first(commit=True)
     assert said is not None
     for holder in known.holders:
-        if known.votes.get(holder, said.event) >= said.event:
+        if known.agreed.get(holder, said.event) >= said.event:
             return broken(
                 f"The coordinator committed transaction {known.txn} before it had received a yes vote "
                 f"from participant {holder}.",
@@ -63,7 +63,7 @@ def _all_agreed(known: TxnFacts) -> Verdict:
                 expected=f"yes votes from {', '.join(known.holders)}",
                 got=(
                     "yes votes from "
-                    f"{', '.join(sorted(who for who, at in known.votes.items() if at < said.event)) or 'no node'}"
+                    f"{', '.join(sorted(who for who, at in known.agreed.items() if at < said.event)) or 'no node'}"
                 ),
             )
     return kept()
@@ -146,14 +146,17 @@ def _promised(found: Facts, event: Event) -> tuple[int, str, str] | None:
             known = found.of(txn)
             if not known.yes:
                 return None
-            since = max((vote for vote in known.votes.values() if vote < event.id), default=0)
+            since = max((vote for vote in known.agreed.values() if vote < event.id), default=0)
             return (
                 since,
                 f"Coordinator {event.node} announced the commit of transaction {txn}",
                 "the commit record",
             )
         case Ack(txn):
-            since = found.of(txn).told.get(event.node, 0)
+            known = found.of(txn)
+            if not known.is_committed or event.node not in known.writers:
+                return None  # the participant has no commit that it could lose
+            since = known.told.get(event.node, 0)
             return (
                 since,
                 f"Participant {event.node} acknowledged the commit of transaction {txn}",

@@ -1,4 +1,4 @@
-"""Mutants that renew a timeout on the wrong event, or run a transaction ID twice."""
+"""Mutants that renew a timeout or commit on the wrong event, or run a transaction ID twice."""
 
 from __future__ import annotations
 
@@ -40,3 +40,14 @@ class AbortedIdRunsOtherSteps(Coordinator):
             del self.aborted[execute.txn]
             self.begun.add(execute.txn)
         super().on_execute(execute, client)
+
+
+@mutant("TX2-S1")
+class InquiryCountsForAll(Coordinator):
+    """The coordinator takes one participant's Inquiry as proof that all participants have voted yes."""
+
+    def on_inquiry(self, inquiry: m.Inquiry, participant: Address) -> None:
+        super().on_inquiry(inquiry, participant)
+        if inquiry.txn in self.active:
+            for other in sorted(self.active[inquiry.txn].missing):
+                self.on_vote(m.Vote(inquiry.txn, "yes"), other)
