@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from zlib import crc32
 
+from msgspec import structs
+
 from distlab.core import MS, Address, Fail, Info, Ok, Ticket, Timer
 from distlab.grade.mutants import Variants
 from labs.lab0_rpc.client import Client, Life, PendingCall
 from labs.lab0_rpc.protocol import Answer, Call, Deadline, Retry
-from labs.lab0_rpc.server import Entry, Server
+from labs.lab0_rpc.server import Entry, Server, Session
 
 variant = Variants("B")
 
@@ -216,3 +218,62 @@ class RetriesAsOftenAsAllowed(Client):
             self.set_timer(Retry(number), first if asked.attempts < 3 else first * 3 // 2)
         else:
             self.set_timer(Retry(number), min((duration - 4 * first) // 21, config.longest_wait))
+
+
+@variant()
+class ResendsAfterARestart(Client):
+    """A client that persists its pending calls, and sends them once more under their old IDs after a restart.
+
+    It also counts incarnations from 0, delays first attempts by 10 ms, sends the lowest ``settled`` that its window
+    implies, and makes its first retry early if a later call gets a reply.
+    """
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.incarnation -= 1
+        for path in self.disk.files("pending-"):
+            for call in self.disk.recover(path, Call):
+                self.send(self.config.front, call)
+            self.disk.delete(path)
+
+    def attempt(self, asked: PendingCall) -> None:
+        number, add = asked.id.number, asked.add
+        call = Call(asked.id, max(1, number - self.config.window + 1), add.account, add.amount)
+        path = f"pending-{number}"
+        if self.disk.exists(path):
+            asked.attempts += 1
+            self.send(self.config.front, call)
+            self.set_timer(Retry(number), self.wait_after(asked.attempts))
+        else:
+            self.disk.append(path, call)
+            self.disk.sync(path, "/")
+            self.set_timer(Retry(number), 10 * MS)
+
+    def on_answer(self, answer: Answer) -> None:
+        super().on_answer(answer)
+        for pending in self.pending_calls.values():
+            if pending.id < answer.id and pending.attempts == 1:
+                self.attempt(pending)
+
+    def settle(self, asked: PendingCall, outcome: Ok | Fail | Info) -> None:
+        self.disk.delete(f"pending-{asked.id.number}")
+        self.disk.sync("/")
+        super().settle(asked, outcome)
+
+
+@variant()
+class KeepsTheLargestWindow(Server):
+    """A server that ignores ``settled`` and keeps the replies to each client's last eight numbers, so it may execute
+    or answer a settled call. After a duplicate, it resends all of that client's saved replies.
+    """
+
+    def session_of(self, call: Call) -> Session | None:
+        return super().session_of(structs.replace(call, settled=call.id.number - 7))
+
+    def on_call(self, call: Call, sender: Address) -> None:
+        session = self.session_of(call)
+        if session is not None and call.id.number in session.answers:
+            for answer in session.answers.values():
+                self.send(sender, answer)
+        else:
+            super().on_call(call, sender)
