@@ -39,15 +39,26 @@ def _sent_by(run: Run, node: str, kind: type[Message]) -> set[bytes]:
 def no_damaged_byte(run: Run) -> Verdict:
     """Check OP-S3: the echo server replies only to intact queries, and every Ok holds the echo of some query."""
     asked = _sent_by(run, "asker", Query)
-    deliveries = {e.id: e for e in run.trace.delivered(Query) if e.node == "echo"}
-    for response in run.trace.sent(Response):
-        query = deliveries.get(response.cause)
-        if response.node == "echo" and query is not None and query.what.frame not in asked:
+    corrupted: dict[int, Event] = {}
+    owed = Counter[bytes]()
+    for event in run.trace.of(Kind.DELIVER, Kind.SEND):
+        if event.node != "echo" or not isinstance(event.what, Query | Response):
+            continue
+        frame = event.what.frame
+        if event.kind == Kind.DELIVER:
+            if frame in asked:
+                owed[_answer_to(frame)] += 1
+            else:
+                corrupted[event.id] = event
+        elif owed[frame[CHECKSUM_BYTES:]]:
+            # A server that batches may reply to an intact query while it handles a corrupted one.
+            owed[frame[CHECKSUM_BYTES:]] -= 1
+        elif (query := corrupted.get(event.cause)) is not None:
             return broken(
                 "The echo server replied to a corrupted query instead of dropping it. "
                 f"{corruption(query.what.frame, asked)}",
                 query.id,
-                response.id,
+                event.id,
                 expected="no reply",
                 got="a reply to the corrupted query",
             )
@@ -159,12 +170,11 @@ def _call_of(run: Run, query: Event, queries: dict[int, Event]) -> int:
     operation that has no query yet, first by text and then by age. If there is none, return the query's cause.
     """
     body = query.what.frame[HEADER_BYTES:]
-    if any(e.call == query.cause and to_body(e.operation.text) == body for e in run.history):
-        return query.cause
     waiting = [
         (to_body(entry.operation.text) != body, entry.call)
         for entry in run.history
         if entry.call not in queries
+        and entry.call < query.id
         and (entry.call == query.cause or query.time - MOMENT <= entry.began <= query.time)
     ]
     return min(waiting)[-1] if waiting else query.cause

@@ -145,3 +145,53 @@ class TakesTheLongestSteps(Asker):
 
     def on_look(self, look: Look) -> None:
         super().on_response(look.response)
+
+
+class Flush(Timer, frozen=True):
+    """Fires when a node should process its batch."""
+
+
+@variant()
+class RepliesAtTheNextPacket(Echo):
+    """An echo server that holds a query until a different packet arrives, intact or not, but for at most 15 ms.
+    Copies that arrive in the meantime share its response.
+    """
+
+    held: tuple[Query, Address] | None = None
+
+    def on_query(self, query: Query, sender: Address) -> None:
+        if self.held != (query, sender):
+            self.on_flush(Flush())
+            self.held = query, sender
+            self.set_timer(Flush(), 15 * MS)
+
+    def on_flush(self, _: Flush) -> None:
+        if self.held is not None:
+            super().on_query(*self.held)
+        self.held = None
+
+
+@variant()
+class AsksInPairs(Asker):
+    """A client that sends its queries when it has two, or after 15 ms. Its IDs wrap around from 2**64 - 1 to 0."""
+
+    batch: list[tuple[Ask, Ticket]]
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.last_id = 2**64 - 2
+        self.batch = []
+
+    def on_ask(self, ask: Ask, ticket: Ticket) -> None:
+        self.batch.append((ask, ticket))
+        if len(self.batch) == 2:
+            self.on_flush(Flush())
+        else:
+            self.set_timer(Flush(), 15 * MS)
+
+    def on_flush(self, _: Flush) -> None:
+        for ask, ticket in self.batch:
+            if self.last_id == 2**64 - 1:
+                self.last_id = -1
+            super().on_ask(ask, ticket)
+        self.batch = []
