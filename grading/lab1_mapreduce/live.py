@@ -179,7 +179,9 @@ class JobsProgress:
         if verb == "rename" and worked and part.startswith("part-"):
             self.jobs[name].written += self.store.size(key)
 
-    def _begun(self, worker: str, job: MapAttempt | ReduceAttempt) -> None:
+    def _begun(self, worker: str, job: object) -> None:
+        if not isinstance(job, MapAttempt | ReduceAttempt):
+            return
         attempt = job.order.attempt if isinstance(job, MapAttempt) else job.attempt
         progress = self.jobs[attempt.job]
         progress.running.add((worker, attempt))
@@ -187,7 +189,9 @@ class JobsProgress:
         progress.again += task in progress.begun
         progress.begun.add(task)
 
-    def _ended(self, worker: str, job: MapAttempt | ReduceAttempt, outcome: Any) -> None:
+    def _ended(self, worker: str, job: object, outcome: Any) -> None:
+        if not isinstance(job, MapAttempt | ReduceAttempt):
+            return
         attempt = job.order.attempt if isinstance(job, MapAttempt) else job.attempt
         progress = self.jobs[attempt.job]
         progress.running.discard((worker, attempt))

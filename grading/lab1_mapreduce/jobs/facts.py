@@ -105,6 +105,12 @@ def _killed_twice_at_a_record(run: Run) -> set[str]:
     return {job for (job, _, _), times in killed.items() if times > 1}
 
 
+def attempt_ends(run: Run) -> list[Event]:
+    """Return the ends of the map and reduce attempts, without those of a worker's other background jobs."""
+    ends = run.trace.of(Kind.JOB_END)
+    return [end for end in ends if isinstance(end.what[0], MapAttempt | ReduceAttempt)]
+
+
 def was_killed(end: Event) -> bool:
     """Return whether a background job ended because its process was killed."""
     outcome = end.what[1]

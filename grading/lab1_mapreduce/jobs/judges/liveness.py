@@ -13,7 +13,13 @@ from distlab.grade.facts import stated
 from distlab.grade.lab import Run, all_of
 from distlab.grade.narrator import counted
 from distlab.trace import Kind
-from grading.lab1_mapreduce.jobs.facts import FAULT_ERRORS, executions, jobs, was_killed
+from grading.lab1_mapreduce.jobs.facts import (
+    FAULT_ERRORS,
+    attempt_ends,
+    executions,
+    jobs,
+    was_killed,
+)
 from labs.lab1_mapreduce.attempts import ReduceAttempt
 from labs.lab1_mapreduce.protocol import MasterConfig, RunJob
 
@@ -40,7 +46,7 @@ def ends_in_time(run: Run) -> Verdict:
                 got=f"{len(kills)} failures",
             )
         if job.entry.is_failed and _most_failures(run, job.spec.name) < most:
-            failed = [e.id for e in run.trace.of(Kind.JOB_END) if isinstance(e.what[1], Failed)]
+            failed = [e.id for e in attempt_ends(run) if isinstance(e.what[1], Failed)]
             return broken(
                 f"The master aborted job {job.spec.name!r}, although it could have completed the job "
                 "by retrying failed tasks or by skipping input records that crash the program.",
@@ -64,7 +70,7 @@ def _kills_of_a_reduce_task(run: Run, job: str) -> list[int]:
     Skipping an input record cannot prevent such failures, so they count toward ``max_failures``.
     """
     found: dict[tuple[str, int], list[int]] = defaultdict(list)
-    for event in run.trace.of(Kind.JOB_END):
+    for event in attempt_ends(run):
         match event.what[0]:
             case ReduceAttempt(attempt) if attempt.job == job and was_killed(event):
                 found[attempt.master, attempt.task].append(event.id)
@@ -77,7 +83,7 @@ def _most_failures(run: Run, job: str) -> int:
     These are the attempts that a fault ended, and the three that a poison record may cost before it is skipped.
     """
     by_faults, by_records = Counter[tuple[str, int]](), Counter[tuple[str, int]]()
-    for event in run.trace.of(Kind.JOB_END):
+    for event in attempt_ends(run):
         work, outcome = event.what
         attempt = work.attempt if isinstance(work, ReduceAttempt) else work.order.attempt
         if attempt.job == job and isinstance(outcome, Failed):
@@ -143,7 +149,7 @@ def _few_deaths(run: Run) -> Verdict:
         if job.spec.app != "Fragile":
             continue
         deaths: Counter[tuple[str, int]] = Counter()
-        for event in run.trace.of(Kind.JOB_END):
+        for event in attempt_ends(run):
             attempt_job, outcome = event.what
             if isinstance(outcome, Failed) and "ZeroDivisionError" in outcome.error:
                 attempt = attempt_job.order.attempt

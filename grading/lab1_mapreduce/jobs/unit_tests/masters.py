@@ -68,12 +68,12 @@ class _Master(Bench):
             self.deliver(message, worker)
         self.advance(TICK)
 
-    def answer(self, worker: str) -> Any:
-        """Send a new request for work from ``worker``. Return the reply, or None if none arrives within five ticks."""
+    def answer(self, worker: str, ticks: int = TICKS) -> Any:
+        """Send a new request for work from ``worker``. Return the reply, or None if none arrives within ``ticks``."""
         self.requests += 1
         request = (1, self.requests)
         self.saying[worker] = p.Ask(request)
-        for _ in range(5):
+        for _ in range(ticks):
             self.tick()
             for answer in self.said(p.RunMap, p.RunReduce, p.Idle, to=worker):
                 if answer.request == request:
@@ -83,16 +83,16 @@ class _Master(Bench):
 
     def attempt(self, worker: str, kind: type[p.RunMap | p.RunReduce]) -> p.Attempt:
         """Ask for work until ``worker`` is assigned a task of this kind, and return the attempt."""
-        for _ in range(10):
-            if isinstance(answer := self.answer(worker), kind):
-                attempt: p.Attempt = answer.attempt
-                return attempt
-        raise Wrong(
-            f"Node {worker} asked for work ten times, but the master did not assign it the task that was "
-            "waiting.",
-            "a map task" if kind is p.RunMap else "a reduce task",
-            _in_words(answer),
-        )
+        deadline = self.time + BOUND
+        while not isinstance(answer := self.answer(worker), kind):
+            require(
+                self.time < deadline,
+                f"Node {worker} asked for work for {BOUND // MS} ms, but the master did not assign it "
+                "the task that was waiting.",
+                "a map task" if kind is p.RunMap else "a reduce task",
+                _in_words(answer),
+            )
+        return answer.attempt
 
     def report(self, worker: str, report: Report) -> None:
         """Resend a report from ``worker`` until the master acknowledges it, for at most ``TICKS`` ticks."""
@@ -184,7 +184,7 @@ def configured_lease_is_used(solution: Solution) -> None:
     for _ in range(lease // 2 // TICK):
         master.tick()
     require(
-        not isinstance(master.answer("worker-2"), p.RunMap),
+        not isinstance(master.answer("worker-2", ticks=lease // 4 // TICK), p.RunMap),
         f"The master re-executed a map task after its worker had been silent for about {lease // 2 // MS} "
         f"ms, but config.lease is {lease // MS} ms. It must not presume a worker or an attempt dead before "
         "the configured lease has expired.",

@@ -78,6 +78,10 @@ class _Worker(Bench):
                     self.deliver(p.Noted(attempt, False), send.to)
                 case p.Fetch(output, part, start, length) if self.serves:
                     self.deliver(p.Piece(output, part, start, _DATA[start:][:length]), send.to)
+        # The tests decide when attempts end. Other background jobs, such as a cleanup, just run.
+        for job in list(self.jobs):
+            if job in self.jobs and not isinstance(job, MapAttempt | ReduceAttempt):
+                self.finish_job(job)
         self.advance(TICK)
 
     def _answer(self, request: p.Request) -> p.RunMap | p.RunReduce | p.Idle:
@@ -194,12 +198,15 @@ def late_idle_deletes_nothing(solution: Solution) -> None:
     for _ in range(TICKS + 10):  # a worker may take a second to delete files
         worker.deliver(late, MASTER)
         worker.tick()
+    sizes = [size for done in worker.said(p.MapDone)[:1] for size in done.sizes]
+    part = next((part for part, size in enumerate(sizes) if size), 0)
+    worker.deliver(p.Fetch(attempt, part, 0, 1), "worker-3")
     require(
-        worker.disk.exists(f"{attempt.path}/0"),
-        "A worker deleted the map output of a running job when a delayed Idle message from before the "
+        worker.comes_to(lambda: any(piece.data for piece in worker.said(p.Piece))),
+        "A worker did not serve the map output of a running job after a delayed Idle message from before the "
         "job's start arrived. It must ignore a reply to an earlier request, or the job cannot finish.",
-        "the map output on the worker's disk",
-        "no map output",
+        "a Piece in reply to a Fetch",
+        "no piece of the map output",
     )
 
 

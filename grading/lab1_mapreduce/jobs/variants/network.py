@@ -4,12 +4,24 @@ from __future__ import annotations
 
 from msgspec import structs
 
-from distlab.core import MS, SECOND, Address, Disk, Message, Timer
+from distlab.core import (
+    MS,
+    SECOND,
+    Address,
+    Disk,
+    Job,
+    JobContext,
+    JobOutcome,
+    Message,
+    Steps,
+    Timer,
+)
 from distlab.grade.mutants import Variants
 from labs.lab1_mapreduce import (
     protocol,
     shuffle,
 )
+from labs.lab1_mapreduce.attempts import MapAttempt
 from labs.lab1_mapreduce.master import Master
 from labs.lab1_mapreduce.tasks import JobTable, Task
 from labs.lab1_mapreduce.worker import Poll, Worker
@@ -168,4 +180,132 @@ class ListsJobsAsLongAsAllowed(Master):
         if isinstance(message, protocol.Idle):
             recent = [job for job, at in self.finished_at.items() if self.monotonic() - at < SECOND]
             message = protocol.Idle(message.request, (*message.jobs, *recent))
+        super().send(to, message)
+
+
+@variant()
+class HoldsIdleReplies(Master):
+    """Uses long polling: sends ``Idle`` only once a request is 150 ms old, and then repeats that reply for duplicates.
+    After a job's first failure, it leaves the retry to other workers for 500 ms.
+    """
+
+    asked_at: dict[tuple[Address, protocol.Request], int]
+    saved: dict[Address, protocol.Idle]
+    first_failures: dict[str, tuple[Address, int]]
+
+    def on_start(self) -> None:
+        self.asked_at, self.saved, self.first_failures = {}, {}, {}
+        super().on_start()
+
+    def on_ask(self, ask: protocol.Ask, worker: Address) -> None:
+        self.asked_at.setdefault((worker, ask.request), self.monotonic())
+        if worker in self.saved and self.saved[worker].request == ask.request:
+            self.renew_worker_lease(worker)
+            self.send(worker, self.saved[worker])
+        else:
+            super().on_ask(ask, worker)
+
+    def on_attempt_failed(self, failed: protocol.AttemptFailed, worker: Address) -> None:
+        self.first_failures.setdefault(failed.attempt.job, (worker, self.monotonic()))
+        super().on_attempt_failed(failed, worker)
+
+    def order_for(
+        self, worker: Address, request: protocol.Request
+    ) -> protocol.RunMap | protocol.RunReduce | None:
+        for suspect, failed_at in self.first_failures.values():
+            if suspect == worker and self.monotonic() - failed_at < 500 * MS:
+                return None
+        return super().order_for(worker, request)
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, protocol.Idle):
+            if self.monotonic() - self.asked_at[to, message.request] < 150 * MS:
+                return
+            self.saved[to] = message
+        super().send(to, message)
+
+
+class Cleanup(Job, frozen=True):
+    """A background job that deletes files."""
+
+    Result = None
+
+    paths: tuple[str, ...]
+
+    def run(self, io: JobContext) -> Steps:
+        yield protocol.NO_RECORD
+        for path in self.paths:
+            io.disk.delete(path)
+
+
+@variant()
+class ManagesItsOwnFiles(Worker):
+    """Renames each finished map output, and deletes files in a background job."""
+
+    is_cleaning: bool = False
+
+    def on_map_attempt(self, job: MapAttempt, outcome: JobOutcome) -> None:
+        directory = f"{job.order.attempt.path}/"
+        for path in self.disk.files(directory):
+            self.disk.replace(path, f"{path}.out")
+        self.disk.sync(directory)
+        super().on_map_attempt(job, outcome)
+
+    def fetch_more(self, fetching: shuffle.Shuffle) -> None:
+        for source in list(fetching.missing):
+            path = f"{source.output.attempt.path}/{fetching.order.attempt.task}.out"
+            if self.disk.exists(path):
+                fetching.files[fetching.files.index(source.path)] = path
+                fetching.missing.remove(source)
+        super().fetch_more(fetching)
+
+    def on_fetch(self, fetch: protocol.Fetch, reader: Address) -> None:
+        path = f"{fetch.output.path}/{fetch.part}.out"
+        if self.disk.exists(path):
+            data = self.disk.read(path, fetch.start, fetch.length)
+            self.send(reader, protocol.Piece(fetch.output, fetch.part, fetch.start, data))
+        else:
+            self.send(reader, protocol.Gone(fetch.output, fetch.part))
+
+    def on_idle(self, idle: protocol.Idle, master: Address) -> None:
+        jobs = {path: path.partition("/")[0] for path in self.disk.files() if f"/{master}." in path}
+        obsolete = tuple(path for path, job in jobs.items() if job not in idle.jobs)
+        if obsolete and idle.request == self.pending_request and not self.is_cleaning:
+            self.is_cleaning = True
+            self.run_job(Cleanup(obsolete))
+        super().on_idle(protocol.Idle(idle.request, tuple(jobs.values())), master)
+
+    def on_cleanup(self, job: Cleanup, outcome: JobOutcome) -> None:
+        self.is_cleaning = False
+
+
+@variant()
+class FetchesEmptyPartitions(Worker):
+    """Requests even the empty partitions, and always asks for a whole piece. It starts with the last master."""
+
+    def on_start(self) -> None:
+        self.config = structs.replace(self.config, masters=self.config.masters[::-1])
+        super().on_start()
+
+    def on_run_reduce(self, order: protocol.RunReduce, master: Address) -> None:
+        if order.request != self.pending_request:
+            return
+        self.accept_assignment(order)
+        # A nominal size keeps an empty input missing until its holder has replied.
+        inputs = tuple(structs.replace(each, size=each.size or 1) for each in order.inputs)
+        self.fetching = shuffle.begin(
+            structs.replace(order, inputs=inputs), self.address, self.disk
+        )
+        self.fetch_more(self.fetching)
+
+    def on_piece(self, piece: protocol.Piece, holder: Address) -> None:
+        if self.fetching is not None and not piece.data:
+            source = shuffle.source_of(self.fetching, piece)
+            if source is not None:
+                self.fetching.missing.remove(source)
+        super().on_piece(piece, holder)
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, protocol.Fetch):
+            message = structs.replace(message, length=self.config.piece)
         super().send(to, message)
