@@ -7,6 +7,7 @@ from functools import partial
 from distlab.grade.fault_kinds import ALL_FAULTS, FaultKind
 from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
+from distlab.trace import Kind
 from grading.lab1_mapreduce import failure_models
 from grading.lab1_mapreduce.jobs import generate, unit_tests
 from grading.lab1_mapreduce.jobs.cluster import cluster, cluster_with_baseline
@@ -43,6 +44,8 @@ _every_job_ends = partial(
     judge=liveness.ends_in_time,
 )
 _each_map_counts_once = all_of(work.counters_of_accepted, work.one_output_of_each_map)
+_RECORD_DECISIONS = RECORD_MESSAGES | {Kind.TIMER}
+"""The judges of re-execution need the time of each handler in which a master may assign a task."""
 _part = partial(
     Part,
     page="labs/lab1.md",
@@ -139,6 +142,7 @@ PARTS = (
     _part(
         code="C",
         title="Failures",
+        record=_RECORD_DECISIONS,
         modules=("recovery", "commit", "scheduling", "shuffle", "master", "worker"),
         recognized_by=("on_heartbeat",),
         failure_model=failure_models.CRASHES,
@@ -222,6 +226,7 @@ PARTS = (
     _part(
         code="E",
         title="Hard cases",
+        record=_RECORD_DECISIONS,
         modules=("skipping", "spreading", "checkpoint", "fencing"),
         failure_model=failure_models.CRASHES,
         generate=generate.master_faults,

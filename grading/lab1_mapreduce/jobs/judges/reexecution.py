@@ -39,6 +39,8 @@ class Order(Struct, frozen=True):
     worker: str
     at: int
     request: p.Request
+    inputs: tuple[p.MapOutput, ...]
+    """The map outputs that a reduce attempt reads."""
 
 
 class MasterFacts:
@@ -53,6 +55,12 @@ class MasterFacts:
         """For each worker, the delivery time of each heartbeat and the attempt that the heartbeat named."""
         self.newest: dict[str, p.Request] = {}
         """For each worker, the ID of its newest request for work."""
+        self.asked_at: dict[tuple[str, p.Request], int] = {}
+        """For each worker and request for work, the time of its first delivery."""
+        self.reported_at: dict[p.Attempt, int] = {}
+        """For each completed attempt, the time of its report's first delivery."""
+        self.restart_seen_at: dict[str, int] = {}
+        """For each worker, the last time at which a request revealed a new incarnation."""
         self.ordered: dict[Task, list[Order]] = defaultdict(list)
         self.over: set[p.Attempt] = set()
         """The attempts that workers have reported as completed or failed."""
@@ -69,11 +77,15 @@ class MasterFacts:
         self.received_at[worker].append(event.time)
         match what:
             case p.Ask(request):
+                self.asked_at.setdefault((worker, request), event.time)
+                if request[0] > self.newest.get(worker, request)[0]:
+                    self.restart_seen_at[worker] = event.time
                 self.newest[worker] = max(request, self.newest.get(worker, (0, 0)))
             case p.Heartbeat(attempt):
                 self.beats[worker].append((event.time, attempt))
             case p.MapDone(attempt) | p.ReduceDone(attempt):
                 self.over.add(attempt)
+                self.reported_at.setdefault(attempt, event.time)
                 self.complete.setdefault(task_of(attempt), Completion(attempt, worker, event))
             case p.AttemptFailed(attempt):
                 self.over.add(attempt)
@@ -97,10 +109,13 @@ class MasterFacts:
         self, done: Completion, until: int, lease: int, starts: set[tuple[str, int]]
     ) -> bool:
         """Return whether the master had a reason to presume that the output of a map attempt was lost."""
-        since = done.event.time
+        # The event may be a late acknowledgement, or a duplicate of the report.
+        since = min(done.event.time, self.reported_at.get(done.attempt, done.event.time))
         return (
             done.attempt in self.missed
             or any(node == done.holder and since <= at <= until for node, at in starts)
+            # A delayed report can arrive after its sender has restarted.
+            or self.restart_seen_at.get(done.holder, -1) >= since
             or self.was_silent(done.holder, since, until, lease)
         )
 
@@ -130,22 +145,21 @@ def decisions(run: Run) -> Iterator[tuple[Event, dict[tuple[str, int], MasterFac
     kinds = (Kind.START, Kind.CRASH, Kind.STOP, Kind.SEND, Kind.DELIVER)
     at_masters = [event for event in run.trace.of(*kinds) if event.node.startswith("master")]
     seen: dict[tuple[str, int], MasterFacts] = {}
-    now = 0
+    handled_at = {event.id: event.time for event in (*at_masters, *run.trace.of(Kind.TIMER))}
     for event in sorted(at_masters, key=_decided):
         who = (event.node, event.incarnation)
         if event.kind == Kind.SEND:
             if isinstance(event.what, p.Noted) and not event.what.accepted:
                 seen[who].refuse(event.what.attempt)
-            yield event._replace(time=now), seen
+            yield event._replace(time=handled_at.get(event.cause, event.time)), seen
             continue
-        now = event.time
         if event.kind == Kind.START:
-            seen[who] = MasterFacts(now)
+            seen[who] = MasterFacts(event.time)
             yield event, seen
         elif event.kind == Kind.DELIVER:
             seen[who].tell(event)
         else:
-            seen[who].ended = now
+            seen[who].ended = event.time
 
 
 def _decided(event: Event) -> tuple[int, int]:
@@ -161,8 +175,9 @@ def done_stays_done(run: Run) -> Verdict:
         if attempt is None:
             continue
         master, task = seen[event.node, event.incarnation], task_of(attempt)
+        inputs = event.what.inputs if isinstance(event.what, p.RunReduce) else ()
         done = master.complete.get(task)
-        if done is not None and _may_have_crossed(run, event, done.event):
+        if done is not None and _may_have_crossed(run, master, event, done.event):
             continue
         if done is not None:
             if attempt.phase == "reduce":
@@ -175,7 +190,9 @@ def done_stays_done(run: Run) -> Verdict:
                     expected="no new attempt",
                     got=f"a new attempt on {event.peer}",
                 )
-            if not master.may_be_lost(done, event.time, lease, starts):
+            # A loss that an earlier incarnation detected survives in its checkpoint.
+            incarnations = (facts for (node, _), facts in seen.items() if node == event.node)
+            if not any(each.may_be_lost(done, event.time, lease, starts) for each in incarnations):
                 return broken(
                     f"Node {event.node} assigned the completed {phase_of(attempt)} again, although its "
                     f"output was not lost. The output is on {done.holder}, which had not crashed or timed "
@@ -188,7 +205,8 @@ def done_stays_done(run: Run) -> Verdict:
             del master.complete[task]
         else:
             for order in master.ordered[task]:
-                if _is_at_work(master, order, event.time, lease, starts):
+                # Once an input has been replaced, the earlier reducer may be unable to finish.
+                if order.inputs == inputs and _is_at_work(master, order, event.time, lease, starts):
                     return broken(
                         f"Node {event.node} assigned {phase_of(attempt)} again, although {order.worker} "
                         "was still running it and had not timed out.",
@@ -196,16 +214,19 @@ def done_stays_done(run: Run) -> Verdict:
                         expected="no new attempt",
                         got=f"a new attempt on {event.peer}",
                     )
-        master.ordered[task].append(Order(attempt, event.peer, event.time, event.what.request))
+        master.ordered[task].append(
+            Order(attempt, event.peer, event.time, event.what.request, inputs)
+        )
     return kept()
 
 
-def _may_have_crossed(run: Run, order: Event, report: Event) -> bool:
+def _may_have_crossed(run: Run, master: MasterFacts, order: Event, report: Event) -> bool:
     """Return whether the master may have chosen the assignment before the report arrived, and sent it from a timer."""
-    events = run.trace.by_id()
-    cause = events.get(order.cause)
+    cause = run.trace.by_id().get(order.cause)
     is_answer = cause is not None and cause.kind == Kind.DELIVER
-    return not is_answer and events[order.id].time - report.time < MOMENT
+    # Syncs can delay the timer, so the choice may be as old as the request.
+    asked_at = master.asked_at.get((order.peer, order.what.request), order.time)
+    return not is_answer and asked_at - report.time <= MOMENT
 
 
 def _is_at_work(
@@ -213,7 +234,9 @@ def _is_at_work(
 ) -> bool:
     """Return whether the attempt still appears to be running, judging by the messages that the master received."""
     beats = [(t, attempt) for t, attempt in master.beats[order.worker] if t > order.at]
-    signs = [order.at, *(t for t, attempt in beats if attempt == order.attempt), now]
+    # A master may hold a request, or its reply, so the last sign of life can precede the assignment.
+    asked_at = master.asked_at.get((order.worker, order.request), order.at)
+    signs = [asked_at, *(t for t, attempt in beats if attempt == order.attempt), now]
     return not (
         order.attempt in master.over
         or any(node == order.worker and order.at <= t <= now for node, t in starts)

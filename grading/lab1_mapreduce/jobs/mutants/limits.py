@@ -1,13 +1,13 @@
-"""Mutants of the master, which miscount failures or mistime leases."""
+"""Mutants of the master, which miscount failures, mistime leases and replies, or overreact to a loss."""
 
 from __future__ import annotations
 
 from msgspec import structs
 
-from distlab.core import MS
+from distlab.core import MS, Address, Message
 from distlab.grade.mutants import Mutants
 from labs.lab1_mapreduce import protocol as p
-from labs.lab1_mapreduce.master import AttemptSilent, Master
+from labs.lab1_mapreduce.master import AttemptSilent, Master, WorkerSilent
 from labs.lab1_mapreduce.tasks import JobTable
 
 mutant = Mutants("B")
@@ -47,3 +47,39 @@ class FixedAttemptLease(Master):
     def renew_attempt_lease(self, attempt: p.Attempt) -> None:
         if self.config.lease is not None:
             self.set_timer(AttemptSilent(attempt), 200 * MS)
+
+
+@mutant("MR-C5")
+class HoldsRequestsForever(Master):
+    """The master replies to a request only when it has a task, so workers never learn that a job has finished."""
+
+    def send(self, to: Address, message: Message) -> None:
+        if not isinstance(message, p.Idle):
+            super().send(to, message)
+
+
+@mutant("MR-S5", part="C", kind="cost")
+class ShortensAttemptLeases(Master):
+    """The master presumes an attempt dead after nine tenths of its lease."""
+
+    def renew_attempt_lease(self, attempt: p.Attempt) -> None:
+        if self.config.lease is not None:
+            self.set_timer(AttemptSilent(attempt), self.config.lease * 9 // 10)
+
+
+@mutant("MR-S5", part="C", kind="cost")
+class ReplacesAllReducers(Master):
+    """The master replaces all running reducers when a worker or an attempt times out, even if no input was lost."""
+
+    def on_worker_silent(self, timer: WorkerSilent) -> None:
+        super().on_worker_silent(timer)
+        self.forget_reducers()
+
+    def on_attempt_silent(self, timer: AttemptSilent) -> None:
+        super().on_attempt_silent(timer)
+        self.forget_reducers()
+
+    def forget_reducers(self) -> None:
+        for table in self.tables.values():
+            for task in table.reduces:
+                task.running.clear()

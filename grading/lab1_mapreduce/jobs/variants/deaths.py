@@ -11,7 +11,8 @@ from labs.lab1_mapreduce import (
     protocol,
     recovery,
 )
-from labs.lab1_mapreduce.master import AttemptSilent, Master, WorkerSilent
+from labs.lab1_mapreduce.master import AttemptSilent, LastReply, Master, WorkerSilent
+from labs.lab1_mapreduce.tasks import Accepted
 from labs.lab1_mapreduce.worker import Beat, Poll, Worker
 
 variant = Variants("C")
@@ -195,3 +196,115 @@ class ReactsAsLateAsAllowed(Master):
             if self.obsolete_beats[message.attempt] < 4:
                 return
         super().send(to, message)
+
+
+class Flush(Timer, frozen=True):
+    """A timer that fires when the master should send its batch of acknowledgements."""
+
+
+@variant()
+class RepliesFromTimers(Master):
+    """Holds a request for which it has no task, and replies as soon as a report or an expired lease frees one. Only
+    every fourth copy of the request gets ``Idle``. Acknowledgements leave in batches, up to 15 ms late.
+    """
+
+    held: Counter[Address]
+    """For each worker whose request is held, the number of copies that have arrived."""
+    batch: list[tuple[Address, Message]]
+
+    def on_start(self) -> None:
+        self.held, self.batch = Counter(), []
+        super().on_start()
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, protocol.Noted):
+            if not self.batch:
+                self.set_timer(Flush(), 15 * MS)
+            self.batch.append((to, message))
+        elif isinstance(message, protocol.Idle) and self.held[to] < 3:
+            self.held[to] += 1
+        else:
+            self.held.pop(to, None)
+            super().send(to, message)
+
+    def on_flush(self, _: Flush) -> None:
+        for to, message in self.batch:
+            super().send(to, message)
+        self.batch = []
+        self.serve_held_requests()
+
+    def on_worker_silent(self, timer: WorkerSilent) -> None:
+        self.held.pop(timer.worker, None)
+        super().on_worker_silent(timer)
+        self.serve_held_requests()
+
+    def on_attempt_silent(self, timer: AttemptSilent) -> None:
+        super().on_attempt_silent(timer)
+        self.serve_held_requests()
+
+    def serve_held_requests(self) -> None:
+        for worker in list(self.held):
+            request = self.last_replies[worker].request
+            if (order := self.order_for(worker, request)) is not None:
+                self.last_replies[worker] = LastReply(request, order)
+                self.send(worker, order)
+
+
+@variant()
+class InfersLosses(Master):
+    """Treats a restarted worker as dead, and replaces the running reducers when a map output is lost. It also looks
+    in the store for the output of a silent attempt.
+    """
+
+    def on_ask(self, ask: protocol.Ask, worker: Address) -> None:
+        last = self.last_replies.get(worker)
+        if last is not None and ask.request[0] > last.request[0]:
+            self.on_worker_silent(WorkerSilent(worker))
+        super().on_ask(ask, worker)
+
+    def save(self) -> None:
+        super().save()
+        for table in self.tables.values():
+            if not table.all_maps_completed:
+                for task in table.reduces:
+                    task.running.clear()
+
+    def on_attempt_silent(self, timer: AttemptSilent) -> None:
+        attempt = timer.attempt
+        is_reducing = attempt.phase == "reduce" and self.is_running(attempt)
+        if is_reducing and commit.is_committed(self.store, attempt):
+            worker = self.tables[attempt.job].task(attempt).running[attempt].worker
+            self.record_completion(Accepted(attempt, worker), ())
+        super().on_attempt_silent(timer)
+
+
+@variant()
+class AvoidsNeedlessWork(Worker):
+    """Reports a reduce task as soon as its output is in the store, and deletes a rejected map output. Its heartbeats
+    name an attempt only to that attempt's master, but until the report is acknowledged. It leaves ``Gone`` to the
+    fetch timeout.
+    """
+
+    def on_beat(self, beat: Beat) -> None:
+        if self.config.heartbeat is None:
+            return
+        self.set_timer(beat, self.config.heartbeat)
+        named = {attempt.master: attempt for attempt in self.reports}
+        if self.order is not None:
+            attempt = self.order.attempt
+            named[attempt.master] = attempt
+            if attempt.phase == "reduce" and commit.is_committed(self.store, attempt):
+                if self.job is not None:
+                    self.cancel_job(self.job)
+                self.report(protocol.ReduceDone(attempt))
+        for master in self.config.masters:
+            self.send(Address(master), protocol.Heartbeat(named.get(master)))
+
+    def on_noted(self, noted: protocol.Noted, master: Address) -> None:
+        if noted.attempt in self.reports and not noted.accepted:
+            for path in self.disk.files(f"{noted.attempt.path}/"):
+                self.disk.delete(path)
+        super().on_noted(noted, master)
+
+    def on_gone(self, gone: protocol.Gone, holder: Address) -> None:
+        """Keep requesting the output."""
