@@ -13,8 +13,8 @@ import _thread, asyncio, collections, copy, dataclasses, datetime, enum, logging
 import resource, sys, threading, timeit, uuid, weakref, zmq
 
 print(uuid.uuid1(), uuid.uuid1(), uuid.getnode(), getattr(uuid, "uuid7", int)(), getattr(uuid, "uuid6", int)())
-print(threading.get_ident(), threading.get_native_id(), threading.current_thread(), _thread.get_ident())
-print(os.times(), os.getppid(), platform.node(), timeit.default_timer(), resource.getrusage(0))
+print(threading.get_ident(), threading.get_native_id(), threading.enumerate(), _thread.get_ident())
+print(os.times(), os.getppid(), platform.node(), timeit.timeit(number=1), resource.getrusage(0))
 assert datetime.date.today().year == datetime.datetime.today().year == datetime.datetime.now().year
 logging.basicConfig(stream=sys.stdout, format="%(asctime)s %(relativeCreated)d %(thread)d %(process)d")
 logging.warning("")
@@ -36,9 +36,10 @@ for make in (
     names = {make(name): name for name in "abcdefgh"}
     groups = collections.defaultdict(set)
     groups[0].update(names)
+    keys = names.keys()
     for members in (
         set(names), {*names}, {each for each in names}, frozenset(names), set[object](names), groups[0],
-        names.keys() - [], names.keys() & names.keys(), set() | set(names), copy.copy(set(names)),
+        names.keys() - [], keys - set(), names.keys() & names.keys(), set() | set(names), copy.copy(set(names)),
     ):
         print("".join(names[each] for each in members), end=" ")
     print(names[set(names).pop()])
@@ -80,7 +81,10 @@ SAME_AS_REAL = {
         for name in ("uvloop", "gevent.monkey", "zmq.green", "zmq.gone"):
             with contextlib.suppress(ModuleNotFoundError):
                 importlib.import_module(name)
-        print("done")
+        try:
+            import zmq.gone
+        except ImportError as error:
+            print(error.name)
     """,
     "receiving into a buffer": """
         import zmq
@@ -93,7 +97,7 @@ SAME_AS_REAL = {
     """,
     "wrapped output": """
         import io, sys
-        sys.stdout = io.TextIOWrapper(sys.stdout.buffer, line_buffering=True)
+        sys.stdout = io.TextIOWrapper(sys.stdout.buffer)
         print(sys.__stdout__.name, sys.stdout.isatty())
     """,
     "sets as types": """
@@ -101,7 +105,12 @@ SAME_AS_REAL = {
         class Tags(set, collections.abc.MutableSet):
             def __init__(self): self.label = "tags"
         class Record(msgspec.Struct):
-            tags: set
+            tags: set = set()
+        Record().tags.add(1)
+        kinds = (list, set)
+        for each in ({"a"}, msgspec.json.decode(b"[]", type=set)):
+            set.add(each, "b")
+            print(sorted(each), isinstance(each, kinds), type(each) in kinds, Record())
         tags = Tags()
         tags.add("a")
         print(tags, tags | tags, set(), frozenset("a"), {3, 1, 2}, type({1}) is set, copy.deepcopy({"a"}))
@@ -131,6 +140,8 @@ SETTINGS = {
     "logging.Formatter.default_time_format": "logging.Formatter.default_time_format = '%S'",
     "json.dumps('a')": "json.dumps = repr",
     "hasattr(sys, 'tracebacklimit')": "sys.tracebacklimit = 0",
+    "hasattr(json, 'one')": "setattr(json, 'one', 1)",
+    "hasattr(json, 'two')": "alias = json; alias.two = 2",
     "hasattr(json, 'load')": "del json.load",
     "threading.current_thread().name": "threading.current_thread().name = 'server'",
 }

@@ -14,7 +14,7 @@ class NotSimulated(StudentError):
     """The program has left the subset that the simulator supports."""
 
 
-class ModuleNotSimulated(NotSimulated, ModuleNotFoundError):
+class ModuleNotSimulated(ModuleNotFoundError, NotSimulated):
     """A program may catch this, and do without the module."""
 
 

@@ -125,6 +125,9 @@ class Stream(asyncio.Transport):
         self._is_closing = False
         self._is_over = False
 
+    def __hash__(self) -> int:
+        return self._connection.end
+
     def get_protocol(self) -> asyncio.Protocol:
         return self.protocol
 

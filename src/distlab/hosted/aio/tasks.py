@@ -64,8 +64,14 @@ def ordered_asyncio() -> Replacements:
             task for task in current().loops.tasks if task.get_loop() is loop and not task.done()
         }
 
-    classes = {"Future": Future, "Task": Task}
+    # Servers keep sets of these.
+    writer, queue = (
+        StandsForBase(cls.__name__, (Seeded, cls), {"__module__": cls.__module__})
+        for cls in (asyncio.StreamWriter, asyncio.Queue)
+    )
+    classes = {"Future": Future, "Task": Task, "Queue": queue}
     return {
         asyncio: {"as_completed": as_completed, "all_tasks": all_tasks, **classes},
         asyncio.tasks: {"all_tasks": all_tasks, "_GatheringFuture": Gathering},
+        asyncio.streams: {"StreamWriter": writer},
     }

@@ -16,6 +16,8 @@ FIRST_ADDRESS = 0x7F00_0000_0000
 class Hooks:
     new_set = sets.Set
     combine_views = staticmethod(sets.combine_views)
+    method = staticmethod(sets.method)
+    shown_class = staticmethod(sets.shown_class)
 
     def __init__(self, settings: Settings) -> None:
         self.assigning = settings.assigning
@@ -26,11 +28,15 @@ class Hooks:
             id(frozenset): sets.FrozenSet,
             id(id): self._address,
             id(hash): self._hash,
+            id(setattr): self._set_attribute,
         }
 
     def builtin(self, value: object) -> object:
         """Return the repeatable form of a built-in class or function, and any other value unchanged."""
         return self._builtins.get(id(value), value)
+
+    def _set_attribute(self, owner: object, name: str, value: object) -> None:
+        setattr(self.assigning(owner, name), name, value)
 
     def _address(self, value: object) -> int:
         known = self._addresses.get(id(value))

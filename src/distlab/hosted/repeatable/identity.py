@@ -11,7 +11,6 @@ import resource
 import socket
 import threading
 import time
-import timeit
 import uuid
 import zlib
 from typing import Any
@@ -35,9 +34,14 @@ def identity() -> Replacements:
         platform: {"node": _host_name},
         uuid: {"getnode": lambda: 0x0200_0000_0000 | zlib.crc32(_host_name().encode())},
         _thread: thread_ids,
-        threading: {**thread_ids, "current_thread": _only_thread, "main_thread": _only_thread},
+        threading: {
+            **thread_ids,
+            "current_thread": _only_thread,
+            "main_thread": _only_thread,
+            "enumerate": lambda: [_only_thread()],
+            "active_count": lambda: 1,
+        },
         resource: {"getrusage": _usage},
-        timeit: {"default_timer": lambda: time.perf_counter()},  # noqa: PLW0108
     }
 
 

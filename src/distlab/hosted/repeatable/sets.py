@@ -13,16 +13,16 @@ import operator
 from collections.abc import Callable, ItemsView, Iterable, Iterator, KeysView
 from itertools import chain
 from reprlib import recursive_repr
-from types import GenericAlias
 from typing import Any
 
 from distlab.hosted.current import running
 
 
-def _is_numeric(value: object) -> bool:
-    if type(value) is tuple:
+def _is_numeric(value: Any) -> bool:
+    function = type(value).__hash__
+    if function is tuple.__hash__:
         return all(map(_is_numeric, value))
-    return type(value) in (int, bool, float)
+    return function is int.__hash__ or function is float.__hash__
 
 
 class _Order:
@@ -107,6 +107,27 @@ def combine_views(name: str, left: Any, right: Any) -> Any:
         return Set(result)
 
 
+def method(owner: object, name: str) -> Any:
+    """Look up an attribute such as ``set.add``. Python's method would not keep the order of our sets."""
+    found = getattr(owner, name)
+    if (owner is not set and owner is not frozenset) or not callable(found):
+        return found
+    ours = Set if owner is set else FrozenSet
+
+    def call(first: object, *others: object) -> Any:
+        is_ours = issubclass(first if isinstance(first, type) else type(first), ours)
+        return (getattr(ours, name) if is_ours else found)(first, *others)
+
+    return call
+
+
+def shown_class(cls: object) -> object:
+    """Correct the result of ``type(value)``, so that ``type(value) is set`` holds."""
+    if cls is Set:
+        return set
+    return frozenset if cls is FrozenSet else cls
+
+
 def _builtin(value: object) -> Any:
     return frozenset if isinstance(value, frozenset) else set
 
@@ -127,22 +148,10 @@ def _operator(method: Callable[..., Any], *, is_reflected: bool = False) -> Any:
     return apply
 
 
-class _Alias(GenericAlias):
-    """``set[str]``. Libraries that read types see Python's class, but a call creates ours."""
-
-    def __call__(self, members: Iterable[Any] = ()) -> Any:
-        return Set(members) if self.__origin__ is set else FrozenSet(members)
-
-
 class _Reading:
-    """The methods of both classes. ``self`` may be Python's own set, as in ``set.union(*sets)``."""
+    """The methods of both classes. In a reflected operator, ``self`` is Python's own set."""
 
     __slots__ = ()
-
-    def __class_getitem__(cls: Any, item: Any) -> GenericAlias:
-        if cls in (Set, FrozenSet):
-            return _Alias(cls.__bases__[-1], item)
-        return GenericAlias(cls, item)
 
     def __iter__(self: Any) -> Iterator[Any]:
         # Python's iterator raises the usual error if the set changes its size.
