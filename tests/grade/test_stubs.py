@@ -2,6 +2,7 @@
 
 import ast
 import re
+import shutil
 
 import pytest
 
@@ -98,6 +99,7 @@ def test_every_live_run_has_been_measured(name):
 
 def remove_stubs(folder, part, later, leftover):
     """Rewrite the part's files without the stubs of a later part. ``leftover`` says what remains of that part."""
+    shutil.copytree(folder, folder / "backup")
     unshared = set(later.modules) - set(part.modules)
 
     class Rewriter(ast.NodeTransformer):

@@ -28,6 +28,11 @@ from distlab.grade.project.stubs import may_use, parts_with_stubs
 
 def needed(lab: Lab, part: Part, reference: Path, written: Path) -> set[str]:
     """Return the part's modules that the program in the directory ``written`` needs."""
+    return _reachable(lab, part, reference, written) & set(part.modules)
+
+
+def _reachable(lab: Lab, part: Part, reference: Path, written: Path) -> set[str]:
+    """Return the part's entry modules, and all modules and packages of the lab that they import."""
     inner = {
         imported
         for module in part.modules
@@ -41,7 +46,7 @@ def needed(lab: Lab, part: Part, reference: Path, written: Path) -> set[str]:
         if module not in found:
             found.add(module)
             ahead += _imports(lab.package, written / f"{module}.py")
-    return found & set(part.modules)
+    return found
 
 
 def _imports(package: str, file: Path) -> tuple[str, ...]:
@@ -116,17 +121,15 @@ def written_for(lab: Lab, part: Part) -> set[str]:
 
 
 def _is_absent(lab: Lab, part: Part, folder: Path) -> bool:
-    """Return whether a name that identifies the part is in neither its files nor the student's additional ones."""
+    """Return whether a name that identifies the part is in neither its files nor the helpers that they import."""
     if not part.recognized_by:
         return False
     others = {module for other in lab.parts for module in other.modules}
     others.update(file.stem for file in (grading_folder(lab.name) / "given").glob("*.py"))
-    required = needed(lab, part, solutions_folder(lab.name) / "reference", folder)
-    files = [folder / f"{module}.py" for module in sorted(required)]
-    for file in folder.rglob("*.py"):
-        is_additional = file.parent != folder or file.stem not in others
-        if is_additional and not file.name.startswith("test_"):
-            files.append(file)
+    others.difference_update(part.modules)
+    files = []
+    for module in _reachable(lab, part, solutions_folder(lab.name) / "reference", folder) - others:
+        files += [folder / f"{module}.py", *(folder / module).rglob("*.py")]
     return not all(any(may_use(file, name) for file in files) for name in part.recognized_by)
 
 
