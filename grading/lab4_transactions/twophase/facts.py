@@ -47,8 +47,8 @@ class TxnFacts(Struct):
     """The event in which each participant's first yes or read vote was delivered."""
     agreed: dict[str, int] = {}
     """The event in which the coordinator could first know of each yes or read vote, from a Vote or an Inquiry."""
-    asked_to_vote: set[str] = set()
-    """The participants that received a Prepare."""
+    asked_to_vote: dict[str, int] = {}
+    """The event in which each participant first received a Prepare."""
     told: dict[str, int] = {}
     """The event in which each participant first received a Decision."""
     worked_on: dict[str, int] = {}
@@ -143,11 +143,12 @@ class Facts:
                 self.of(txn).votes.setdefault(event.peer, event.id)
                 self.of(txn).agreed.setdefault(event.peer, event.id)
             case m.Prepare(txn):
-                self.of(txn).asked_to_vote.add(event.node)
+                self.of(txn).asked_to_vote.setdefault(event.node, event.id)
             case m.Inquiry(txn):
                 # No Vote need have been sent, because a participant may crash just after it has prepared.
                 known = self.of(txn)
-                if event.peer in known.asked_to_vote and event.peer not in known.no:
+                is_sent_after_prepare = known.asked_to_vote.get(event.peer, event.id) < event.cause
+                if is_sent_after_prepare and event.peer not in known.no:
                     known.agreed.setdefault(event.peer, event.id)
             case m.Decision(txn):
                 self.of(txn).told.setdefault(event.node, event.id)

@@ -184,7 +184,7 @@ def _allowed_syncs(run: Run) -> Counter[str]:
     """Return the number of syncs to which the run's votes and commits entitle each node."""
     allowed = Counter[str]()
     for txn, known in facts(run).txns.items():
-        allowed.update(known.writers & known.asked_to_vote)
+        allowed.update(known.writers & known.asked_to_vote.keys())
         if known.is_committed and known.writers:
             allowed.update((txn.coordinator, *known.writers))
     return allowed
