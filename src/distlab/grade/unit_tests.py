@@ -164,6 +164,8 @@ class Bench(Solo):
     """
 
     patience = MOMENT
+    answered_kinds: tuple[type[Message], ...] = ()
+    """The requests that need a reply. The harness waits ``patience`` for it, because a periodic timer may send it."""
     latest: ClassVar[Bench | None] = None
     """The harness whose node ran a handler most recently."""
     _repeats = ""
@@ -215,7 +217,12 @@ class Bench(Solo):
         return self._settled(self.time, super().start())
 
     def deliver(self, message: Message, sender: str = "peer") -> list[Effect]:
-        return self._settled(self.time, super().deliver(message, sender))
+        since = self.time
+        effects = self._settled(since, super().deliver(message, sender))
+        if isinstance(message, self.answered_kinds):
+            while self.time < since + self.patience and not sent(effects, to=sender):
+                effects = effects + self.advance(MS)
+        return effects
 
     def call(self, operation: Operation) -> tuple[Ticket, list[Effect]]:
         since = self.time

@@ -8,6 +8,7 @@ from distlab.core.solo import Solo
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, require, sent
 from grading.lab2_log.quorum.fakes.scripted_peers import Follower
+from grading.lab2_log.quorum.unit_tests.follower import FollowerBench
 from labs.lab2_log.quorum import (
     AddServer,
     AppendEntries,
@@ -35,7 +36,7 @@ ROOM = 64_000
 def files_stay_small(solution: Solution) -> None:
     """The files must stay small after 400 writes to ten keys, and the server must recover its log from them."""
     config = ServerConfig(MEMBERS, snapshot_after=SNAPSHOT_AFTER)
-    server = Bench(solution.module("raft").Raft, config, "s1")
+    server = FollowerBench(solution.module("raft").Raft, config, "s1")
     prev = 0
     for index in range(1, ROUNDS + 1):
         command = Command("c1/1", index, Put(f"k{index % 10}", f"{index:0100}"))
@@ -84,7 +85,7 @@ TERMS = 130
 def votes_of_many_terms(solution: Solution) -> None:
     """A server that voted for s2 must not vote for s3 in that term after a crash, in any of many terms."""
     for first_crash in (2, TERMS):
-        server = Bench(solution.module("raft").Raft, ServerConfig(MEMBERS), "s1")
+        server = FollowerBench(solution.module("raft").Raft, ServerConfig(MEMBERS), "s1")
         for term in range(1, TERMS + 1):
             given = sent(server.deliver(RequestVote(term, 0, 0), "s2"), VoteReply)
             if term < first_crash or not any(reply.granted for reply in given):
@@ -135,7 +136,7 @@ class Leader(Bench):
 
 def a_follower_names_its_leader(solution: Solution) -> None:
     """A follower must immediately redirect a client to its leader."""
-    server = Bench(solution.module("raft").Raft, ServerConfig(MEMBERS), "s1")
+    server = FollowerBench(solution.module("raft").Raft, ServerConfig(MEMBERS), "s1")
     server.deliver(AppendEntries(1, 0, 0, (), 0), "s2")
     request = Request(Command("c1/1", 1, Put("k", "v")))
     told = sent(server.deliver(request, "c1"), NotLeader)

@@ -11,6 +11,7 @@ from itertools import product
 from distlab.core import MS, Address
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, require, sent
+from grading.lab2_log.quorum.unit_tests.follower import FollowerBench
 from labs.lab2_log.quorum import (
     AppendEntries,
     Entry,
@@ -39,7 +40,7 @@ def _just_reset(solution: Solution) -> Iterator[tuple[Bench, bool, str]]:
     """Yield servers whose timer was about to fire, whether a leader has reset it, and the end of a failure message."""
     for (shortest, longest), (name, request) in product(RANGES, (CONTACTS | VOTES).items()):
         config = ServerConfig(MEMBERS, election=(shortest, longest))
-        server = Bench(solution.module("raft").Raft, config, "s1")
+        server = FollowerBench(solution.module("raft").Raft, config, "s1")
         server.deliver(AppendEntries(1, 0, 0, (Entry(1),), 0), "s2")
         # After a timeout, the server has no leader that would let it ignore candidates (thesis §4.2.3).
         while not server.said(PreVote) and server.time < 2 * longest:

@@ -17,6 +17,7 @@ from distlab.grade.unit_tests import Bench, Wrong, require, sent
 from grading.lab2_log.quorum.fakes.scripted_peers import Follower, append, entry, in_words
 from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP, IN_TIME
 from grading.lab2_log.quorum.judges.rules.logs import Log, last_of
+from grading.lab2_log.quorum.unit_tests.follower import FollowerBench
 from labs.lab2_log.quorum import AppendEntries, AppendReply, Entry, ServerConfig, Status
 
 ENTRIES = 3
@@ -117,7 +118,7 @@ def follower_accepts_every_repair(solution: Solution, *, crashes: bool = False) 
     for number, (leaders, own) in enumerate(pairs_of_logs()):
         log = (*leaders, TERMS + 1)
         shared = _shared_length(log, own)
-        server = Bench(solution.module("raft").Raft, ServerConfig(MEMBERS), "s1")
+        server = FollowerBench(solution.module("raft").Raft, ServerConfig(MEMBERS), "s1")
         _fill(server, own)
         setting = (
             f"Follower s1 began with the log {_shown(own)}, and its leader has {_shown(log)} (each entry is "

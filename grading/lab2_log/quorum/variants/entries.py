@@ -203,3 +203,28 @@ class FollowsLazily(Raft):
 
     def on_apply(self, timer: Apply) -> None:
         replication.commit_to(self, timer.index)
+
+
+class SendOutbox(Timer, frozen=True):
+    pass
+
+
+@variant()
+class EmptiesItsOutboxPeriodically(Raft):
+    """Sends all its messages from a timer that fires every 4 ms."""
+
+    unsent: list[tuple[Address, Message]]
+
+    def on_start(self) -> None:
+        self.unsent = []
+        self.set_timer(SendOutbox(), 4 * MS)
+        super().on_start()
+
+    def send(self, to: Address, message: Message) -> None:
+        self.unsent.append((to, message))
+
+    def on_send_outbox(self, timer: SendOutbox) -> None:
+        self.set_timer(timer, 4 * MS)
+        for to, message in self.unsent:
+            super().send(to, message)
+        self.unsent.clear()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from distlab.core import MS, Address, Timer
+from distlab.core import MS, Address, Message, Timer
 from distlab.grade.mutants import Variants
 from grading.lab5_streaming.checkpoints.variants.common import Later, React
 from labs.lab5_streaming.checkpoints import (
@@ -266,3 +266,28 @@ class NotifiesAtItsNextInterval(Coordinator):
         if self.unannounced:
             self.send_to_tasks(self.config.tasks, Complete(self.unannounced))
             self.unannounced = 0
+
+
+class SendOutbox(Timer, frozen=True):
+    pass
+
+
+@variant()
+class EmptiesItsOutboxPeriodically(Coordinator):
+    """Sends all its messages from a timer that fires every 4 ms."""
+
+    unsent: list[tuple[Address, Message]]
+
+    def on_start(self) -> None:
+        self.unsent = []
+        self.set_timer(SendOutbox(), 4 * MS)
+        super().on_start()
+
+    def send(self, to: Address, message: Message) -> None:
+        self.unsent.append((to, message))
+
+    def on_send_outbox(self, timer: SendOutbox) -> None:
+        self.set_timer(timer, 4 * MS)
+        for to, message in self.unsent:
+            super().send(to, message)
+        self.unsent.clear()
