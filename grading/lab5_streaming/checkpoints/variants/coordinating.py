@@ -291,3 +291,7 @@ class EmptiesItsOutboxPeriodically(Coordinator):
         for to, message in self.unsent:
             super().send(to, message)
         self.unsent.clear()
+
+    def job_failed(self) -> None:
+        self.unsent.clear()
+        super().job_failed()
