@@ -19,7 +19,7 @@ from distlab.hosted.current import running
 
 
 def _is_numeric(value: Any) -> bool:
-    function = type(value).__hash__
+    function: object = type(value).__hash__
     if function is tuple.__hash__:
         return all(map(_is_numeric, value))
     return function is int.__hash__ or function is float.__hash__
@@ -159,7 +159,7 @@ class _Reading:
         return map(operator.itemgetter(1), pairs)
 
     @recursive_repr("set(...)")
-    def __repr__(self) -> str:
+    def __repr__(self: Any) -> str:
         text = "{" + ", ".join(map(repr, self)) + "}" if self else ""
         return text if text and type(self) is Set else f"{type(self).__name__}({text})"
 
