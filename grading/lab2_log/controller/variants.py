@@ -165,7 +165,7 @@ class AnnouncesAsOftenAsAllowed(Controller):
 
 
 @variant(replaces="decisions:apply")
-def counts_in_tens(cluster: Cluster, command: Command, rules: Rules) -> Cluster:
+def skips_versions(cluster: Cluster, command: Command, rules: Rules) -> Cluster:
     """Increase versions by ten, and remove a leader from the ISR when it restarts after a clean shutdown."""
     before = cluster.partitions
     if isinstance(command, Register) and (known := cluster.brokers.get(command.broker)):
