@@ -9,6 +9,7 @@ import pytest
 
 from distlab.grade.limits import cpu_limit
 from distlab.grade.limits.cpu_limit import Stuck, processor_time
+from distlab.grader.sandbox.copies import in_copy
 
 
 def endless() -> None:
@@ -79,3 +80,64 @@ except cpu_limit.Stuck:
     print("stuck")
 """
     assert subprocess.check_output([sys.executable, "-c", program]) == b"stuck\n"
+
+
+def return_at_once():
+    with processor_time(60):
+        pass
+
+
+def exceed_an_inner_limit():
+    with pytest.raises(Stuck), processor_time(0.01):
+        busy(30)
+
+
+def lift_the_limit():
+    with processor_time.lifted(), processor_time(60):
+        pass
+
+
+@pytest.mark.parametrize("nested", [return_at_once, exceed_an_inner_limit, lift_the_limit])
+def test_the_outer_limit_holds_after_an_inner_one(nested):
+    with processor_time(0.3):
+        nested()
+        assert signal.getitimer(signal.ITIMER_PROF)[0] > 0
+        with pytest.raises(Stuck):
+            busy(10)
+    assert signal.getitimer(signal.ITIMER_VIRTUAL) == signal.getitimer(signal.ITIMER_PROF) == (0, 0)
+
+
+def test_a_loop_over_short_inner_limits_reaches_the_outer_one():
+    def loop():
+        for _ in range(2000):
+            with processor_time(60):
+                busy(0.005)
+
+    with pytest.raises(Stuck), processor_time(0.1):
+        loop()
+
+
+def test_a_lifted_limit_does_not_count_the_block(monkeypatch):
+    monkeypatch.setattr(cpu_limit, "slowness", lambda: 1)
+    with processor_time(0.1):
+        with processor_time.lifted(), pytest.raises(Stuck), processor_time(0.3):
+            busy(10)
+        return_at_once()
+
+
+def test_leaving_an_inner_limit_does_not_end_a_debuggers_suspension(monkeypatch):
+    monkeypatch.setattr(processor_time, "is_suspended", False)
+    with processor_time(60):
+        with processor_time(60):
+            processor_time.suspend()
+        assert signal.getitimer(signal.ITIMER_VIRTUAL) == (0, 0)
+
+
+def timer_after_a_limit():
+    return_at_once()
+    return signal.getitimer(signal.ITIMER_VIRTUAL)
+
+
+def test_a_forked_child_is_not_bound_by_its_parents_limit():
+    with processor_time(60):
+        assert in_copy(timer_after_a_limit) == (0, 0)

@@ -16,6 +16,7 @@ from distlab.cli.protocol_call import running_test
 from distlab.core import MS, SECOND
 from distlab.core.cluster import Cluster
 from distlab.core.errors import ScenarioError
+from distlab.grade.limits.cpu_limit import processor_time
 from distlab.grade.problems import State
 from distlab.grade.runs.claim_functions import may_mean_no_by_none
 from distlab.grade.scenario import Scenario
@@ -61,7 +62,8 @@ def _entry_point(function: Callable[P, Summary]) -> Callable[P, Summary]:
         except TypeError as error:
             usage = "check_protocol(cluster, workload, check, NAME=VALUE, ...)"
             raise ScenarioError(f"{error}; write {usage}") from None
-        with logging_as_prints():
+        # A scored test has a CPU limit, which is too short for a search. Each run has its own.
+        with logging_as_prints(), processor_time.lifted():
             return function(*arguments, **options)
 
     return checked

@@ -8,6 +8,7 @@ Without interval timers, as in a browser, loop iterations are counted instead
 
 from __future__ import annotations
 
+import contextlib
 import faulthandler
 import io
 import os
@@ -15,7 +16,7 @@ import signal
 import sys
 import time
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from types import CodeType, FrameType
 from typing import IO, ClassVar
@@ -74,6 +75,8 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
 
     It remembers the functions under the directories ``places`` that used half of a limit in one call. Later calls
     of those functions are interrupted after two timer ticks, so an infinite loop uses the full limit only once.
+
+    Limits can be nested. An inner block's time also counts for the outer limit, which can expire after that block.
     """
 
     share: ClassVar[float] = 1.0
@@ -86,6 +89,8 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
     """Whether a limit has interrupted any code in this process. If so, results may depend on the machine's speed."""
 
     _hanging: ClassVar[set[CodeType]] = set()
+    _active: ClassVar[list[processor_time]] = []
+    """The limits that have been entered and not left, outermost first."""
 
     def __init__(self, limit: float = RUN_LIMIT, places: Sequence[str] = ()) -> None:
         self._limit = limit * self.share * slowness()
@@ -96,22 +101,27 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         """The stack frames at the last tick, innermost first, each with the tick at which it was first seen."""
 
     def __enter__(self) -> None:
+        outer = self._innermost()
+        # A loop over short inner blocks restarts the timer so often that the outer limit would never tick.
+        if outer is not None and HAS_TIMERS and not self.is_suspended and _used() >= outer._until:
+            processor_time.has_expired = True
+            raise Stuck
         if isinstance(sys.stdout, Silence):
             sys.stdout.reset()
         self._until = _used() + self._limit  # ticks are unreliable, because a C call merges several
         self._first_until = self._until
+        self._ticks = 0
+        self._active.append(self)
         if not HAS_TIMERS:
             self._watch = LoopWatch(self._places, self._look)
             self._watch.start()
             return
         self._before = signal.signal(signal.SIGVTALRM, self._tick)
-        if self.is_suspended:
-            return
-        tick = TICK * slowness()
-        signal.setitimer(signal.ITIMER_VIRTUAL, tick, tick)
-        signal.setitimer(signal.ITIMER_PROF, self._limit + IN_C)
+        self._start_timers(self._limit)
 
     def __exit__(self, *_: object) -> None:
+        if self in self._active:  # not in a forked child
+            self._active.remove(self)
         if not HAS_TIMERS:
             self._watch.stop()
             return
@@ -119,10 +129,24 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         signal.setitimer(signal.ITIMER_PROF, 0)
         signal.signal(signal.SIGVTALRM, self._before)
         self._running = {}
+        if (outer := self._innermost()) is not None:
+            outer._start_timers(max(outer._first_until - _used(), 0))
+
+    @classmethod
+    def _innermost(cls) -> processor_time | None:
+        return cls._active[-1] if cls._active else None
+
+    def _start_timers(self, seconds_left: float) -> None:
+        if not self.is_suspended:
+            tick = TICK * slowness()
+            signal.setitimer(signal.ITIMER_VIRTUAL, tick, tick)
+            signal.setitimer(signal.ITIMER_PROF, seconds_left + IN_C)
 
     def _tick(self, signum: int, frame: FrameType | None) -> None:
         # Raising inside ``__exit__`` would leave the timer running, which would interrupt the code after the block.
         if frame is not None and frame.f_code is processor_time.__exit__.__code__:
+            return
+        if self._innermost() is not self:  # another limit is being entered or left
             return
         self._ticks += 1
         lasting = self._lasting(frame)
@@ -162,6 +186,19 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
             signal.setitimer(signal.ITIMER_PROF, 0)
 
     @classmethod
+    @contextlib.contextmanager
+    def lifted(cls) -> Iterator[None]:
+        """Leave the innermost limit for a block that has its own limits. Afterwards, it starts again from zero."""
+        limit = cls._innermost()
+        if limit is not None:
+            limit.__exit__()
+        try:
+            yield
+        finally:
+            if limit is not None:
+                limit.__enter__()
+
+    @classmethod
     def forget(cls) -> None:
         """Forget which functions are known to hang. Call this before grading another program."""
         cls._hanging.clear()
@@ -176,6 +213,11 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         return [
             (call.f_code, since) for call, since in self._running.items() if since < self._ticks
         ]
+
+
+if hasattr(os, "register_at_fork"):
+    # A child inherits no timers, and its CPU time starts at zero.
+    os.register_at_fork(after_in_child=processor_time._active.clear)
 
 
 def keep_last_words(file: IO[bytes]) -> None:

@@ -21,7 +21,7 @@ from distlab.grader.failures.counterexample import Counterexample
 from distlab.grader.pytest_tests.examples import Example, attach_test, node_id, with_promise
 from distlab.grader.pytest_tests.loading import load_part, start
 from distlab.grader.pytest_tests.plugin import StudentTests, around_body, body_of
-from distlab.grader.pytest_tests.simulation import limited, state
+from distlab.grader.pytest_tests.simulation import state
 
 SCORED_EXAMPLES = 30
 """The maximum number of examples that Hypothesis generates for one test and one solution during scoring."""
@@ -83,7 +83,7 @@ class Scoring(StudentTests):
     def pytest_pyfunc_call(self, pyfuncitem: pytest.Function) -> Generator[None, object, object]:
         def call_limited(call: Callable[[], object], arguments: dict[str, Any]) -> object:
             try:
-                with limited():
+                with processor_time():
                     return call()
             finally:
                 self._parts.update(c.part.code for c in state.calls if c.lab is self._lab)

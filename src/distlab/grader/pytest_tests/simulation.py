@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -49,8 +47,6 @@ class _State:
     """The calls of :func:`simulate` in the current test or Hypothesis example."""
     replacements: dict[int, Scenario] = field(default_factory=dict)
     """The replacement scenario for each index in ``calls``, while a failure is minimized or replayed."""
-    limit: contextlib.ExitStack | None = None
-    """Holds the CPU limit of the test's own code, if it has one."""
     ignores_promises: bool = False
     """Whether only the test's own assertions count, as when a test with generated scenarios is scored."""
 
@@ -86,7 +82,7 @@ def simulate(part: str, scenario: Scenario, *, check_promises: bool = True) -> R
 
 def _run(part: Part, solution: Solution, scenario: Scenario, check_promises: bool) -> Run:
     __tracebackhide__ = True
-    with _outside_the_limit():
+    with processor_time.lifted():
         performance = perform(watching(part), solution, scenario, record=_recorded(part))
     if (problem := performance.problem) is not None:
         if problem.state is State.NOT_STARTED:
@@ -124,26 +120,3 @@ def _find_part(name: str) -> tuple[Lab, Part]:
                 return lab, part
     labs = [lab] if found else map(load_definition, lab_names())
     raise NoSuchThing("part", str(name), [f"{x.number}{p.code}" for x in labs for p in x.parts])
-
-
-@contextlib.contextmanager
-def limited() -> Iterator[None]:
-    """Raise ``Stuck`` if the test's own code exceeds the CPU limit between two simulated runs."""
-    with contextlib.ExitStack() as state.limit:
-        state.limit.enter_context(processor_time())
-        try:
-            yield
-        finally:
-            state.limit = None
-
-
-@contextlib.contextmanager
-def _outside_the_limit() -> Iterator[None]:
-    """Pause :func:`limited`, because a run has its own limit and CPU limits cannot be nested."""
-    if state.limit is not None:
-        state.limit.close()
-    try:
-        yield
-    finally:
-        if state.limit is not None:
-            state.limit.enter_context(processor_time())
