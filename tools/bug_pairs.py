@@ -1,7 +1,8 @@
 """Applies known bugs on top of correct variants, and lists the pairs that still get full points.
 
-Such a pair usually shows a test that reaches its situation only with the reference's timing. If the variant really
-makes the bug harmless, add the pair to tests/labs/harmless_pairs.txt, with the reason.
+Such a pair usually shows a test that reaches its situation only with the reference's timing. It is added to the
+tests in tests/labs/bug_pairs.txt. If the variant really makes the bug harmless, move the pair to
+tests/labs/harmless_pairs.txt, with the reason.
 """
 
 import argparse
@@ -28,8 +29,10 @@ from distlab.grader.planted.verify_names import changes_of, combined
 from distlab.grader.planted.witnesses import load_witness
 from distlab.grader.processes.runner import parts_of
 from distlab.grader.sandbox.copies import in_copy
+from tools.steps import FOUND
 
 HARMLESS = Path(__file__).resolve().parents[1] / "tests/labs/harmless_pairs.txt"
+KEPT = HARMLESS.with_name("bug_pairs.txt")
 _COMPARED_RUNS = 12
 
 
@@ -100,6 +103,13 @@ def gets_full_points(pair: Pair) -> bool:
     return True
 
 
+def keep(pair: Pair, file: Path) -> None:
+    """Add a finding to the stored cases, unless it is one of them."""
+    lines = file.read_text().splitlines()
+    if str(pair) not in lines:
+        file.write_text("".join(f"{line}\n" for line in (*lines, pair)))
+
+
 def _try_lab(number: str, asked: argparse.Namespace) -> list[bool]:
     """Grade a sample of the lab's pairs. Return for each whether it passed without being known as harmless."""
     harmless = {line.partition("#")[0].strip() for line in HARMLESS.read_text().splitlines()}
@@ -111,6 +121,8 @@ def _try_lab(number: str, asked: argparse.Namespace) -> list[bool]:
         missed.append(passes and str(pair) not in harmless)
         if passes:
             print(pair if missed[-1] else f"{pair}  # harmless", flush=True)
+        if missed[-1]:
+            keep(pair, KEPT)
         if len(missed) == asked.count:
             break
     print(f"# lab {number}: {len(missed)} pairs", flush=True)
@@ -118,6 +130,7 @@ def _try_lab(number: str, asked: argparse.Namespace) -> list[bool]:
 
 
 def main(arguments: Sequence[str]) -> int:
+    """Return ``FOUND`` if a pair has wrongly got full points, 1 if no pair was selected, and 0 otherwise."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("labs", nargs="*", default=list("123459"), help="the labs' numbers")
     parser.add_argument("--part", default="")
@@ -135,7 +148,9 @@ def main(arguments: Sequence[str]) -> int:
     print(
         f"{len(missed)} pairs with seed {asked.seed}; full points, but not known as harmless: {sum(missed)}"
     )
-    return any(missed) or not missed
+    if not missed:
+        return 1
+    return FOUND if any(missed) else 0
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ import platform
 import re
 import shutil
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from importlib.metadata import distributions
 from pathlib import Path
 
@@ -65,6 +65,24 @@ def past_of(test_file: str) -> dict[str, tuple[float, str]]:
         past: dict[str, tuple[float, str]] = json.loads((PAST / f"{test_file}.json").read_text())
         return past
     return {}
+
+
+def add_to_past(test: str, seconds: float, passed_with: str) -> None:
+    """Store a test's duration, and the input hash with which it has last passed."""
+    test_file = test.partition("::")[0]
+    file = PAST / f"{test_file}.json"
+    file.parent.mkdir(parents=True, exist_ok=True)
+    past = past_of(test_file) | {test: (round(seconds, 2), passed_with)}
+    file.with_suffix(".new").write_text(json.dumps(past))
+    file.with_suffix(".new").replace(file)
+
+
+def forget_if_changed(inputs: Mapping[str, str]) -> None:
+    """Drop the results of the test files whose inputs no longer have these hashes: they may have seen either state."""
+    now = Tree(ROOT)
+    for test_file, before in inputs.items():
+        if now.inputs_of_tests(test_file) != before:
+            (PAST / f"{test_file}.json").unlink(missing_ok=True)
 
 
 def inputs_of(lab: str) -> str:

@@ -1,7 +1,8 @@
 """Defines and runs distlab's own checks. Without options, it runs those of `make test-all`.
 
-A tier is a list of rows. The steps of a row share the cores (tools/steps.py), and the tier stops after the first
-row that fails. The steps only run other tools, whose settings are in pyproject.toml and biome.json.
+CONTRIBUTING.md describes the three tiers. The second is in tools/second_tier.py, and the others are lists of rows.
+The steps of a row share the cores (tools/steps.py), and a run stops after the first row that fails.
+The steps only run other tools, whose settings are in pyproject.toml and biome.json.
 """
 
 import argparse
@@ -13,12 +14,11 @@ import tomllib
 from collections.abc import Sequence
 
 from tools.pythons import VERSIONS
-from tools.steps import PROGRESS, ROOT, Step, Totals, pass_all
+from tools.steps import PROGRESS, PYTEST, ROOT, Step, Totals, pass_all
 
 Row = tuple[Step, ...]
 
 TYPED = ("src", "tools", "labs", "grading", "solutions")
-TIMEOUT = 600
 QUICK = 80
 """The seconds after which `make check` interrupts the steps that are still running."""
 JUDGING = 45
@@ -33,11 +33,10 @@ BYTECODE = Step("bytecode", ("python", "-m", "compileall", "-q", *TYPED, "tests"
 TYPES = Step("types", ("python", "-m", "tools.typecheck"))
 LAYERS = Step("layers", ("lint-imports",))
 JAVASCRIPT = Step("javascript", ("npm", "run", "--silent", "check"))
-PYTEST = ("pytest", "--quiet", f"--timeout={TIMEOUT}", "--timeout-method=signal")
 DURATIONS = ("--durations=10", "--durations-min=1")
 UNTIL_CHANGED = (*PYTEST, "-p", "tools.passed")
 ALGORITHMS = ("tests/check", "tests/explore")
-"""Tests of the quick tier whose code depends little on the version of Python."""
+"""The quick tests that get a pytest of their own."""
 GRADING = ("tests/course", "tests/grade", "tests/grader")
 LONG = (
     "tests/docs",
@@ -48,7 +47,7 @@ LONG = (
     "tests/tools",
     "tests/cli",
 )
-"""The directories of the long tier. The quick tier runs all other tests, and a few files of these."""
+"""The directories of the long tests. `make test` runs all other tests, and a few files of these."""
 SOAK = "tests/soak"
 """Tests that take minutes each, and overload the machine."""
 GRADERS = "tests/grader/test_graders.py"
@@ -65,7 +64,7 @@ def first_rows() -> list[Row]:
 
 
 def quick_paths() -> list[str]:
-    """Return the tests of the quick tier, which pytest also runs when it has no arguments."""
+    """Return the quick tests, which pytest also runs when it has no arguments."""
     settings = tomllib.loads((ROOT / "pyproject.toml").read_text())
     return list(settings["tool"]["pytest"]["testpaths"])
 
@@ -74,7 +73,7 @@ def quick_rows() -> list[Row]:
     """Return the checks of `make test`. Three pytest processes share the tests."""
     grader = [path for path in quick_paths() if path.startswith(LONG)]
     engine = [path for path in quick_paths() if path not in (*grader, *ALGORITHMS)]
-    command = (*PYTEST, "-rfE", "-m", "not slow")
+    command = (*PYTEST, "-rfE", "-m", "not slow and not nightly")
     tests = (
         Step("algorithms", (*command, *ALGORITHMS), sums_up=True),
         Step("engine tests", (*command, *engine), sums_up=True),
@@ -85,13 +84,13 @@ def quick_rows() -> list[Row]:
 
 def slow_steps() -> Row:
     """Return the checks that would make a newcomer wait for `make test`."""
-    command = (*PYTEST, *DURATIONS, "-m", "slow", *quick_paths())
+    command = (*PYTEST, *DURATIONS, "-m", "slow and not nightly", *quick_paths())
     return TYPES, Step("slow tests", command, sums_up=True)
 
 
-def long_steps(*options: str) -> Row:
-    """Return the tests in ``LONG``, except for the quick tier's and ``GRADERS``, with further pytest options."""
-    options = (*DURATIONS, *options, *_ignoring(*quick_paths(), GRADERS))
+def long_steps() -> Row:
+    """Return the first tier's tests in ``LONG``, except for the quick ones and ``GRADERS``."""
+    options = (*DURATIONS, "-m", "not nightly", *_ignoring(*quick_paths(), GRADERS))
     clusters = _files(*(f"tests/cli/test_{name}*.py" for name in ("kafka", "log", "zookeeper")))
 
     def live(name: str, *paths: str) -> Step:
@@ -113,44 +112,35 @@ def long_steps(*options: str) -> Row:
 
 def graders() -> Step:
     """Return the step that tests the graders. It takes the CPU time that the others leave, so it has no time limit."""
-    command = (*PYTEST, *DURATIONS, "--timeout=0", GRADERS)
+    command = (*PYTEST, *DURATIONS, "--timeout=0", "-m", "not nightly", GRADERS)
     return Step("graders", command, sums_up=True, niceness=19)
 
 
-def pythons(*versions: str, options: Sequence[str] = ()) -> Row:
-    """Return a step for each of these versions of Python."""
-    command = ("python", "-m", "tools.pythons", *options)
-    return tuple(
-        Step(f"Python {each}", (*command, each), sums_up=True, lane="simulated")
-        for each in versions
-    )
-
-
-def soak() -> Step:
-    """Return the step of the soak tests."""
-    return Step("soak", (*PYTEST, *DURATIONS, SOAK), sums_up=True, lane="live")
-
-
-def all_rows() -> list[Row]:
-    """Return every check but the new seeds."""
-    others = pythons(*_other_versions())
-    long = (JAVASCRIPT, *slow_steps(), *long_steps(), *others, soak(), graders())
-    return [*quick_rows(), long]
-
-
 def ci_rows() -> list[Row]:
-    """Return what CI runs after `make test`."""
-    newest = pythons(VERSIONS[-1], options=["--brief"])
-    return [(JAVASCRIPT, *slow_steps(), *long_steps("-m", "not nightly"), *newest, graders())]
+    """Return the rest of the first tier, which CI runs after `make test`."""
+    return [(JAVASCRIPT, *slow_steps(), *long_steps(), graders())]
 
 
-def nightly_rows(minutes: float) -> list[Row]:
-    """Return what CI leaves out, and new seeds for ``minutes`` of CPU time."""
+def third_rows() -> list[Row]:
+    """Return the tests of the third tier: the soak tests, and the other versions of Python."""
+    steps = [Step("soak", (*PYTEST, *DURATIONS, SOAK), sums_up=True)]
+    for version in _other_versions():
+        command = ("python", "-m", "tools.pythons", version)
+        steps.append(Step(f"Python {version}", command, sums_up=True, lane="pythons"))
+    return [(BYTECODE,), tuple(steps)]
+
+
+def search_rows(minutes: float) -> list[Row]:
+    """Return the searches of the third tier. The new seeds get ``minutes`` of CPU time."""
     command = ("python", "-m", "tools.new_seeds", f"--minutes={minutes}")
     seeds = Step("new seeds", command, sums_up=True, niceness=19)
     pairs = Step("bug pairs", ("python", "-m", "tools.bug_pairs"), sums_up=True, niceness=19)
-    long = (*long_steps("-m", "nightly"), soak(), *pythons(*_other_versions()), pairs, seeds)
-    return [(BYTECODE,), long]
+    return [(pairs, seeds)]
+
+
+def all_rows() -> list[Row]:
+    """Return the checks of `make test-all`, which then also runs the second tier."""
+    return [*quick_rows(), *ci_rows(), *third_rows()]
 
 
 def _other_versions() -> list[str]:
@@ -210,6 +200,13 @@ def check_rows(rows: Sequence[Row], is_quick: bool) -> bool:
     return is_good
 
 
+def check_second_tier(seconds: float) -> bool:
+    """Run the second tier for at most this long."""
+    from tools import second_tier
+
+    return second_tier.run(time.monotonic() + seconds)
+
+
 def main(arguments: Sequence[str] = ()) -> int:
     """Return 0 if every step passes, 1 if a step fails, and 130 after Ctrl-C."""
     for number in (signal.SIGTERM, signal.SIGHUP):  # also stop the steps when terminated
@@ -218,8 +215,13 @@ def main(arguments: Sequence[str] = ()) -> int:
     tier = parser.add_mutually_exclusive_group()
     tier.add_argument("--touched", action="store_true", help="run only the affected checks")
     tier.add_argument("--quick", action="store_true", help="run only the quick checks")
-    tier.add_argument("--ci", action="store_true", help="run what CI runs after the quick checks")
-    tier.add_argument("--nightly", action="store_true", help="run what CI leaves out")
+    tier.add_argument("--ci", action="store_true", help="run the rest of the first tier")
+    tier.add_argument("--second", action="store_true", help="run or continue the second tier")
+    tier.add_argument("--nightly", action="store_true", help="run the third tier")
+    tier.add_argument("--searches", action="store_true", help="try new seeds and bug pairs")
+    parser.add_argument(
+        "--seconds", type=float, default=float("inf"), help="a time limit for the second tier"
+    )
     parser.add_argument("--since", default="", help="with --touched: the commit before the change")
     parser.add_argument(
         "--minutes", type=float, default=SEED_MINUTES, help="CPU time for new seeds"
@@ -233,7 +235,9 @@ def main(arguments: Sequence[str] = ()) -> int:
     elif asked.ci:
         rows = ci_rows()
     elif asked.nightly:
-        rows = nightly_rows(asked.minutes)
+        rows = [*third_rows(), *search_rows(asked.minutes)]
+    elif asked.searches:
+        rows = search_rows(asked.minutes)
     else:
         rows = all_rows()
     if asked.step:
@@ -242,7 +246,14 @@ def main(arguments: Sequence[str] = ()) -> int:
             parser.error(f"--step takes one of these: {', '.join(names)}")
         rows = [tuple(step for step in row if step.name in asked.step) for row in rows]
     try:
-        is_good = check_touched(asked.since) if asked.touched else check_rows(rows, asked.quick)
+        if asked.touched:
+            is_good = check_touched(asked.since)
+        elif asked.second:
+            is_good = check_second_tier(asked.seconds)
+        else:
+            is_good = check_rows(rows, asked.quick)
+            if is_good and rows == all_rows():
+                is_good = check_second_tier(asked.seconds)
         return 0 if is_good else 1
     except KeyboardInterrupt:
         print("\nstopped: no check is running any more", flush=True)

@@ -18,7 +18,7 @@ from distlab.grade.project.layout import lab_names, root
 from distlab.grade.solution import load_definition, load_solution
 from distlab.grader.selfcheck.verify import correct_solutions, variants_of
 from distlab.live.system.machine import usable_cores
-from tools.steps import cpu_seconds_of_children
+from tools.steps import FOUND, cpu_seconds_of_children
 
 KEPT = Path("tests/labs/false_alarms.txt")
 
@@ -72,7 +72,7 @@ def grade_for(cpu_seconds: float, waiting: Iterator[str]) -> tuple[int, int]:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """Return 0 if every grading gave full points, 1 if not, and 130 after Ctrl-C."""
+    """Return 0 if every grading gave full points, ``FOUND`` if not, and 130 after Ctrl-C."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--minutes", type=float, required=True, help="CPU minutes to spend")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9), help="the first seed")
@@ -83,7 +83,7 @@ def main(arguments: Sequence[str]) -> int:
         return 130
     kept = f", and were added to {KEPT}" if failed else ""
     print(f"{count} gradings from seed {asked.seed}; {failed} failed{kept}")
-    return 1 if failed else 0
+    return FOUND if failed else 0
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """A pytest plugin that skips tests that have already passed with the same inputs.
 
-Only tools/check.py enables it, and not for tests of real processes, whose results depend on the machine's load. A
-test that failed, was skipped or was interrupted runs again.
+Only tools/check.py and the second tier enable it. A test that failed, was skipped or was interrupted runs again.
+Each result is stored at once, so it survives a kill.
 
 With ``--seconds``, a test does not start if its previous duration exceeds the remaining time. The last line of
 output reports how many tests ran.
@@ -10,13 +10,14 @@ output reports how many tests ran.
 import json
 import time
 from collections import defaultdict
+from pathlib import Path
 
 import pytest
 
-from tools.cache import PAST, ROOT, Tree, past_of
+from tools.cache import ROOT, Tree, add_to_past, forget_if_changed, past_of
 from tools.steps import PARTLY
 
-_BEFORE = Tree(ROOT)
+_BEFORE = pytest.StashKey[Tree]()
 _BEGAN = time.monotonic()
 _inputs: dict[str, str] = {}
 """The hash of each test file's inputs at the start of the run."""
@@ -31,8 +32,17 @@ _found: list[str] = []
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the ``--seconds`` option."""
+    """Add the options. With ``--inputs``, the caller hashes the project, once for many runs of pytest."""
     parser.addoption("--seconds", type=float, default=float("inf"))
+    parser.addoption("--inputs", type=Path, help="a JSON file with each test file's input hash")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Get the hashes before the tests are imported."""
+    if given := config.getoption("inputs"):
+        _inputs.update(json.loads(given.read_text()))
+    else:
+        config.stash[_BEFORE] = Tree(ROOT)
 
 
 @pytest.hookimpl(trylast=True)
@@ -40,7 +50,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     """Deselect the tests that have already passed with the same inputs."""
     _found.extend(item.nodeid for item in items)
     for file in {_file_of(item.nodeid) for item in items}:
-        _inputs[file] = _BEFORE.inputs_of_tests(file)
+        if _BEFORE in config.stash:
+            _inputs[file] = config.stash[_BEFORE].inputs_of_tests(file)
         _past.update(past_of(file))
     passed = {i for i in items if _past.get(i.nodeid, (0, ""))[1] == _inputs[_file_of(i.nodeid)]}
     config.hook.pytest_deselected(items=[*passed])
@@ -65,25 +76,22 @@ def pytest_runtest_logreport(report: pytest.TestReport) -> None:
         _not_passed.add(report.nodeid)
     if report.when == "teardown":
         _to_run.pop(report.nodeid, None)
+        _store(report.nodeid, _seconds[report.nodeid], report.nodeid not in _not_passed)
+
+
+def _store(test: str, seconds: float, has_passed: bool) -> None:
+    passed_with = _inputs[_file_of(test)] if has_passed else _past.get(test, (0, ""))[1]
+    add_to_past(test, seconds, passed_with)
 
 
 def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
-    """Save the results of the test files whose inputs did not change during the run, and set the exit status."""
+    """Keep the results of the test files whose inputs did not change during the run, and set the exit status."""
     for test, began in _to_run.items():
         if began:  # the test was interrupted
-            _seconds[test] = time.monotonic() - began
-    now = Tree(ROOT)
-    news: dict[str, dict[str, tuple[float, str]]] = defaultdict(dict)
-    for test, seconds in _seconds.items():
-        file = _file_of(test)
-        is_good = test not in _not_passed and test not in _to_run
-        passed_with = _inputs[file] if is_good else _past.get(test, (0, ""))[1]
-        news[file][test] = (round(seconds, 2), passed_with)
-    for file, told in news.items():
-        if now.inputs_of_tests(file) == _inputs[file]:
-            (PAST / file).parent.mkdir(parents=True, exist_ok=True)
-            (PAST / f"{file}.json").write_text(json.dumps(past_of(file) | told))
-    if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and _inputs:  # all passed earlier
+            _store(test, time.monotonic() - began, has_passed=False)
+    if _BEFORE in session.config.stash:
+        forget_if_changed(_inputs)
+    if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and _found:  # all passed earlier
         session.exitstatus = pytest.ExitCode.OK
     is_stopped = exitstatus == pytest.ExitCode.INTERRUPTED
     if _is_timed(session.config) and (is_stopped or (_to_run and not exitstatus)):

@@ -55,18 +55,12 @@ def main() -> int:
     """Return 0 if all checks pass with the version, and 1 otherwise."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("version", choices=VERSIONS)
-    parser.add_argument(
-        "--brief", action="store_true", help="omit static checks, algorithms and slow tests"
-    )
     asked = parser.parse_args()
     python = interpreter(asked.version)
     # An outer make passes its own PYTHON in MAKEFLAGS.
     environment = os.environ | {"PYTHON": python, "MAKEFLAGS": ""}
     slow = [".venv/bin/python", "-m", "tools.check", "--step=types", "--step=slow tests"]
     tests = [["make", "test"], slow, [".venv/bin/pytest", "--quiet", INTROSPECTION]]
-    if asked.brief:
-        steps = (f"--step={name}" for name in ("bytecode", "engine tests", "grader tests"))
-        tests = [["make", "dev"], [".venv/bin/python", "-m", "tools.check", "--quick", *steps]]
     live = [".venv/bin/pytest", "--quiet", "--timeout=600", "-m", "not nightly", *LIVE_RUNS]
     with tempfile.TemporaryDirectory(prefix="distlab-python-") as copy:
         copy_project(Path(copy))

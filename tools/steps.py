@@ -13,6 +13,7 @@ import signal
 import subprocess
 import tempfile
 import time
+import uuid
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -20,14 +21,21 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 BIN = ROOT / ".venv" / "bin"
+TIMEOUT = 1800
+"""The seconds after which a test counts as hung. On a slow, busy machine, building the site takes over ten minutes."""
+PYTEST = ("pytest", "--quiet", f"--timeout={TIMEOUT}", "--timeout-method=signal")
 PATIENCE = 20
 """The seconds that a tool gets to clean up after Ctrl-C."""
 PROGRESS = 120
 """The default for the seconds between two lines that name the running steps."""
 PARTLY = 75
 """The exit code of a tool that found no failure but ran out of time."""
+FOUND = 76
+"""The exit code of a search that has findings. They are shown, and fail no check."""
 _NOTABLE = re.compile(r"^(?:\d+\.\d+s (?:setup|call|teardown)|SKIPPED) .*", re.MULTILINE)
 _PERCENTAGE = re.compile(r"\[ *(\d+%)\]$", re.MULTILINE)
+_FAILED_TEST = re.compile(r"^[.sx]*[FE][.sxFE]*(?: +\[ *\d+%\])?$", re.MULTILINE)
+"""A line of pytest's progress that shows a failure or an error."""
 _PYTEST_SUMMARY = re.compile(r"^\d+ \w+.* in \d+\.\d+s.*", re.MULTILINE)
 
 
@@ -40,17 +48,24 @@ class Step:
     sums_up: bool = False
     """Whether the last line of the command's output is a summary to display."""
     lane: str = ""
-    """Steps with the same lane run one after another. A step without a lane starts at once."""
+    """Steps with the same lane run one after another. A step without a lane waits for no other."""
     niceness: int = 0
     """The command's ``nice`` value. Steps that depend on real time use 0."""
 
 
-@dataclass(frozen=True)
+@dataclass
 class _Running:
     step: Step
     process: subprocess.Popen[bytes]
     output: Path
     started: float
+    mark: str
+    """An environment variable that identifies the step's processes, even those that have left its process group."""
+    output_in_time: str | None = None
+    """If the step was stopped at the deadline, its output until then."""
+
+    def text(self) -> str:
+        return self.output.read_text(errors="replace")
 
 
 @dataclass
@@ -85,42 +100,50 @@ def pass_all(
     *,
     totals: Totals | None = None,
     progress_seconds: float = PROGRESS,
+    at_once: float = float("inf"),
 ) -> bool:
-    """Run a row's lanes concurrently, print the results, and return whether all steps passed. Stop them at ``end``."""
+    """Run a row's lanes concurrently, print the results, and return whether no step failed.
+
+    At most ``at_once`` steps run together. At the time ``end``, those are stopped, and the others are dropped.
+    """
     waiting = list(row)
     running: list[_Running] = []
     passed = True
+    width = max([15, *(len(step.name) for step in row)])
     next_progress = time.monotonic() + progress_seconds
     with tempfile.TemporaryDirectory() as folder:
         try:
             while waiting or running:
+                if time.monotonic() > end:
+                    waiting.clear()
+                    _stop_at_deadline(running)
                 for step in [*waiting]:
-                    if not step.lane or all(step.lane != each.step.lane for each in running):
+                    is_free = not step.lane or all(step.lane != each.step.lane for each in running)
+                    if is_free and len(running) < at_once:
                         waiting.remove(step)
-                        running.append(_begin(step, Path(folder, step.name)))
-                is_late = time.monotonic() > end
-                if is_late:
-                    _end([each.process for each in running])
+                        running.append(_begin(step, Path(folder)))
                 for each in [*running]:
                     before = cpu_seconds_of_children()
-                    if each.process.poll() is not None:
-                        running.remove(each)
-                        is_good = _report(each, cpu_seconds_of_children() - before, is_late)
-                        passed &= is_good
-                        if totals is not None:
-                            totals.add(each.step, each.output.read_text(errors="replace"), is_good)
+                    if each.process.poll() is None:
+                        continue
+                    running.remove(each)
+                    outcome = _outcome(each)
+                    _report(each, outcome, cpu_seconds_of_children() - before, width)
+                    passed &= outcome != "FAIL"
+                    if totals is not None and outcome != "part":
+                        totals.add(each.step, each.text(), outcome != "FAIL")
                 if running and time.monotonic() > next_progress:
                     print("      running:", ", ".join(map(_progress, running)), flush=True)
                     next_progress += progress_seconds
                 time.sleep(0.05)
         except KeyboardInterrupt:
-            _end([each.process for each in running])
+            _end(running)
             raise
     return passed
 
 
 def _progress(running: _Running) -> str:
-    percentages = _PERCENTAGE.findall(running.output.read_text(errors="replace"))
+    percentages = _PERCENTAGE.findall(running.text())
     return " ".join([running.step.name, *percentages[-1:]])
 
 
@@ -130,7 +153,9 @@ def cpu_seconds_of_children() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
-def _begin(step: Step, output: Path) -> _Running:
+def _begin(step: Step, folder: Path) -> _Running:
+    mark = f"CHECK_STEP_{uuid.uuid4().hex}"
+    output = folder / mark
     program, *arguments = step.command
     program = shutil.which(program, path=BIN) or program
     with output.open("wb") as file:
@@ -138,42 +163,75 @@ def _begin(step: Step, output: Path) -> _Running:
         process = subprocess.Popen(
             ["nice", "-n", str(step.niceness), program, *arguments],
             cwd=ROOT,
+            env=os.environ | {mark: "1"},
             stdin=subprocess.DEVNULL,
             stdout=file,
             stderr=file,
             process_group=0,
         )
-    return _Running(step, process, output, time.monotonic())
+    return _Running(step, process, output, time.monotonic(), mark)
 
 
-def _end(processes: list[subprocess.Popen[bytes]]) -> None:
-    """Interrupt the processes. Kill them if they take too long to exit or if the user presses Ctrl-C again."""
-    for number, patience in ((signal.SIGINT, PATIENCE), (signal.SIGKILL, None)):
-        for process in processes:
-            if process.poll() is None:
-                os.killpg(process.pid, number)
-        with contextlib.suppress(subprocess.TimeoutExpired, KeyboardInterrupt):
-            for process in processes:
-                process.wait(patience)
-            return
+def _stop_at_deadline(running: Sequence[_Running]) -> None:
+    for each in running:
+        if each.process.poll() is None:
+            each.output_in_time = each.text()
+    _end(running)
 
 
-def _report(ended: _Running, cpu_seconds: float, is_late: bool) -> bool:
-    """Print a step's result and return whether it passed. Tools exit with 1 on failure, but not when interrupted."""
-    step = ended.step
+def _end(running: Sequence[_Running]) -> None:
+    """Interrupt the steps, and kill what is left of them after ``PATIENCE`` or another Ctrl-C."""
+    for each in running:
+        _signal_group(each, signal.SIGINT)
+    end = time.monotonic() + PATIENCE
+    with contextlib.suppress(subprocess.TimeoutExpired, KeyboardInterrupt):
+        for each in running:
+            each.process.wait(end - time.monotonic())
+    for each in running:
+        _signal_group(each, signal.SIGKILL)
+        each.process.wait()
+        while _kill_marked(each.mark):  # a supervisor may just have started another process
+            time.sleep(0.01)
+
+
+def _signal_group(running: _Running, number: signal.Signals) -> None:
+    with contextlib.suppress(ProcessLookupError, PermissionError):  # the group is empty
+        os.killpg(running.process.pid, number)
+
+
+def _kill_marked(mark: str) -> bool:
+    """Kill the processes that have this environment variable, and return whether ``/proc`` listed any."""
+    has_killed = False
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # it has ended, or belongs to another user
+            if mark.encode() in (process / "environ").read_bytes():
+                os.kill(int(process.name), signal.SIGKILL)
+                has_killed = True
+    return has_killed
+
+
+def _outcome(ended: _Running) -> str:
+    """Return the first word of a step's result."""
     code = ended.process.returncode
-    output = ended.output.read_text(errors="replace")
-    is_part = code == PARTLY or (is_late and code not in (0, 1))
-    cpu = "" if is_late else f"{cpu_seconds:.0f} s CPU"
-    line = f"{step.name:<15}{time.monotonic() - ended.started:>6.1f} s{cpu:>12}   "
-    if code and not is_part:
+    if ended.output_in_time is None or code == 0:
+        return {0: "ok", PARTLY: "part", FOUND: "found"}.get(code, "FAIL")
+    if ended.step.command[0] == "pytest":
+        # The interruption can fail the running test, and a killed pytest cannot report an earlier failure.
+        return "FAIL" if _FAILED_TEST.search(ended.output_in_time) else "part"
+    # The other tools exit with 1 on failure, but not when interrupted.
+    return "FAIL" if code == 1 else "part"
+
+
+def _report(ended: _Running, outcome: str, cpu_seconds: float, width: int) -> None:
+    step, output = ended.step, ended.text()
+    cpu = f"{cpu_seconds:.0f} s CPU" if ended.output_in_time is None else ""
+    line = f"{outcome:<6}{step.name:<{width}}{time.monotonic() - ended.started:>6.1f} s{cpu:>12}   "
+    if outcome in ("FAIL", "found"):
         command = "" if step.sums_up else shlex.join(step.command)
-        print(output, end="")
-        print(f"FAIL  {line}{command}".rstrip(), flush=True)
-        return False
-    has_summary = step.sums_up and code in (0, PARTLY)
-    summary = output.splitlines()[-1] if has_summary else "stopped" * is_part
-    print(f"{'part' if is_part else 'ok':<6}{line}{summary}".rstrip(), flush=True)
+        print(*output.splitlines(), f"{line}{command}".rstrip(), sep="\n", flush=True)
+        return
+    has_summary = step.sums_up and ended.process.returncode in (0, PARTLY)
+    summary = output.splitlines()[-1] if has_summary else "stopped" * (outcome == "part")
+    print(f"{line}{summary}".rstrip(), flush=True)
     for notable in _NOTABLE.findall(output):
         print(f"{'':<8}{notable}", flush=True)
-    return True

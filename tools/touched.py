@@ -1,4 +1,4 @@
-"""Finds the modules and tests that import a changed file, directly or indirectly. Only `make check` uses this.
+"""Finds the modules and tests that import a changed file, directly or indirectly.
 
 The library grimp reads the static imports. This module adds the dependencies that are resolved at run time:
 solutions, commands, and the labs and pages that a test loads.
@@ -15,6 +15,8 @@ import grimp
 from tools.cache import past_of
 
 ROOT = Path(__file__).resolve().parent.parent
+RECENT = 20
+"""The number of commits that count as recent."""
 _SOLUTION = re.compile(r"(?:grading|solutions)/(lab\w+)/(?:alternative|given|reference)/(.*)")
 
 
@@ -23,6 +25,18 @@ def changed_files(since: str = "") -> list[str]:
     base = _git("rev-parse", since) if since else _git("merge-base", "HEAD", "main")
     new = _git("ls-files", "--others", "--exclude-standard")
     return sorted({*_git("diff", "--name-only", *base), *new})
+
+
+def recent_changes() -> tuple[str, list[str]]:
+    """Return the current commit, and the files that recent commits and uncommitted work have changed.
+
+    A shallow clone has fewer commits. Outside a clone, both results are empty.
+    """
+    try:
+        commits = _git("rev-list", "--first-parent", f"--max-count={RECENT + 1}", "HEAD")
+    except (OSError, subprocess.CalledProcessError):
+        return "", []
+    return commits[0], changed_files(commits[-1])
 
 
 def _git(*words: str) -> list[str]:

@@ -26,18 +26,20 @@ jobs:
           - documentation
           - labs
           - grading
-          - Python 3.15
           - graders
+          - second tier
     runs-on: ubuntu-24.04
     # The tests of the sandbox and of several hosts create namespaces.
     container:
       image: debian:bookworm
       options: --privileged --init
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - name: Install what the actions need
         run: apt-get update && apt-get install -y bzip2 ca-certificates git
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 21 # the second tier starts with the tests near the recent commits
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

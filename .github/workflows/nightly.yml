@@ -10,6 +10,10 @@ permissions:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        script: [second-tier, nightly]
     runs-on: ubuntu-24.04
     # The tests of the sandbox and of several hosts create namespaces.
     container:
@@ -25,10 +29,12 @@ jobs:
           init-shell: none
       - name: Let Git use the checkout, which another user owns
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/nightly
-      - name: Save the seeds that failed
-        if: failure()
+      - run: .ci/${{ matrix.script }}
+      - name: Save the findings of the searches
+        if: always() && matrix.script == 'nightly'
         uses: actions/upload-artifact@v7
         with:
-          name: false-alarms
-          path: tests/labs/false_alarms.txt
+          name: findings
+          path: |
+            tests/labs/false_alarms.txt
+            tests/labs/bug_pairs.txt

@@ -6,12 +6,14 @@ from pathlib import Path
 
 import pytest
 
-from tools.bug_pairs import Pair
+from tools.bug_pairs import KEPT, Pair, keep
+
+PAIRS = [Pair(*line.split()) for line in KEPT.read_text().splitlines()]
 
 
 def lines_about(pair: Pair) -> list[str]:
     """Run the tool in its own process, because it loads a solution. It fails if it finds no such pair."""
-    options = [pair.lab, "--part", pair.part, "--only", str(pair)]
+    options = [pair.lab, "--part", pair.part, "--only", str(pair), "--seed=1"]
     done = subprocess.run(
         [sys.executable, "-m", "tools.bug_pairs", *options],
         cwd=Path(__file__).resolve().parents[2],
@@ -24,19 +26,7 @@ def lines_about(pair: Pair) -> list[str]:
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize(
-    "pair",
-    [
-        Pair("2", "A", "vouches-for-a-gap", "syncs-each-batch"),
-        Pair("2", "B", "committed-isr-only", "follows-at-leisure"),
-        Pair("3", "C", "nobody-is-safe", "queues-take-turns"),
-        Pair("9", "B", "overwrites-manifest-in-place", "syncs-each-partition"),
-        Pair("9", "C", "ignores-cursor", "discards-late"),
-        Pair("9", "F1", "accepts-old-survey", "drains-disjoint-machines-together"),
-        Pair("9", "F1", "accepts-old-survey", "waits-after-restart"),
-    ],
-    ids=str,
-)
+@pytest.mark.parametrize("pair", PAIRS, ids=str)
 def test_a_bug_loses_points_on_top_of_a_variant(pair: Pair) -> None:
     assert lines_about(pair) == []
 
@@ -45,3 +35,11 @@ def test_a_bug_loses_points_on_top_of_a_variant(pair: Pair) -> None:
 def test_a_harmless_pair_gets_full_points() -> None:
     pair = Pair("9", "E", "retries-damaged-merge-forever", "scrubs-rarely")
     assert lines_about(pair) == [f"{pair}  # harmless"]
+
+
+def test_a_finding_is_stored_once(tmp_path):
+    file = tmp_path / "pairs.txt"
+    file.write_text("1 A old one")
+    for _ in range(2):
+        keep(Pair("2", "B", "bug", "variant"), file)
+    assert file.read_text() == "1 A old one\n2 B bug variant\n"

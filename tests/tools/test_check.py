@@ -111,21 +111,28 @@ def files_of(*tiers):
     return found
 
 
-def test_every_test_runs_exactly_once_in_ci_or_at_night_and_once_in_test_all() -> None:
+def test_the_other_tiers_run_exactly_the_tests_that_the_second_does_not() -> None:
     names = sorted(file.relative_to(ROOT).as_posix() for file in ROOT.glob("tests/**/test_*.py"))
-    found = files_of(check.quick_rows(), check.ci_rows(), check.nightly_rows(1))
+    found = files_of(check.quick_rows(), check.ci_rows(), check.third_rows())
+    first = (["not nightly"], ["not slow and not nightly", "slow and not nightly"])
     for name in names:
         markers = [marker for file, marker in found if file == name]
-        assert markers in ([""], ["not nightly", "nightly"], ["not slow", "slow"]), name
-    found = files_of(check.all_rows())
-    for name in names:
-        assert [marker for file, marker in found if file == name] in ([""], ["not slow", "slow"])
+        assert markers in ([[""]] if name.startswith(check.SOAK) else first), name
+
+
+@pytest.mark.parametrize(("code", "word"), [(steps.FOUND, "found"), (1, "FAIL")])
+def test_the_findings_of_a_search_are_shown_and_only_its_own_error_fails(capsys, code, word):
+    search = check.Step("seeds", ("sh", "-c", f"echo seed 7; exit {code}"), sums_up=True)
+    assert check.pass_all((search,)) == (word == "found")
+    assert capsys.readouterr().out.split()[:4] == ["seed", "7", word, "seeds"]
 
 
 def test_github_has_a_job_for_each_step_of_ci() -> None:
     jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text())["jobs"]
     names = [step.name for row in check.ci_rows() for step in row]
-    assert sorted(jobs["linux"]["strategy"]["matrix"]["step"]) == sorted(["make test", *names])
+    assert sorted(jobs["linux"]["strategy"]["matrix"]["step"]) == sorted(
+        ["make test", *names, "second tier"]
+    )
 
 
 def test_the_last_line_counts_the_tests_of_all_steps(tmp_path, capsys) -> None:
@@ -148,8 +155,8 @@ def test_a_running_step_shows_its_progress(capsys) -> None:
     assert "running: tests 40%" in capsys.readouterr().out
 
 
-@pytest.mark.parametrize("rows", [check.all_rows(), check.nightly_rows(1)], ids=["all", "nightly"])
-def test_every_python_version_is_tested(rows) -> None:
+def test_every_python_version_is_tested() -> None:
+    rows = check.third_rows()
     tested = {step.command[-1] for row in rows for step in row if "tools.pythons" in step.command}
     assert tested | {f"{sys.version_info.major}.{sys.version_info.minor}"} >= set(VERSIONS)
 

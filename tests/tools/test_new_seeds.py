@@ -7,6 +7,7 @@ import pytest
 from tests.grade import toygrader
 from tests.interpreter import run_python
 from tools.new_seeds import KEPT, gradings
+from tools.steps import FOUND
 
 
 def test_a_round_has_every_program_once_and_each_grading_has_its_own_seed():
@@ -31,7 +32,7 @@ def test_a_grading_that_loses_points_is_kept(tmp_path):
     for solution in ("reference", "alternative"):
         keeper = tmp_path / "grading/lab9_toy" / solution / "keeper.py"
         keeper.write_text(toygrader.reference().replace("self.disk.sync(", "print("))
-    done = run_python(*command, code=1, DISTLAB_ROOT=str(tmp_path))
+    done = run_python(*command, code=FOUND, DISTLAB_ROOT=str(tmp_path))
     kept = (tmp_path / KEPT).read_text().splitlines()
     assert kept[0] == "earlier"
     assert any(line.startswith("--lab 9 --part A --seed 70 --solution ") for line in kept)
