@@ -1,0 +1,57 @@
+"""A stateless step ends the job if its result cannot reach the next stage or the output unchanged."""
+
+import pytest
+
+from distlab.jobs import JobFailed
+from distlab.streams import read_jsonl
+from tests.jobs.job_files import raises, reference_fixture, streaming
+
+reference = reference_fixture("5")
+TO_OUTPUT = read_jsonl()
+TO_STATE = read_jsonl().key_by(lambda value: "all").reduce(max)
+FLATTENED = read_jsonl().flat_map(lambda value: value)
+MAX_TEXT = (8 << 20) - len('""\n')
+
+
+def push(stream, value):
+    """Return the values that the stream's first stage emits for one record."""
+    emitted = []
+    stage = streaming("stages").stages_of(stream)[0]
+    chain = streaming("chain").Chain(stage, lambda records, tag: emitted.extend(records.values))
+    chain.push(None, value)
+    chain.flush()
+    return emitted
+
+
+@pytest.mark.parametrize("result", ["ab", b"ab", {"a": 1}, 1], ids=repr)
+def test_flat_map_must_not_return_a_single_result(result):
+    with raises(JobFailed, f"or return a list; the function returned {result!r}"):
+        push(FLATTENED, result)
+
+
+@pytest.mark.parametrize(("result", "lines"), [(None, []), ((1, "a"), [b"1\n", b'"a"\n'])])
+def test_flat_map_may_return_nothing_or_a_sequence(result, lines):
+    assert push(FLATTENED, result) == lines
+
+
+@pytest.mark.parametrize("stream", [TO_OUTPUT, TO_STATE], ids=["output", "state"])
+def test_a_record_must_fit_in_one_message(stream):
+    with raises(JobFailed, "a record may have at most 8 MiB"):
+        push(stream, "a" * (MAX_TEXT + 1))
+
+
+def test_a_record_may_have_exactly_8_mib():
+    assert list(map(len, push(TO_OUTPUT, "a" * MAX_TEXT))) == [8 << 20]
+
+
+@pytest.mark.parametrize(
+    ("stream", "value", "message"),
+    [
+        (TO_OUTPUT, 1j, "a complex cannot be written as JSON"),
+        (TO_STATE, lambda: 0, "this value cannot be saved"),
+        (read_jsonl().key_by(list).reduce(max), "a", "a list cannot be a key"),
+    ],
+)
+def test_a_value_that_cannot_be_encoded_fails_the_job(stream, value, message):
+    with raises(JobFailed, message):
+        push(stream, value)
