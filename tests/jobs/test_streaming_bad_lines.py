@@ -77,3 +77,9 @@ def test_a_line_that_the_time_function_rejects_can_be_skipped(line, error):
 def test_any_other_exception_in_the_time_function_fails_the_job(line, skips, error):
     with pytest.raises(JobFailed, match=f"(?s)^{error}.*from: input, line 1"):
         read(read_jsonl(time=time_of, skip_bad_lines=skips), line)
+
+
+def test_a_followed_table_must_not_be_emptied_before_a_restart():
+    merged_input = streaming("reading.merged").MergedInput
+    with raises(UnusableJob, "input has changed within the 2 lines"):
+        merged_input(read_csv().source, ["input"], lambda name: io.BytesIO(), [(2, 0)], follow=True)

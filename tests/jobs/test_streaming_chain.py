@@ -1,5 +1,8 @@
 """A stateless step ends the job if its result cannot reach the next stage or the output unchanged."""
 
+import json
+from datetime import UTC, datetime
+
 import pytest
 
 from distlab.jobs import JobFailed
@@ -55,3 +58,13 @@ def test_a_record_may_have_exactly_8_mib():
 def test_a_value_that_cannot_be_encoded_fails_the_job(stream, value, message):
     with raises(JobFailed, message):
         push(stream, value)
+
+
+def test_a_value_that_cannot_reach_the_next_stage_is_reported_with_its_key():
+    with raises(JobFailed, "key: 'all'"):
+        push(TO_STATE, lambda: 0)
+
+
+def test_a_late_record_that_json_cannot_hold_is_saved_as_text():
+    line = streaming("encoding").late_line("a", datetime(2030, 1, 1, tzinfo=UTC), 1j)
+    assert json.loads(line)["record"] == "1j"

@@ -91,3 +91,14 @@ def test_state_that_cannot_be_saved_fails_the_checkpoint(deploy, record):
     function.on_records(context, record, 0)
     with pytest.raises(JobFailed, match=r"(?s)this value cannot be saved.*key: 'a'"):
         function.snapshot(context)
+
+
+@pytest.mark.parametrize(("step", "held"), [("map", 1), ("key_by", 0)])
+def test_a_record_behind_the_watermark_joins_a_window_only_if_it_arrives_in_input_order(
+    reference, deploy, step, held
+):
+    windows, context = deploy("window2-0", f".reduce(max).{step}(str).window(tumbling(1)).count()")
+    watermark = 5
+    behind = reference.stream.records_of([("'a'", 0, (pickle.dumps(("a", 7)), watermark))])
+    windows.on_records(context, behind, 0)
+    assert len(windows.held) == held

@@ -111,3 +111,18 @@ def test_a_transaction_that_has_not_begun_stores_nothing(store):
     assert not transactions_for(store).write("0-1", [1])
     assert not transactions_for(store).commit("0-1")
     assert not store.keys()
+
+
+def test_a_transaction_cannot_begin_again_while_it_is_being_published(publisher):
+    class RacingStore(Objects):
+        """Lets the publisher run after each of the sink's lookups."""
+
+        def exists(self, key):
+            found = super().exists(key)
+            publisher.publish(self, has_sink_replied=False)
+            return found
+
+    store = RacingStore()
+    commit(store, "0-1", 0, b"1\n")
+    assert not published()
+    assert not transactions_for(store).begin("0-1", TIMEOUT)
