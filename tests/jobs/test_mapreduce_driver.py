@@ -1,7 +1,10 @@
 """The driver publishes a job's output only if every task is accounted for and every requested check passes."""
 
+from types import SimpleNamespace
+
 import pytest
 
+from distlab.core import Fail
 from distlab.jobs import JobFailed, UnusableJob
 from tests.jobs.job_files import (
     OUT,
@@ -117,3 +120,10 @@ def test_a_failed_write_is_reported():
     OUT.touch()
     with raises(UnusableJob, "the job's files cannot be written"):
         run_mapreduce(COUNT)
+
+
+def test_a_job_that_the_master_aborts_fails_with_its_reason():
+    call = SimpleNamespace(outcome=Fail("map 3 has failed four times"))
+    cluster = SimpleNamespace(call=lambda *_: call, wait=lambda is_done, timeout: is_done())
+    with raises(JobFailed, "the job was aborted: map 3 has failed four times"):
+        list(mapreduce("driver")._on_workers(cluster, None, None))

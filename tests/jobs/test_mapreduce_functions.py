@@ -97,6 +97,8 @@ def test_combine_must_yield_pairs_with_its_own_key(row):
         (APP + "def reduce_batch(*_): return ['a']", "reduce must yield bytes, not str"),
         (APP + "def partitions(*_): return [[]]", "has lost or changed keys"),
         (APP + "def partitions(*_): return [[b'a', b'b']]", "has lost or changed keys"),
+        (APP + "def partitions(*_): return [[b'a', b'a']]", "has repeated a key"),
+        (APP + "def partitions(*_): return [[]] * 9 + [[b'a']]", "more parts than there are"),
         (APP + "def partitions(*_): raise SystemExit(3)", "SystemExit: 3\n  users_job.py, line 3"),
     ],
     ids=last_line,

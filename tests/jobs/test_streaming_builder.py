@@ -20,7 +20,15 @@ async def coroutine(value):
 @pytest.mark.parametrize("function", ["user", coroutine])
 @pytest.mark.parametrize(
     "step",
-    [STREAM.map, STREAM.key_by, KEYED.process, KEYED.reduce, WINDOWED.sum, WINDOWED.reduce],
+    [
+        STREAM.map,
+        STREAM.key_by,
+        KEYED.process,
+        KEYED.reduce,
+        WINDOWED.apply,
+        WINDOWED.sum,
+        WINDOWED.reduce,
+    ],
     ids=lambda step: step.__qualname__,
 )
 def test_a_step_takes_a_plain_function(step, function):
@@ -53,6 +61,8 @@ def test_windows_need_event_times():
         (sliding, [1, 0], "slide must be positive"),
         (sliding, [0.999999, 1], "the size must be 1 to 1,000 times the slide"),
         (sliding, [1000.000001, 1], "the size must be 1 to 1,000 times the slide"),
+        (tumbling, [1e15], "of at most 100 years"),
+        (tumbling, [float("nan")], "of at most 100 years"),
         (tumbling, ["60"], "size must be a number of seconds or a timedelta"),
         (tumbling, [CENTURY + timedelta.resolution], "of at most 100 years"),
         (tumbling, [1, -CENTURY - timedelta.resolution], "offset must be a number of seconds"),

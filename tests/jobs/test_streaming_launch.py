@@ -1,9 +1,12 @@
 """A streaming job that cannot run is refused before its cluster starts."""
 
 import gzip
+from collections import Counter
+from types import SimpleNamespace
 
 import pytest
 
+from distlab.core.objects import Objects
 from distlab.jobs import UnusableJob
 from tests.jobs.job_files import (
     directory_fixture,
@@ -54,3 +57,26 @@ def test_a_job_with_65_tasks_is_refused():
 
 def test_a_job_may_have_64_tasks():
     assert prepare(parallelism=62).about == ["source x1 -> state1 x62 -> sink x1"]
+
+
+def final_status(records, bad_lines):
+    """Poll a job whose tasks report that they have finished without results."""
+    launch = streaming("launch")
+    request = request_for(START, b"")
+    request.out.mkdir(exist_ok=True)
+    probes = {
+        launch.SOURCE: launch.SourceView(records, 0, True, 0),
+        launch.SINK: launch.SinkView(Counter(), Counter({launch.BAD: bad_lines}), 1, 0, True),
+    }
+    tasks = SimpleNamespace(probes=lambda timeout: probes)
+    return launch._Monitor(request, has_times=False).poll(tasks, Objects())
+
+
+def test_a_job_with_only_bad_lines_fails():
+    with raises(UnusableJob, "no line could be read"):
+        final_status(records=0, bad_lines=1)
+
+
+@pytest.mark.parametrize(("records", "bad_lines"), [(0, 0), (1, 1)])
+def test_a_job_without_input_or_with_one_good_line_succeeds(records, bad_lines):
+    assert final_status(records, bad_lines).is_done

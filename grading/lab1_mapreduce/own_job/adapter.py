@@ -116,9 +116,13 @@ class Adapter(App):
     def _slices(
         self, program: Program, task: int, encoded: dict[bytes, bytes]
     ) -> Iterator[tuple[bytes, bytes]]:
-        parts = program.partitions(list(encoded))
+        parts = [list(keys) for keys in program.partitions(list(encoded))]
         if encoded.keys() != set().union(*parts):
             raise JobFailed("the partitioning function has lost or changed keys")
+        if sum(map(len, parts)) > len(encoded):
+            raise JobFailed("the partitioning function has repeated a key")
+        if any(parts[self._settings.reduces :]):
+            raise JobFailed("the partitioning function has made more parts than there are reducers")
         for part, keys in enumerate(parts):
             prefix = bytes([part, _DATA])
             for key in keys:

@@ -112,6 +112,7 @@ class WindowedStream(Generic[_K, _T]):
 
     def apply(self, function: Callable[[list[_T]], _U]) -> KeyedStream[_K, WindowResult[_K, _U]]:
         """Compute each window's result from the list of its values."""
+        _require_function("apply", function)
         return self._result(function, None)
 
     def count(self) -> KeyedStream[_K, WindowResult[_K, int]]:
@@ -173,7 +174,7 @@ def _positive(name: str, duration: Duration) -> int:
 
 
 def _microseconds(name: str, duration: Duration) -> int:
-    if isinstance(duration, int | float):
+    if isinstance(duration, int | float) and abs(duration) <= _MAX_DURATION.total_seconds():
         duration = timedelta(seconds=duration)
     if not isinstance(duration, timedelta) or abs(duration) > _MAX_DURATION:
         raise ValueError(f"{name} must be a number of seconds or a timedelta, of at most 100 years")
