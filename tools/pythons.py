@@ -61,7 +61,7 @@ def main() -> int:
     environment = os.environ | {"PYTHON": python, "MAKEFLAGS": ""}
     slow = [".venv/bin/python", "-m", "tools.check", "--step=types", "--step=slow tests"]
     tests = [["make", "test"], slow, [".venv/bin/pytest", "--quiet", INTROSPECTION]]
-    live = [".venv/bin/pytest", "--quiet", "--timeout=600", "-m", "not nightly", *LIVE_RUNS]
+    live = [".venv/bin/pytest", "--quiet", "--timeout=1800", *LIVE_RUNS]
     with tempfile.TemporaryDirectory(prefix="distlab-python-") as copy:
         copy_project(Path(copy))
         for command in (*tests, live, [".venv/bin/python", "--version"]):

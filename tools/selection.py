@@ -1,35 +1,61 @@
-"""A pytest plugin that marks as ``nightly`` the cases that CI leaves to the nightly run.
+"""A pytest plugin that marks as ``nightly`` the cases of the second tier.
 
-CI runs ``pytest -m "not nightly"``, and the nightly run ``pytest -m nightly``, so every case runs in one of them.
-The marks depend only on the tests' source.
+The first tier runs ``pytest -m "not nightly"``, and the second ``pytest -m nightly``, so every case runs in one of
+them. The marks depend only on the files in the tree.
 """
 
 from collections import Counter
 from collections.abc import Callable, Sequence
+from fnmatch import fnmatch
+from functools import cache
 from typing import Any
 
 import pytest
 
-from distlab.grade.project.layout import SHIPPED, lab_number
-
 STEP = 7
-"""CI runs every seventh case. A prime number does not always pick the same value of a second parameter."""
+"""The first tier has every seventh case. A prime number does not always pick the same value of a second parameter."""
+
+SECOND_TIER = {
+    "cli": """
+        check_protocol check_workloads combine debugging docs_command explanations explore hint*
+        hypothesis_version kafka_admin kafka_limits machines maelstrom* make_variables other_tools play* plot
+        protocol_* pytest_plugin quiz search serve story_view user_environment workbench zookeeper_*
+    """,
+    "course": "difficulties estimate museum* page_runs warmups",
+    "docs": "look museum search served_pages tutorial workbench",
+    "grader": "cause failure_location known_bugs omissions slips story* telling_reports walks",
+    "hosted": "examples libzmq",
+    "labs": "*_benchmark *_experiments lab7_reports lab10_paxos_model suspects",
+    "live": "experiments lab[678]_* lab1[0-3]_* status_page",
+    "pictures": "log mapreduce scheduler streaming two_phase_commit",
+    "tools": "benchmark_* synthetic_class",
+}
+"""For each directory, the files that are wholly in the second tier, as patterns without ``test_`` and ``.py``.
+
+They test explanations, pictures, optional tools and the later labs' live runs. A fault there changes no grade, loses
+no stored work and reveals no withheld file.
+"""
 
 
-def has_variants_in_ci(lab: str) -> bool:
-    """Return whether CI grades this lab's variants. Those of our labs after the core path are graded at night."""
-    return lab not in SHIPPED or lab_number(lab) <= 5
+@cache
+def is_in_second_tier(file: str) -> bool:
+    """Return whether ``SECOND_TIER`` lists the file, whose path starts at the project's root."""
+    for directory, patterns in SECOND_TIER.items():
+        if any(fnmatch(file, f"tests/{directory}/test_{each}.py") for each in patterns.split()):
+            return True
+    return False
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the alternative's case of a test on both solutions, and six in seven cases of a repetitive test."""
+    """Mark the listed files, the alternative's case of a test on both solutions, and most repetitive cases."""
     known = {item.nodeid for item in items}
     earlier_cases = Counter[str]()
     for item in items:
         function, _, case = item.nodeid.partition("[")
         on_reference = f"{function}[{case.replace('alternative', 'reference')}"
-        if on_reference != item.nodeid and on_reference in known:
+        is_repeated = on_reference != item.nodeid and on_reference in known
+        if is_repeated or is_in_second_tier(function.partition("::")[0]):
             item.add_marker(pytest.mark.nightly)
         elif item.get_closest_marker("repetitive"):
             if earlier_cases[function] % STEP:

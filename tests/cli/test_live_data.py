@@ -40,7 +40,6 @@ def with_data(kind, folder):
     assert [file.read_text() for file in mine] == ["mine", "mine"]
 
 
-@pytest.mark.nightly
 def test_lab_9_keeps_every_write_that_was_acknowledged_before_the_kill(tmp_path):
     acknowledged, numbers = {}, itertools.count()
 
@@ -90,7 +89,6 @@ def test_lab_6_keeps_its_znodes(tmp_path):
                 assert {client.get(path)[0] for path in paths} == {b"value"}
 
 
-@pytest.mark.nightly
 def test_lab_2_keeps_its_records_and_committed_offsets(tmp_path):
     with with_data(Project, tmp_path) as log:
         log.log("topics", "create", "orders")
@@ -104,7 +102,7 @@ def test_lab_2_keeps_its_records_and_committed_offsets(tmp_path):
             assert [line for line in seen if line.startswith(("killed", "stopped"))] == lines
 
 
-# Each case starts a cluster, so CI opens only the oldest directory and the newest.
+# Each case starts a cluster, so the first tier opens only the oldest directory and the newest.
 BETWEEN = [pytest.param(commit, marks=pytest.mark.nightly) for commit in COMMITS[4:-1]]
 since_data_directories = pytest.mark.parametrize("commit", [COMMITS[3], *BETWEEN, COMMITS[-1]])
 

@@ -52,7 +52,6 @@ def entries(toy):
     return list(toy.root.glob(".distlab/cache/*.result"))
 
 
-@pytest.mark.nightly
 def test_an_edit_regrades_exactly_the_parts_that_use_the_file(tmp_path):
     for top in ("labs", "grading"):
         shutil.copytree(root() / top / LAB, tmp_path / top / LAB)
@@ -74,7 +73,6 @@ def test_an_edit_regrades_exactly_the_parts_that_use_the_file(tmp_path):
     assert graded(toy)[:3] == ["B", "C", "D"], "server.py no longer counts as substituted"
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("code", "file"),
     [
@@ -105,7 +103,6 @@ def test_an_edit_that_keeps_size_and_time_is_graded(tmp_path):
     assert toy.run("grade").returncode == 1
 
 
-@pytest.mark.nightly
 def test_options_graders_solutions_and_packages_are_inputs(tmp_path):
     toy = planted(tmp_path)
     toy.environment["PYTHONPATH"] = str(tmp_path / "site")
@@ -119,7 +116,6 @@ def test_options_graders_solutions_and_packages_are_inputs(tmp_path):
     assert (quick(toy), quick(toy)) == (["A"], [])
 
 
-@pytest.mark.nightly
 def test_a_reused_failure_has_its_counterexample_and_trace(tmp_path):
     toy = planted(tmp_path, FORGETFUL)
     first, second = (toy.run("grade", "--lab", "9") for _ in range(2))
@@ -185,7 +181,6 @@ def test_warnings_follow_the_code(tmp_path):
         assert "cannot import" in shown
 
 
-@pytest.mark.nightly
 def test_a_damaged_foreign_or_unwritable_cache_is_ignored(tmp_path):
     toy = planted(tmp_path)
     quick(toy)

@@ -87,14 +87,12 @@ def test_a_solved_part_of_a_new_course_gets_full_points(distlab, tmp_path):
     assert re.search(r" (\d+)/\1 points", distlab(tmp_path / "course", "grade --part 0a"))
 
 
-@pytest.mark.nightly
 def test_a_course_has_no_source_and_no_readable_solution(course):
     assert not {"src", "solutions", "Makefile"} & {entry.name for entry in course.iterdir()}
     assert (course / "grading/lab0_rpc/reference.pack").is_file()
     assert not list(leaks(PROJECT, files_below(course, course)))
 
 
-@pytest.mark.nightly
 def test_neither_a_course_nor_the_wheel_has_exam_answers(course, venv):
     assert files_with_exam_answers(files_below(course, course)) == []
     with zipfile.ZipFile(venv / "share/distlab/course.zip") as archive:
@@ -102,7 +100,6 @@ def test_neither_a_course_nor_the_wheel_has_exam_answers(course, venv):
     assert files_with_exam_answers(files) == []
 
 
-@pytest.mark.nightly
 def test_the_solutions_are_not_where_sandboxed_code_may_read(venv):
     assert [file.relative_to(venv).parts[0] for file in venv.rglob("course.zip")] == ["share"]
     assert [file.relative_to(venv).parts[0] for file in venv.rglob("prepared.zip")] == ["share"]
@@ -207,7 +204,6 @@ def test_init_refuses_a_directory_that_is_not_empty(distlab, course, tmp_path):
     assert "distlab update" in distlab(course, "init .", USAGE)
 
 
-@pytest.mark.nightly
 def test_update_brings_in_the_installed_course_and_keeps_work(distlab, venv, course):
     before, installed = files_below(course, course), files_below(venv, venv)
     mine = "labs/lab0_rpc/clocks.py"

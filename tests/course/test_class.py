@@ -168,7 +168,6 @@ def test_a_missing_file_is_graded_as_a_skeleton(place: Path, is_packed: bool) ->
     assert report.labs[0].parts[0].is_not_started
 
 
-@pytest.mark.nightly
 def test_only_what_changed_is_graded_again(place: Path) -> None:
     run(place, "--runs", "5")
     before = record(place, "right"), record(place, "wrong")
@@ -195,7 +194,6 @@ DATA_FILES = {
 """The place of a data file in the project, and the path by which the grader in its lab's directory opens it."""
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(("file", "path"), DATA_FILES.values(), ids=DATA_FILES)
 def test_a_corrected_data_file_of_a_grader_changes_the_grade(place, file, path) -> None:
     lab, data = place / "project/grading/lab9_toy", place / "project" / file
@@ -223,7 +221,6 @@ PARTS = (replace(PARTS[0], promises=[replace(p, judge=judge) for p in PARTS[0].p
     assert graded("right") == corrected
 
 
-@pytest.mark.nightly
 def test_fresh_runs_every_program_again(place: Path) -> None:
     run(place, "--runs", "1", "--student", "right")
     before = record(place, "right")
@@ -233,7 +230,6 @@ def test_fresh_runs_every_program_again(place: Path) -> None:
     assert (after.earned, after.earlier) == (before.earned, ())
 
 
-@pytest.mark.nightly
 def test_a_part_is_reused_unless_it_opened_a_changed_file(place: Path) -> None:
     lab, own = place / "project/grading/lab9_toy", place / "in/wrong/labs/lab9_toy"
     with (lab / "storing/__init__.py").open("a") as file:
@@ -272,7 +268,6 @@ def test_a_late_submission_joins_the_class(place: Path) -> None:
     assert {name: record(place, name) for name in before} == before
 
 
-@pytest.mark.nightly
 def test_a_resubmission_keeps_the_earlier_report(place: Path) -> None:
     run(place, "--runs", "5")
     (place / "in/right/labs/lab9_toy/keeper.py").write_text(WRONG)
@@ -356,7 +351,6 @@ def test_an_unrelated_directory_is_left_unchanged(place: Path) -> None:
     assert [file.name for file in (place / "out").iterdir()] == ["index.html"]
 
 
-@pytest.mark.nightly
 def test_concurrent_runs_keep_each_others_results(place: Path) -> None:
     (place / "in").rename(place / "a")
     submission(place / "b", "late", reference())
@@ -410,7 +404,6 @@ def test_a_class_of_an_earlier_release_keeps_its_names(place: Path) -> None:
     assert record(place, old.name).ids == ("moodle 7",)
 
 
-@pytest.mark.nightly
 def test_a_corrupt_record_is_not_trusted(place: Path) -> None:
     run(place, "--runs", "5")
     file = place / "out/students/right/record.json"

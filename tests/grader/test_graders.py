@@ -1,8 +1,7 @@
 """Test the graders: correct solutions pass, every mutant is caught, and skeletons are reported as not started.
 
 The references and the mutants get the students' budget. The variants and the alternative
-solutions get no random runs; tests/labs/test_alternatives.py grades the alternatives in full, and the variants of
-the labs after the core path.
+solutions get no random runs; tests/labs/test_alternatives.py grades the alternatives in full.
 """
 
 from collections import Counter
@@ -11,18 +10,21 @@ from functools import cache
 import msgspec
 import pytest
 
+from distlab.course.teaching.route import tracks
+from distlab.grade.project.layout import SHIPPED
 from distlab.grade.rules import own_invariants
-from distlab.grade.solution import lab_names, load_lab, load_solution, root
+from distlab.grade.solution import lab_names, load_definition, load_lab, load_solution, root
 from distlab.grader.planted.verify_mutant import Kill, is_shown_by
 from distlab.grader.planted.witnesses import load_witness
+from distlab.grader.processes.children import answers
+from distlab.grader.processes.request import GradePart
 from distlab.grader.processes.runner import Request, grade
 from distlab.grader.reports.result import State
 from distlab.grader.reports.sources import Source, read_label
-from distlab.grader.selfcheck.verify import SolutionResult, correct_solutions, verify
+from distlab.grader.selfcheck.verify import SolutionResult, correct_solutions, variants_of, verify
 from distlab.grader.stages.adversary import attack_budget
 from distlab.grader.stages.known_failures import listed
 from tools.cache import folder_for, inputs_of
-from tools.selection import has_variants_in_ci
 
 LABS = lab_names(with_drafts=True)
 
@@ -37,8 +39,7 @@ def results(lab: str) -> list[SolutionResult | Kill]:
             file.read_bytes(), type=tuple[list[SolutionResult], list[Kill]]
         )
         return [*solutions, *kills]
-    most = None if has_variants_in_ci(lab) else 0
-    found = list(verify([lab], runs=None, quick=True, brief=["alternative"], most_variants=most))
+    found = list(verify([lab], runs=None, quick=True, brief=["alternative"], most_variants=0))
     solutions = [result for result in found if isinstance(result, SolutionResult)]
     kills = [result for result in found if isinstance(result, Kill)]
     is_good = all(a.is_clean for a in solutions) and all(kill.is_as_expected for kill in kills)
@@ -48,19 +49,48 @@ def results(lab: str) -> list[SolutionResult | Kill]:
 
 
 @pytest.mark.parametrize("lab", LABS)
-def test_solutions_and_variants_pass_every_part(lab: str) -> None:
+def test_the_solutions_pass_every_part(lab: str) -> None:
     solutions = [result for result in results(lab) if isinstance(result, SolutionResult)]
     definition = load_lab(lab)
     load_solution(definition, definition.parts[0], "reference")
     programs = {(name, p.code) for name in correct_solutions(definition) for p in definition.parts}
-    if has_variants_in_ci(lab):
-        programs |= {(f"variant:{variant.name}", variant.part) for variant in definition.variants()}
     assert {(a.solution, a.part) for a in solutions} == programs
     wrong = [
         (a.solution, a.part, p.code, p.state, p.unseen or p.broken)
         for a in solutions
         for p in a.accusations
     ]
+    assert not wrong
+
+
+def parts_by_tier():
+    """The first tier has the variants of the core parts and of an instructor's own labs."""
+    afternoon, core, *_ = tracks()
+    for lab in map(load_definition, LABS):
+        first, second = [], []
+        for part in lab.parts:
+            is_first = lab.name not in SHIPPED or lab.name_of(part) in afternoon.parts + core.parts
+            (first if is_first else second).append(part.code)
+        if first:
+            yield pytest.param(lab.name, first, id=f"{lab.name}-core")
+        if second:
+            yield pytest.param(lab.name, second, id=f"{lab.name}-others", marks=pytest.mark.nightly)
+
+
+@pytest.mark.timeout(0)
+@pytest.mark.parametrize(("name", "codes"), list(parts_by_tier()))
+def test_the_variants_break_no_promise(name, codes):
+    lab = load_definition(name)
+    load_solution(lab, lab.parts[0], "reference")
+    asks = []
+    for code in codes:
+        asks += [GradePart(name, code, each, runs=0) for each in variants_of(lab, lab.part(code))]
+    assert asks or lab.is_capstone or name not in SHIPPED
+    assert {variant.part for variant in lab.variants()} <= {part.code for part in lab.parts}
+    wrong = []
+    for ask, answer in answers(asks):
+        result = SolutionResult(name, ask.part, ask.solution, answer.result)
+        wrong += [(ask.solution, ask.part, p.code, p.broken) for p in result.accusations]
     assert not wrong
 
 
@@ -71,7 +101,9 @@ def test_every_known_bug_is_caught_by_the_promise_it_breaks(lab: str) -> None:
     load_solution(definition, definition.parts[0], "reference")
     assert sorted(kill.mutant for kill in kills) == sorted(bug.name for bug in definition.mutants())
     assert not [
-        (kill.mutant, kill.expected, kill.caught_by) for kill in kills if not kill.is_as_expected
+        (kill.mutant, kill.expected, kill.caught_by, kill.accident)
+        for kill in kills
+        if not kill.is_as_expected
     ]
 
 

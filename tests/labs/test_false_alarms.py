@@ -1,6 +1,6 @@
 """Gradings with rare scenarios, in which a judge or a generator can ask more than the handout allows.
 
-The nightly run adds each grading that fails to the list (tools/new_seeds.py).
+The search with new seeds adds each grading that fails to the list (tools/new_seeds.py).
 """
 
 from pathlib import Path
@@ -12,7 +12,6 @@ from distlab.cli.program import PASSED, run
 GRADINGS = Path(__file__).with_name("false_alarms.txt").read_text().splitlines()
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("options", GRADINGS)
 def test_an_unusual_scenario_costs_a_correct_program_no_points(options):
     assert run(["grade", *options.split()]) == PASSED

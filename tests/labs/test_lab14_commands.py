@@ -37,6 +37,7 @@ def test_a_syntax_error_is_in_no_function(tmp_path):
     assert f"ended in SyntaxError (labs/{LAB}/office.py:1)" in output
 
 
+@pytest.mark.nightly
 def test_an_infinite_loop_is_reported_in_the_terms_of_a_script(tmp_path):
     solve(tmp_path, "while True: pass")
     output = " ".join(output_of(tmp_path, *GRADE, code=1).split())

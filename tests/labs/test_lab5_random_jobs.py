@@ -10,7 +10,7 @@ from tests.labs.random_jobs import check_random_job
 LAB = load_definition("lab5_streaming")
 
 
-# Other IDs, because CI would leave a case called "alternative" to the nightly run.
+# Other IDs, because a case called "alternative" would be in the second tier.
 @pytest.mark.parametrize("name", ["reference", "alternative"], ids=["first", "second"])
 def test_random_jobs_give_the_plain_answer(name, share):
     solution = load_solution(LAB, LAB.parts[0], name)

@@ -85,6 +85,7 @@ def test_the_deadline_ends_every_process_and_fails_no_test(project, reaction):
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
 
 
+@pytest.mark.nightly
 def test_the_next_run_continues_even_if_pytest_was_killed(project):
     write(project, "a", "note('a')", REACTIONS["ignores"])
     run(project)
@@ -98,6 +99,7 @@ def test_a_failure_before_the_deadline_fails_the_tier(project, reaction):
     assert run(project)[0] == 1
 
 
+@pytest.mark.nightly
 def test_a_failure_does_not_stop_the_other_files(project):
     write(project, "a", "assert False")
     assert run(project) == (1, "1 passed, 1 failed, 0 skipped, 0 not reached")
@@ -110,6 +112,7 @@ def test_without_time_the_command_counts_the_tests_and_starts_none(project):
     assert not (project / "state/log").exists()
 
 
+@pytest.mark.nightly
 def test_a_file_that_cannot_be_imported_fails_the_tier(project):
     write(project, "a", "(")
     assert run(project) == (1, "FAIL  the tests could not be collected")

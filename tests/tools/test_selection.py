@@ -1,4 +1,4 @@
-"""CI and the nightly run divide the tests between them by fixed rules, and allow no skipped test."""
+"""The first two tiers divide the tests between them by fixed rules, and allow no skipped test."""
 
 import re
 
@@ -6,6 +6,8 @@ import pytest
 
 from tests.interpreter import run_python
 from tools import skips
+from tools.selection import SECOND_TIER
+from tools.steps import ROOT
 
 CASES = """
 import pytest
@@ -43,7 +45,7 @@ def pytest_on(project, file, source, *options, code=0, **variables):
     return run_python(*command, code=code, **variables).stdout
 
 
-def test_each_case_runs_either_in_ci_or_at_night(tmp_path):
+def test_each_case_runs_in_one_of_two_tiers(tmp_path):
     def run(marker):
         output = pytest_on(tmp_path, "test_a.py", CASES, "-rA", "-m", marker)
         return re.findall(r"^PASSED .*::test_(.*)", output, re.M), re.findall("< (.*) >", output)
@@ -57,6 +59,40 @@ def test_each_case_runs_either_in_ci_or_at_night(tmp_path):
         [*others, "both[alternative]", "slow", "loop[rest]"],
         ["1 2 3 4 5 6 8"],
     )
+
+
+def test_a_listed_file_is_wholly_in_the_second_tier(tmp_path):
+    output = pytest_on(tmp_path, "tests/cli/test_play_a.py", CASES, "-m", "nightly")
+    assert "15 passed in" in output
+
+
+def test_every_listed_pattern_matches_a_file():
+    for directory, patterns in SECOND_TIER.items():
+        for pattern in patterns.split():
+            assert list(ROOT.glob(f"tests/{directory}/test_{pattern}.py")), pattern
+
+
+PROTECTING = {
+    "cli/test_live_data": ["lab_9_keeps_every_write", "lab_2_keeps_its_records"],
+    "cli/test_reuse": ["an_edit_regrades", "a_file_that_would_now", "options_graders"],
+    "cli/test_stored_jobs": [""],
+    "cli/test_wheel": ["a_course_has_no_source", "neither_a_course", "the_solutions_are_not"],
+    "course/test_class": ["only_what_changed", "a_corrected_data_file", "a_part_is_reused"],
+    "course/test_leak_check": [""],
+    "grader/test_graders": ["the_solutions_pass", "every_known_bug"],
+    "labs/test_false_alarms": [""],
+}
+"""For each file, how the names of the tests begin that must never move to the second tier."""
+
+
+def test_the_first_tier_protects_points_data_and_withheld_files():
+    files = [str(ROOT / f"tests/{file}.py") for file in PROTECTING]
+    command = ("-m", "pytest", "--collect-only", "--quiet", *files, "-m")
+    first, second = (run_python(*command, mark).stdout for mark in ("not nightly", "nightly"))
+    for file, names in PROTECTING.items():
+        for name in names:
+            assert f"{file}.py::test_{name}" in first
+            assert f"{file}.py::test_{name}" not in second
 
 
 @pytest.mark.parametrize("how", SKIPS)
