@@ -1,8 +1,11 @@
 """With PostgreSQL as a participant, each call is atomic despite a server crash or a lost reply at any point."""
 
 import os
+import re
 import signal
+import subprocess
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -10,17 +13,23 @@ import pytest
 
 from distlab.core import Address
 from distlab.grade.solution import load_lab, load_solution
+from distlab.sql import Aborted
 
 LAB = load_lab("4")
-load_solution(LAB, LAB.part("B"), "reference")
+SOLUTION = load_solution(LAB, LAB.part("B"), "reference")
 
 from grading.lab4_transactions.live import postgres  # noqa: E402
+from grading.lab4_transactions.playground.cluster import playground  # noqa: E402
+from grading.lab4_transactions.playground.database import PreparedName  # noqa: E402
+from grading.lab4_transactions.playground.postgres import Postgres  # noqa: E402
+from grading.lab4_transactions.playground.settings import Settings  # noqa: E402
 from labs.lab4_transactions import postgres_store  # noqa: E402
 from labs.lab4_transactions.databases import Change, DatabaseFailed  # noqa: E402
 from labs.lab4_transactions.postgres_store import ConnectionLost, PostgresStore  # noqa: E402
 from labs.lab4_transactions.twophase import Txn  # noqa: E402
 
 CHANGES = (Change("rm1/a", 100, 70), Change("rm1/b", 100, 130))
+NAME = PreparedName("log1", "db1", Txn(Address("coordinator"), 1, 1), "b1")
 
 
 class Bank:
@@ -30,6 +39,7 @@ class Bank:
         self.home = home
         self.server = postgres.start(home)
         self.store = PostgresStore(f"{postgres.place(home)}/postgres")
+        self.url = f"postgresql://postgres@/postgres?host={home}&port={postgres.PORT}"
         self.number = 0
 
     def kill(self) -> None:
@@ -151,3 +161,79 @@ def test_a_server_that_is_gone_is_named(bank: Bank, monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(postgres_store, "RECONNECT_TIMEOUT", 0.2)
     with pytest.raises(DatabaseFailed, match="No such file or directory"):
         PostgresStore(f"{bank.home}/nowhere:{postgres.PORT}/postgres").recover()
+
+
+# -- The sessions of distlab sql ----------------------------------------------------------------------------------
+
+
+@pytest.fixture
+def database(bank):
+    with closing(Postgres(bank.url)) as opened:
+        yield opened
+        opened.resolve(NAME, commit=False)
+
+
+@pytest.fixture
+def session(bank, database):
+    """A transaction that has emptied both accounts."""
+    bank.fresh()
+    with closing(database.begin(lambda is_waiting: None)) as begun:
+        begun.execute("UPDATE account SET balance = 0", [])
+        yield begun
+
+
+def test_a_second_statement_cannot_commit_a_session(bank, session):
+    with pytest.raises(Aborted, match="cannot insert multiple commands"):
+        session.execute("SELECT 1; COMMIT", [])
+    assert bank.balances == [100, 100]
+
+
+def test_a_session_cannot_prepare_after_an_error(database, session):
+    with pytest.raises(Aborted, match="division by zero"):
+        session.execute("SELECT 1 / 0", [])
+    with pytest.raises(Aborted, match="current transaction is aborted"):
+        session.prepare(NAME)
+    assert database.prepared() == []
+
+
+def test_a_prepared_session_commits(bank, session):
+    session.prepare(NAME)
+    assert session.finish(NAME, commit=True)
+    assert bank.balances == [0, 0]
+
+
+def test_a_session_notices_that_an_administrator_has_ended_its_transaction(database, session):
+    session.prepare(NAME)
+    database.resolve(NAME, commit=False)
+    assert not session.finish(NAME, commit=True)
+
+
+def test_no_other_error_of_a_commit_is_attributed_to_an_administrator(session):
+    with pytest.raises(Aborted, match="cannot run inside a transaction block"):
+        session.finish(NAME, commit=True)
+
+
+def test_a_transaction_of_another_log_causes_only_a_warning_at_the_start(bank, session, tmp_path):
+    session.prepare(NAME)
+    about = playground(SOLUTION, tmp_path, Settings({"db1": bank.url})).about
+    assert "db1: transaction b1 is in doubt" in "\n".join(about)
+
+
+def test_a_server_that_cannot_prepare_transactions_is_refused(bank, database):
+    assert "PostgreSQL, database postgres" in database.check()
+    bank.store.execute("CHECKPOINT;")  # recovery could not replay the earlier prepares
+    popen = subprocess.Popen
+
+    def without_prepares(command, **options):
+        """Change the server's command line, which overrides ALTER SYSTEM."""
+        words = [re.sub(r"(?<=max_prepared_transactions=)\d+", "0", word) for word in command]
+        return popen(words, **options)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(subprocess, "Popen", without_prepares)
+        bank.kill()
+    try:
+        with pytest.raises(Aborted, match="its server cannot prepare transactions"):
+            database.check()
+    finally:
+        bank.kill()
