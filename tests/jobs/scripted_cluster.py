@@ -10,6 +10,7 @@ import pytest
 import zmq
 
 from distlab.core import Ok
+from distlab.core.codec import decoder
 from distlab.live.process.mailbox import Mailbox
 from distlab.live.supervision.control_socket import (
     Ask,
@@ -21,7 +22,7 @@ from distlab.live.supervision.control_socket import (
     Refused,
 )
 from distlab.live.wire.request_reply import Router
-from distlab.sql.protocol import Rows
+from distlab.sql.protocol import Rows, RunSql
 
 STOP = object()
 """In place of a reply, this closes the socket."""
@@ -34,6 +35,7 @@ class ScriptedCluster:
         """The successive replies to each operation. The last one repeats, and the default is ``Ok(())``."""
         self.requests = []
         """The name and the node of each request, except probes."""
+        self.statements = []
         self._router = Router(f"ipc://{socket}")
         self._closing = Mailbox()
         self._thread = Thread(target=self._serve, daemon=True)
@@ -68,6 +70,8 @@ class ScriptedCluster:
             return Probed(nodes, dict.fromkeys(self.states))
         name = request.operation if isinstance(request, Ask) else "Crash"
         self.requests.append((name, request.node))
+        if name == "RunSql":
+            self.statements.append(decoder(RunSql).decode(request.fields).sql)
         replies = self.replies.get(name, [Ok(())])
         return replies.pop(0) if len(replies) > 1 else replies[0]
 

@@ -21,6 +21,8 @@ from labs.lab3_scheduler.cluster import Lease, Task
 from labs.lab3_scheduler.containers import RunContainer
 from labs.lab3_scheduler.scheduling import Resources
 
+pytestmark = pytest.mark.slow  # each test forks the whole test process
+
 MIB = 1 << 20
 LEASE = Lease(9, "app", 1, "node-1", 1, Resources(0, 1), "", 0, 1)
 CONTAINER = RunContainer(LEASE, Task("1_0", command=("1", "0")))
@@ -124,3 +126,12 @@ def test_only_a_large_log_must_leave_free_space(files, monkeypatch, output, free
     monkeypatch.setattr(shutil, "disk_usage", lambda path: SimpleNamespace(free=free))
     files.create(Submit(("head", "-c", str(output), "/dev/zero"), requeue=False))
     assert run_attempt(files).reason == reason
+
+
+@pytest.mark.parametrize(("file", "state"), [("0.cancel", State.CANCELLED), ("0.result", None)])
+def test_a_cancellation_or_the_result_of_another_attempt_stops_a_command(files, file, state):
+    line = f"mv draft {file}; exec tail -f /dev/null"
+    files.create(Submit(("sh", "-c", line), str(files.directory), time_limit=5))
+    (files.directory / "draft").write_text('{"task": 0, "state": "COMPLETED"}')
+    result = run_attempt(files)
+    assert (result and result.state) is state

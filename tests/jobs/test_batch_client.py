@@ -4,7 +4,7 @@ import click
 import pytest
 
 from distlab.batch.client import Client, Rejected, Unavailable
-from distlab.batch.job_array import run_as_array
+from distlab.batch.job_array import _run_task, run_as_array
 from distlab.batch.protocol import MASTER, JobInfo, State, Submit, TaskInfo, log_file
 from distlab.cli.jobs_tool.jobs import jobs
 from distlab.cli.program import FAILED, PASSED
@@ -72,6 +72,7 @@ def test_a_request_is_repeated_while_the_master_restarts(cluster, reply):
         ("cancel 7 7_", "'7_' is neither a job's ID"),
         ("cancel 7-9", "'7-9' is neither a job's ID"),
         ("cancel 1000000000", "'1000000000' is neither a job's ID"),
+        ("submit --array 1-9999,0,10000 true", "at most 10,000 tasks"),
         ("submit", "either a command or --wrap"),
         ("submit --wrap true true", "either a command or --wrap"),
         ("logs 7 --follow --attempt 1", "--follow prints the current attempt"),
@@ -83,8 +84,10 @@ def test_invalid_arguments_send_no_request(cluster, line, message):
     assert cluster.requests == []
 
 
-@pytest.mark.parametrize("arguments", [["true"], ["--wrap", "true"]])
-def test_a_command_or_a_shell_line_is_submitted(cluster, arguments):
+@pytest.mark.parametrize(
+    "arguments", [["true"], ["--wrap", "true"], ["--array", "1-10000", "true"]]
+)
+def test_valid_arguments_submit_a_job(cluster, arguments):
     cluster.replies["Submit"] = [Ok(7)]
     assert run("submit", *arguments) == PASSED
 
@@ -146,3 +149,8 @@ def test_an_abandoned_array_is_canceled_and_awaited(cluster, tmp_path):
     next(array)
     array.close()
     assert cluster.operations[-2:] == ["Cancel", "ShowJob"]
+
+
+def test_a_task_whose_array_was_deleted_does_not_run(tmp_path):
+    with pytest.raises(SystemExit, match="the command that submitted this task has ended"):
+        _run_task(tmp_path / "array", 0)

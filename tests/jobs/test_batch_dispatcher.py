@@ -13,7 +13,7 @@ from tests.jobs.kept_labs import load_reference
 
 load_reference("3")
 
-from grading.lab3_scheduler.playground.dispatcher import MAX_COMMAND_BYTES, Dispatcher
+from grading.lab3_scheduler.playground.dispatcher import BATCH, MAX_COMMAND_BYTES, Dispatcher
 from grading.lab3_scheduler.playground.extension import MANAGER, KeptReport, KeptTick, RunningTask
 from grading.lab3_scheduler.playground.master import KeptMaster, KeptMasterConfig
 from grading.lab3_scheduler.playground.settings import QueueSettings, Settings
@@ -190,3 +190,24 @@ def test_a_restarted_master_ends_its_old_applications_before_it_starts_new_ones(
     assert begun_applications(master.fire(KeptTick())) == []
     master.deliver(MasterFinished(old), MANAGER)
     assert len(begun_applications(master.fire(KeptTick()))) == 1
+
+
+def test_a_large_array_is_dispatched_one_batch_at_a_time(dispatcher):
+    dispatcher.submit(Submit(TRUE, array=tuple(range(BATCH + 1))))
+    assert len(start_tasks(dispatcher)) == BATCH
+    assert start_tasks(dispatcher) == []
+
+
+def test_an_application_whose_tasks_have_completed_is_not_killed(dispatcher):
+    dispatcher.submit(Submit(TRUE))
+    start_tasks(dispatcher)
+    dispatcher.report("node-1", KeptReport(ended=(1, COMPLETED)))
+    assert list(dispatcher.applications_to_kill()) == []
+
+
+def test_the_end_of_a_killed_application_leaves_its_tasks_canceled(dispatcher, job):
+    start_tasks(dispatcher)
+    dispatcher.cancel(1, None)
+    (name,) = dispatcher.applications_to_kill()
+    dispatcher.application_ended(name, Fail("killed"))
+    assert job.ended == {State.CANCELLED: 2}

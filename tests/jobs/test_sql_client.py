@@ -1,5 +1,6 @@
 """The SQL client never commits part of a transaction, and reports an abort only if it is certain."""
 
+import os
 from contextlib import closing
 
 import pytest
@@ -121,3 +122,12 @@ def test_a_block_commits_only_if_it_raises_no_exception(cluster, connection):
     with connection:
         connection.cursor("db1").execute("DELETE FROM item")
     assert cluster.operations == ["Rollback", "RunSql", "Commit"]
+
+
+def test_a_forked_child_does_not_roll_back_the_transaction_of_its_parent(cluster, connection):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(os, "getpid", lambda: 0)
+        connection.__del__()
+    assert cluster.operations == []
+    connection.__del__()
+    assert cluster.operations == ["Rollback"]

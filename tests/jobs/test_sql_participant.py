@@ -13,6 +13,7 @@ from tests.jobs.sql_databases import INSERT, TXN, items
 from tests.jobs.sql_databases import database as database  # a fixture
 from tests.jobs.sql_participant import PREPARE, WORK
 from tests.jobs.sql_participant import start as start  # a fixture
+from tests.labs.solutions import sent
 
 load_reference("4")
 
@@ -134,8 +135,16 @@ def test_a_transaction_cannot_have_two_branches_in_one_database(start):
     assert isinstance(reply, Refused)
 
 
-def test_a_branch_does_not_vote_before_it_is_prepared(start):
-    assert start().reach("PREPARING").deliver(PREPARE, COORDINATOR) == []
+def test_a_branch_votes_once_and_only_after_it_is_prepared(start):
+    participant = start().reach("PREPARING")
+    assert participant.deliver(PREPARE, COORDINATOR) == []
+    assert sent(participant.settle()) == [Vote(TXN, "yes")]
+
+
+def test_a_prepared_branch_is_not_reported_as_rolled_back(start):
+    participant = start().reach("IN_DOUBT")
+    participant.replies(QueryBranch("b1", abort=True), TELLER)
+    assert participant.outcome(RunSql("b1", 2, INSERT)) == Fail("the statement is out of order")
 
 
 def test_a_branch_that_cannot_prepare_votes_no(start, tmp_path):

@@ -12,6 +12,7 @@ from tests.jobs.sql_databases import INSERT, NAME, TXN, items, leave_in_doubt, r
 from tests.jobs.sql_databases import database as database  # a fixture
 from tests.jobs.sql_participant import PREPARE, UnreadableAtStart
 from tests.jobs.sql_participant import start as start  # a fixture
+from tests.labs.solutions import sent
 
 load_reference("4")
 
@@ -93,3 +94,14 @@ def test_scans_do_not_replace_a_branch_that_has_its_session(start):
     participant.scan()
     participant.scan()
     assert participant.replies(COMMIT) == [Ack(TXN)]
+
+
+def test_a_transaction_that_an_administrator_has_ended_is_not_reported_as_committed(
+    start, database
+):
+    leave_in_doubt(database)
+    participant = start()
+    # Only a PostgreSQL session returns False.
+    participant.node.finished(participant.node.branches["b1"], COMMIT, False)
+    reason = "another program has ended the prepared transaction"
+    assert sent(participant.effects, to=TELLER) == [BranchEnded("b1", None, reason)]

@@ -104,3 +104,18 @@ def test_only_a_coordinator_that_is_down_is_restarted(cluster, capsys, state, me
     run("-c", "\\recover")
     assert f"the coordinator {message}" in "".join(capsys.readouterr())
     assert cluster.operations == operations
+
+
+@pytest.mark.parametrize(
+    ("content", "statement"),
+    [
+        (b"DELETE FROM item -- one\rWHERE id = 1;", "DELETE FROM item -- one\nWHERE id = 1;"),
+        (b"SELECT '\r';\n", "SELECT '\r';"),
+    ],
+)
+def test_carriage_returns_end_lines_only_in_a_file_without_newlines(
+    cluster, tmp_path, content, statement
+):
+    (tmp_path / "script.sql").write_bytes(content)
+    run(tmp_path / "script.sql")
+    assert cluster.statements == [statement]

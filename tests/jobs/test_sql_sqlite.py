@@ -57,8 +57,9 @@ def test_a_branch_refuses_an_unsafe_statement(database, sql, message):
 )
 def test_a_timeout_or_an_abort_ends_the_wait_for_a_lock(database, abort_reason, message):
     leave_in_doubt(database)
+    replies = [False] * 3  # an endless wait exhausts them, and fails the test
     with pytest.raises(Aborted, match=message):
-        run_in_branch(database, INSERT, abort_reason=abort_reason)
+        run_in_branch(database, INSERT, is_recovery_due=replies.pop, abort_reason=abort_reason)
 
 
 @pytest.mark.parametrize(("lock_timeout", "is_due"), [(60, False), (1e-9, True)])
