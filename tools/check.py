@@ -36,7 +36,7 @@ JAVASCRIPT = Step("javascript", ("npm", "run", "--silent", "check"))
 DURATIONS = ("--durations=10", "--durations-min=1")
 UNTIL_CHANGED = (*PYTEST, "-p", "tools.passed")
 ALGORITHMS = ("tests/check", "tests/explore")
-"""The quick tests that get a pytest of their own."""
+JOBS = "tests/jobs"
 GRADING = ("tests/course", "tests/grade", "tests/grader")
 LONG = (
     "tests/docs",
@@ -70,14 +70,15 @@ def quick_paths() -> list[str]:
 
 
 def quick_rows() -> list[Row]:
-    """Return the checks of `make test`. Three pytest processes share the tests."""
+    """Return the checks of `make test`. Four pytest processes share the tests."""
     grader = [path for path in quick_paths() if path.startswith(LONG)]
-    engine = [path for path in quick_paths() if path not in (*grader, *ALGORITHMS)]
+    engine = [path for path in quick_paths() if path not in (*grader, *ALGORITHMS, JOBS)]
     command = (*PYTEST, "-rfE", "-m", "not slow and not nightly")
     tests = (
         Step("algorithms", (*command, *ALGORITHMS), sums_up=True),
         Step("engine tests", (*command, *engine), sums_up=True),
         Step("grader tests", (*command, *grader), sums_up=True),
+        Step("job tests", (*command, JOBS), sums_up=True),
     )
     return [*first_rows(), (LAYERS, *tests)]
 
