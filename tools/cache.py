@@ -77,12 +77,16 @@ def add_to_past(test: str, seconds: float, passed_with: str) -> None:
     file.with_suffix(".new").replace(file)
 
 
-def forget_if_changed(inputs: Mapping[str, str]) -> None:
-    """Drop the results of the test files whose inputs no longer have these hashes: they may have seen either state."""
+def forget(test_files: Iterable[str]) -> None:
+    """Drop the stored results of these files."""
+    for test_file in test_files:
+        (PAST / f"{test_file}.json").unlink(missing_ok=True)
+
+
+def with_changed_inputs(inputs: Mapping[str, str]) -> list[str]:
+    """Return the test files whose inputs no longer have these hashes. Their tests may have seen either state."""
     now = Tree(ROOT)
-    for test_file, before in inputs.items():
-        if now.inputs_of_tests(test_file) != before:
-            (PAST / f"{test_file}.json").unlink(missing_ok=True)
+    return [file for file, before in inputs.items() if now.inputs_of_tests(file) != before]
 
 
 def inputs_of(lab: str) -> str:
@@ -94,7 +98,9 @@ class Tree:
     """A snapshot of the hashes of the project's source files."""
 
     def __init__(self, root: Path) -> None:
-        found = [*root.glob("*"), *(f for name in FOLDERS for f in (root / name).rglob("*"))]
+        # The output of the running check may go to a file here, such as nohup.out.
+        top = (file for file in root.glob("*") if file.suffix not in (".log", ".out", ".tsv"))
+        found = [*top, *(f for name in FOLDERS for f in (root / name).rglob("*"))]
         files = {
             file.relative_to(root).as_posix(): file.read_bytes()
             for file in sorted(found)

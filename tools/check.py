@@ -122,21 +122,21 @@ def ci_rows() -> list[Row]:
     return [(JAVASCRIPT, *slow_steps(), *long_steps(), graders())]
 
 
-def third_rows() -> list[Row]:
-    """Return the tests of the third tier: the soak tests, and the other versions of Python."""
+def third_rows(*more: Step) -> list[Row]:
+    """Return the tests of the third tier: the soak tests and the other Pythons, next to ``more`` steps."""
     steps = [Step("soak", (*PYTEST, *DURATIONS, SOAK), sums_up=True)]
     for version in _other_versions():
         command = ("python", "-m", "tools.pythons", version)
         steps.append(Step(f"Python {version}", command, sums_up=True, lane="pythons"))
-    return [(BYTECODE,), tuple(steps)]
+    return [(BYTECODE,), (*steps, *more)]
 
 
-def search_rows(minutes: float) -> list[Row]:
+def searches(minutes: float) -> Row:
     """Return the searches of the third tier. The new seeds get ``minutes`` of CPU time."""
     command = ("python", "-m", "tools.new_seeds", f"--minutes={minutes}")
     seeds = Step("new seeds", command, sums_up=True, niceness=19)
     pairs = Step("bug pairs", ("python", "-m", "tools.bug_pairs"), sums_up=True, niceness=19)
-    return [(pairs, seeds)]
+    return pairs, seeds
 
 
 def all_rows() -> list[Row]:
@@ -236,11 +236,13 @@ def main(arguments: Sequence[str] = ()) -> int:
     elif asked.ci:
         rows = ci_rows()
     elif asked.nightly:
-        rows = [*third_rows(), *search_rows(asked.minutes)]
+        rows = third_rows(*searches(asked.minutes))
     elif asked.searches:
-        rows = search_rows(asked.minutes)
+        rows = [searches(asked.minutes)]
     else:
         rows = all_rows()
+    if asked.step and asked.second:
+        parser.error("the second tier has no steps; to run one file, use pytest -m nightly FILE")
     if asked.step:
         names = [step.name for row in rows for step in row]
         if not set(asked.step) <= set(names):

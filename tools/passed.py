@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from tools.cache import ROOT, Tree, add_to_past, forget_if_changed, past_of
+from tools.cache import ROOT, Tree, add_to_past, forget, past_of, with_changed_inputs
 from tools.steps import PARTLY
 
 _BEFORE = pytest.StashKey[Tree]()
@@ -74,6 +74,8 @@ def pytest_runtest_logreport(report: pytest.TestReport) -> None:
     _seconds[report.nodeid] += report.duration
     if not report.passed:
         _not_passed.add(report.nodeid)
+    if report.failed:  # pytest may be killed before its own report
+        print(f"\nfailed: {report.nodeid}", flush=True)
     if report.when == "teardown":
         _to_run.pop(report.nodeid, None)
         _store(report.nodeid, _seconds[report.nodeid], report.nodeid not in _not_passed)
@@ -90,7 +92,7 @@ def pytest_sessionfinish(session: pytest.Session, exitstatus: int) -> None:
         if began:  # the test was interrupted
             _store(test, time.monotonic() - began, has_passed=False)
     if _BEFORE in session.config.stash:
-        forget_if_changed(_inputs)
+        forget(with_changed_inputs(_inputs))
     if exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and _found:  # all passed earlier
         session.exitstatus = pytest.ExitCode.OK
     is_stopped = exitstatus == pytest.ExitCode.INTERRUPTED

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from distlab.live.system.machine import usable_cores
-from tools.cache import Tree, forget_if_changed, past_of
+from tools.cache import Tree, forget, past_of, with_changed_inputs
 from tools.steps import BIN, PYTEST, ROOT, Step, Totals, pass_all
 from tools.touched import recent_changes, tests_touched
 
@@ -47,7 +47,7 @@ def run(end: float = float("inf")) -> bool:
             return pass_all(_steps(files, hashes), end, totals=totals, at_once=usable_cores())
         finally:
             left = _count(_not_passed(tests, inputs))
-            forget_if_changed(inputs)
+            _forget_doubtful(inputs, totals)
             print(_summary(_count(tests), left, totals), flush=True)
 
 
@@ -81,6 +81,15 @@ def _not_passed(tests: Mapping[str, list[str]], inputs: Mapping[str, str]) -> di
         if rest := [name for name in names if past.get(name, (0, ""))[1] != inputs[file]]:
             left[file] = rest
     return left
+
+
+def _forget_doubtful(inputs: Mapping[str, str], totals: Totals) -> None:
+    # A test that has passed may be the cause of a later failure, such as in a shared fixture's teardown.
+    for step in totals.failed_steps:
+        forget(file for file in inputs if file in step.command)
+    if changed := with_changed_inputs(inputs):
+        forget(changed)
+        print(f"The project changed during the run, so {len(changed)} test files must run again.")
 
 
 def _count(tests: Mapping[str, list[str]]) -> int:

@@ -18,7 +18,7 @@ STEP = 7
 SECOND_TIER = {
     "cli": """
         check_protocol check_workloads combine debugging docs_command explanations explore hint*
-        hypothesis_version kafka_admin kafka_limits machines maelstrom* make_variables other_tools play* plot
+        kafka_admin kafka_limits machines maelstrom* make_variables other_tools play* plot
         protocol_* pytest_plugin quiz search serve story_view user_environment workbench zookeeper_*
     """,
     "course": "difficulties estimate museum* page_runs warmups",
@@ -30,10 +30,10 @@ SECOND_TIER = {
     "pictures": "log mapreduce scheduler streaming two_phase_commit",
     "tools": "benchmark_* synthetic_class",
 }
-"""For each directory, the files that are wholly in the second tier, as patterns without ``test_`` and ``.py``.
+"""For each directory, the files that are in the second tier, as patterns without ``test_`` and ``.py``.
 
-They test explanations, pictures, optional tools and the later labs' live runs. A fault there changes no grade, loses
-no stored work and reveals no withheld file.
+They test explanations, pictures, optional tools and the later labs' live runs. Mark a test in one of them with
+``protects`` if it guards points, stored work or withheld files.
 """
 
 
@@ -55,7 +55,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         function, _, case = item.nodeid.partition("[")
         on_reference = f"{function}[{case.replace('alternative', 'reference')}"
         is_repeated = on_reference != item.nodeid and on_reference in known
-        if is_repeated or is_in_second_tier(function.partition("::")[0]):
+        is_listed = is_in_second_tier(function.partition("::")[0])
+        if is_repeated or (is_listed and not item.get_closest_marker("protects")):
             item.add_marker(pytest.mark.nightly)
         elif item.get_closest_marker("repetitive"):
             if earlier_cases[function] % STEP:

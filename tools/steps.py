@@ -73,6 +73,7 @@ class Totals:
     """The outcomes of the tests of several steps."""
 
     tests: Counter[str] = field(default_factory=Counter)
+    failed_steps: list[Step] = field(default_factory=list)
     other_failures: list[str] = field(default_factory=list)
     """The steps that failed without a failed test, such as the linter or a pytest that was killed."""
 
@@ -84,6 +85,8 @@ class Totals:
         for number, outcome in re.findall(r"(\d+) (\w+)", "".join(summaries[-1:])):
             counts["failed" if outcome.startswith("error") else outcome] += int(number)
         self.tests += counts
+        if not has_passed:
+            self.failed_steps.append(step)
         if not has_passed and not counts["failed"]:
             self.other_failures.append(step.name)
 
@@ -126,6 +129,7 @@ def pass_all(
                     before = cpu_seconds_of_children()
                     if each.process.poll() is None:
                         continue
+                    _kill(each)
                     running.remove(each)
                     outcome = _outcome(each)
                     _report(each, outcome, cpu_seconds_of_children() - before, width)
@@ -188,10 +192,15 @@ def _end(running: Sequence[_Running]) -> None:
         for each in running:
             each.process.wait(end - time.monotonic())
     for each in running:
-        _signal_group(each, signal.SIGKILL)
-        each.process.wait()
-        while _kill_marked(each.mark):  # a supervisor may just have started another process
-            time.sleep(0.01)
+        _kill(each)
+
+
+def _kill(running: _Running) -> None:
+    """Kill whatever is left of a step."""
+    _signal_group(running, signal.SIGKILL)
+    running.process.wait()
+    while _kill_marked(running.mark):  # a supervisor may just have started another process
+        time.sleep(0.01)
 
 
 def _signal_group(running: _Running, number: signal.Signals) -> None:

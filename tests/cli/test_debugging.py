@@ -141,6 +141,7 @@ def test_debug_rejects_events_that_do_not_exist(failed_run):
 
 @pytest.mark.repetitive
 @pytest.mark.parametrize("options", [(), ("--sandbox",)])
+@pytest.mark.protects
 def test_grading_ignores_breakpoints_and_warns_once_about_each(work, options):
     work.insert("echo.py", LOOKUP, "breakpoint()")
     work.insert("framing.py", CHECKSUM, "import pdb; pdb.set_trace()")

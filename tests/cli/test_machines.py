@@ -41,6 +41,7 @@ def test_an_invalid_terminal_size_hides_no_output(toy: Toy, value: str) -> None:
     ],
     ids=str,
 )
+@pytest.mark.protects
 def test_unencodable_characters_do_not_change_the_verdict(
     toy: Toy, environment: dict[str, str]
 ) -> None:

@@ -87,6 +87,7 @@ def test_plot_draws_skips_or_blames_each_part(tmp_path):
     )
 
 
+@pytest.mark.protects
 def test_plot_refuses_bad_arguments_and_keeps_other_files(tmp_path, capsys):
     (tmp_path / "load.svg").write_text("my drawing")
     for arguments, message in (

@@ -246,6 +246,7 @@ def test_a_run_stays_in_its_project_and_replays_after_unittest(clone):
     assert not (clone / ".distlab").exists()
 
 
+@pytest.mark.protects
 def test_a_run_that_an_earlier_release_saved_in_the_clone_replays(clone):
     Path("test_it.py").write_text(BLOCKS[0])
     output(*PYTEST, DISTLAB_ROOT=str(clone))

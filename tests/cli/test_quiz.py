@@ -180,6 +180,7 @@ def test_students_with_the_same_files_get_different_seeds(quiz):
     assert len({sheet.questions.problem for sheet in failed_sheets("ada", "bob")}) == 2
 
 
+@pytest.mark.protects
 def test_a_failed_attempt_does_not_replace_a_sheet(quiz):
     for sheet in failed_sheets("<i>ada", "zoe"):
         quiz.add(sheet)

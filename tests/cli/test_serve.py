@@ -53,6 +53,7 @@ def python(*arguments):
     return subprocess.check_output([sys.executable, *arguments], text=True)
 
 
+@pytest.mark.protects
 def test_the_pages_example_survives_a_kill_and_a_restart(tmp_path):
     for name, source in FILES.items():
         (tmp_path / name).write_text(source)

@@ -59,6 +59,7 @@ def server(request, tmp_path_factory):
 
 
 @pytest.mark.parametrize("removed", [(), ("Host", "Sec-Fetch")], ids=["tunnel", "plain proxy"])
+@pytest.mark.protects
 def test_a_page_works_through_a_proxy_but_only_with_the_token(browser, server, removed):
     with proxy(server.url, removed) as url, browser.new_page(viewport=SCREEN) as page:
         assert page.goto(f"{url[:-2]}x/").status == 403

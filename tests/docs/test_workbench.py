@@ -146,6 +146,7 @@ def test_an_endless_loop_ends_at_its_line(page: Page) -> None:
     assert "in seal" in page.inner_text("#result")
 
 
+@pytest.mark.protects
 def test_a_correct_program_gets_full_points_and_can_be_downloaded_for_submission(
     page: Page, tmp_path: Path
 ) -> None:

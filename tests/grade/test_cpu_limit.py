@@ -4,6 +4,7 @@ import signal
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -141,3 +142,10 @@ def timer_after_a_limit():
 def test_a_forked_child_is_not_bound_by_its_parents_limit():
     with processor_time(60):
         assert in_copy(timer_after_a_limit) == (0, 0)
+
+
+def test_a_limit_that_could_not_be_entered_leaves_no_timer():
+    with ThreadPoolExecutor() as pool, pytest.raises(ValueError, match="main thread"):
+        pool.submit(return_at_once).result()
+    return_at_once()
+    assert signal.setitimer(signal.ITIMER_VIRTUAL, 0) == (0, 0)

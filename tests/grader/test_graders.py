@@ -39,7 +39,7 @@ def results(lab: str) -> list[SolutionResult | Kill]:
             file.read_bytes(), type=tuple[list[SolutionResult], list[Kill]]
         )
         return [*solutions, *kills]
-    found = list(verify([lab], runs=None, quick=True, brief=["alternative"], most_variants=0))
+    found = list(verify([lab], runs=None, quick=True, brief=["alternative"], most_variants=1))
     solutions = [result for result in found if isinstance(result, SolutionResult)]
     kills = [result for result in found if isinstance(result, Kill)]
     is_good = all(a.is_clean for a in solutions) and all(kill.is_as_expected for kill in kills)
@@ -49,11 +49,13 @@ def results(lab: str) -> list[SolutionResult | Kill]:
 
 
 @pytest.mark.parametrize("lab", LABS)
-def test_the_solutions_pass_every_part(lab: str) -> None:
+def test_the_solutions_and_the_last_variant_pass_every_part(lab: str) -> None:
     solutions = [result for result in results(lab) if isinstance(result, SolutionResult)]
     definition = load_lab(lab)
     load_solution(definition, definition.parts[0], "reference")
     programs = {(name, p.code) for name in correct_solutions(definition) for p in definition.parts}
+    for part in definition.parts:
+        programs |= {(name, part.code) for name in variants_of(definition, part)[-1:]}
     assert {(a.solution, a.part) for a in solutions} == programs
     wrong = [
         (a.solution, a.part, p.code, p.state, p.unseen or p.broken)
@@ -79,12 +81,13 @@ def parts_by_tier():
 
 @pytest.mark.timeout(0)
 @pytest.mark.parametrize(("name", "codes"), list(parts_by_tier()))
-def test_the_variants_break_no_promise(name, codes):
+def test_the_other_variants_break_no_promise(name, codes):
     lab = load_definition(name)
     load_solution(lab, lab.parts[0], "reference")
     asks = []
     for code in codes:
-        asks += [GradePart(name, code, each, runs=0) for each in variants_of(lab, lab.part(code))]
+        others = variants_of(lab, lab.part(code))[:-1]
+        asks += [GradePart(name, code, each, runs=0) for each in others]
     assert asks or lab.is_capstone or name not in SHIPPED
     assert {variant.part for variant in lab.variants()} <= {part.code for part in lab.parts}
     wrong = []

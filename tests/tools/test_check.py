@@ -89,6 +89,14 @@ def test_steps_of_a_lane_run_in_order_next_to_other_lanes_and_after_a_failure(tm
     assert (tmp_path / "log").read_text() == "1\n2\n"
 
 
+@pytest.mark.skipif(not Path("/proc").exists(), reason="daemons are found through /proc")
+def test_a_step_that_ends_by_itself_leaves_no_daemon(tmp_path) -> None:
+    lock = tmp_path / "lock"
+    script = f"exec 3> {lock}; flock 3; setsid sh -c 'sleep 100 &'"
+    assert check.pass_all((check.Step("crash", ("sh", "-c", script)),))
+    subprocess.run(["flock", "--wait=20", lock, "true"], check=True)
+
+
 def test_a_step_whose_program_is_missing_fails(capsys) -> None:
     assert not check.pass_all((check.Step("javascript", ("no-such-npm",)),))
     assert "no-such-npm" in capsys.readouterr().out.splitlines()[0]

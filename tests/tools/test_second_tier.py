@@ -1,6 +1,5 @@
 """The second tier stops at its deadline, says what it has not reached, and continues in its next run."""
 
-import fcntl
 import shutil
 import subprocess
 import sys
@@ -81,8 +80,8 @@ def test_the_deadline_ends_every_process_and_fails_no_test(project, reaction):
     write(project, "a", "note('a')", REACTIONS[reaction])
     assert run(project) == (0, "1 passed, 0 failed, 0 skipped, 2 not reached")
     assert (project / "state/log").read_text() == "a\n"
-    with (project / "state/lock").open() as lock:  # pytest and its daemon held it
-        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    # pytest and its daemon held this lock. The kernel may still be closing their files.
+    subprocess.run(["flock", "--wait=20", project / "state/lock", "true"], check=True)
 
 
 @pytest.mark.nightly
@@ -94,9 +93,26 @@ def test_the_next_run_continues_even_if_pytest_was_killed(project):
 
 
 @pytest.mark.parametrize("reaction", ["stops", "ignores"])
-def test_a_failure_before_the_deadline_fails_the_tier(project, reaction):
+def test_a_failure_before_the_deadline_fails_the_tier(project, reaction, capsys):
     write(project, "a", "assert False", REACTIONS[reaction])
     assert run(project)[0] == 1
+    assert "failed: tests/test_a.py::test_0" in capsys.readouterr().out
+
+
+@pytest.mark.nightly
+def test_a_failure_that_an_earlier_test_causes_is_repeated(project):
+    write(project, "a", "time.is_spoiled = True", "assert not hasattr(time, 'is_spoiled')")
+    assert [run(project)[0], run(project)[0]] == [1, 1]
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize(("file", "log"), [("nohup.out", "b\n"), ("Makefile", "b\nb\n")])
+def test_results_are_dropped_only_if_a_source_changes_during_the_run(project, file, log):
+    write(project, "a", f"pathlib.Path({file!r}).touch()")
+    run(project)
+    (project / file).unlink()
+    run(project)
+    assert (project / "state/log").read_text() == log
 
 
 @pytest.mark.nightly

@@ -37,7 +37,7 @@ SKIPS = {
 
 
 def pytest_on(project, file, source, *options, code=0, **variables):
-    (project / "pytest.ini").write_text("[pytest]\nmarkers =\n nightly\n repetitive")
+    (project / "pytest.ini").write_text("[pytest]\nmarkers =\n nightly\n repetitive\n protects")
     (project / file).parent.mkdir(parents=True, exist_ok=True)
     (project / file).write_text(source)
     plugins = ("-p", "tools.selection", "-p", "tools.skips")
@@ -61,9 +61,10 @@ def test_each_case_runs_in_one_of_two_tiers(tmp_path):
     )
 
 
-def test_a_listed_file_is_wholly_in_the_second_tier(tmp_path):
-    output = pytest_on(tmp_path, "tests/cli/test_play_a.py", CASES, "-m", "nightly")
-    assert "15 passed in" in output
+def test_a_listed_file_is_in_the_second_tier_except_for_its_protecting_tests(tmp_path):
+    source = f"{CASES}@pytest.mark.protects\ndef test_points(): assert False"
+    output = pytest_on(tmp_path, "tests/cli/test_play_a.py", source, "-m", "nightly")
+    assert "15 passed, 1 deselected" in output
 
 
 def test_every_listed_pattern_matches_a_file():
@@ -79,7 +80,7 @@ PROTECTING = {
     "cli/test_wheel": ["a_course_has_no_source", "neither_a_course", "the_solutions_are_not"],
     "course/test_class": ["only_what_changed", "a_corrected_data_file", "a_part_is_reused"],
     "course/test_leak_check": [""],
-    "grader/test_graders": ["the_solutions_pass", "every_known_bug"],
+    "grader/test_graders": ["the_solutions_and", "every_known_bug"],
     "labs/test_false_alarms": [""],
 }
 """For each file, how the names of the tests begin that must never move to the second tier."""

@@ -111,13 +111,13 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         self._until = _used() + self._limit  # ticks are unreliable, because a C call merges several
         self._first_until = self._until
         self._ticks = 0
-        self._active.append(self)
-        if not HAS_TIMERS:
+        if HAS_TIMERS:
+            self._before = signal.signal(signal.SIGVTALRM, self._tick)
+            self._start_timers(self._limit)
+        else:
             self._watch = LoopWatch(self._places, self._look)
             self._watch.start()
-            return
-        self._before = signal.signal(signal.SIGVTALRM, self._tick)
-        self._start_timers(self._limit)
+        self._active.append(self)  # last, because only the main thread can set a handler
 
     def __exit__(self, *_: object) -> None:
         if self in self._active:  # not in a forked child
