@@ -88,7 +88,7 @@ def faults_in(answer: Answer, ask: Ask) -> list[str]:
     if isinstance(answer, MutantsVerified) and isinstance(ask, VerifyMutants):
         return [
             f"{ask.lab} {kill.part}: {kill.mutant} is to be caught by {kill.expected}, and is by "
-            f"{', '.join(kill.caught_by) or 'nothing'}"
+            f"{', '.join(kill.caught_by) or 'nothing'}{kill.accident and '; '}{kill.accident}"
             for kill in answer.kills
             if not kill.is_as_expected
         ]

@@ -409,6 +409,11 @@ class Mutant(Struct, frozen=True, kw_only=True):
     """The code of the promise that must detect the bug. It is empty for a variant, which is a correct program."""
     kind: str = "safety"
     """``safety``, ``liveness`` or ``cost``; ``right`` for a variant."""
+    fails_with: str = ""
+    """For a bug that is meant to crash, the name of the exception's class, such as ``KeyError``. For one that is meant
+    to hang or to vary between runs, ``stuck`` or ``not deterministic``. If it is empty, a judge or a unit test must
+    find a wrong result.
+    """
 
 
 def bug(
@@ -422,6 +427,7 @@ def bug(
     kind: str = "safety",
     source: str = "ours",
     story: str = "",
+    fails_with: str = "",
 ) -> Mutant:
     """Create a mutant. Its description, ``story``, defaults to the docstring of ``by``."""
     return Mutant(
@@ -434,6 +440,7 @@ def bug(
         source=source,
         breaks=breaks,
         kind=kind,
+        fails_with=fails_with,
     )
 
 

@@ -63,6 +63,7 @@ class Mutants:
         code: str = "",
         source: str = "ours",
         story: str = "",
+        fails_with: str = "",
     ) -> Callable[[T], T]:
         """Return a decorator that registers a class or function as a mutant, and returns it unchanged.
 
@@ -83,6 +84,7 @@ class Mutants:
                     source=source,
                     breaks=breaks,
                     kind=kind or _KINDS.get(breaks.rpartition("-")[2][:1], "safety"),
+                    fails_with=fails_with,
                 )
             )
             return by
@@ -90,10 +92,16 @@ class Mutants:
         return add
 
     def edit(
-        self, name: str, script: str, story: str, *pairs: tuple[str, str], breaks: str = ""
+        self,
+        name: str,
+        script: str,
+        story: str,
+        *pairs: tuple[str, str],
+        breaks: str = "",
+        fails_with: str = "",
     ) -> None:
         """Register a change to the text of a script, which cannot be subclassed because it is never imported."""
-        self(breaks, name=name, replaces=script, story=story)(Edits(pairs))
+        self(breaks, name=name, replaces=script, story=story, fails_with=fails_with)(Edits(pairs))
 
 
 class Variants(Mutants):

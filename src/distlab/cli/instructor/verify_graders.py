@@ -155,6 +155,8 @@ def verify_graders(
                         f"{done.mutant} ({done.part}): caught by {first[0]}, {found_by(first[1])}"
                     )
                     line += "; witness written" if done.is_recorded else ""
+                    if done.accident and done.expected in done.caught_by:
+                        line += f"; warning: {done.accident}"
                     wrong = _what_is_wrong(done)
                     faults += [f"{name} {done.mutant}: {what}" for what in wrong]
             click.echo(f"  {'ok  ' if not wrong else 'BAD '}  {line}")
@@ -328,7 +330,9 @@ def _what_is_wrong(kill: object) -> list[str]:
         wrong.append(
             "its recorded witness does not reproduce it: record it again with make regenerate"
         )
-    if not kill.caught_by:
+    if kill.accident and kill.expected not in kill.caught_by:
+        wrong.append(kill.accident)
+    elif not kill.caught_by:
         wrong.append("it SURVIVES")
     elif kill.expected not in kill.caught_by:
         wrong.append(f"it should break {kill.expected}, but breaks {', '.join(kill.caught_by)}")

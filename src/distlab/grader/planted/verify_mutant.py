@@ -4,6 +4,9 @@ A mutant must pass the *smoke test*, which is its part's first scripted schedule
 would not test fault injection. It must be caught within the default number of runs. It must also have a
 *witness*: the smallest known scenario in which it fails. Witnesses are stored with the lab and replayed by the
 tests.
+
+A crash or a hang counts only if the mutant declares it (:attr:`~distlab.grade.lab.Mutant.fails_with`). Any other is an
+*accident*: it costs points, but says nothing about a student who makes the same mistake without crashing.
 """
 
 from __future__ import annotations
@@ -12,6 +15,8 @@ import msgspec
 from msgspec import Struct
 
 from distlab.grade.lab import Lab, Mutant, Part
+from distlab.grade.problems import Problem
+from distlab.grade.project.layout import SHIPPED
 from distlab.grade.runs.perform import judge, perform
 from distlab.grade.solution import Solution, load_solution
 from distlab.grader.engine.grading import Grading
@@ -43,6 +48,8 @@ class Kill(Struct, frozen=True):
     """Whether the mutant still fails in its recorded scenario, or None if a unit test catches it."""
     is_recorded: bool = False
     """Whether a new witness was written."""
+    accident: str = ""
+    """The advice on an undeclared crash or hang, if nothing else has broken the expected promise."""
 
     @property
     def is_as_expected(self) -> bool:
@@ -74,17 +81,23 @@ def verify_mutant(
         if not keep:
             raise
         witness = None
-    shown = None if witness is None else is_shown_by(lab, witness, solution)
+    shown = None if witness is None else is_shown_by(lab, witness, solution, mutant)
     keep = keep and not shown
     only = mutant.breaks if quick else None
     grading = Grading(lab, part, solution, seed=seed, runs=runs, keep=keep, only=only)
     result = grading.grade(first=witness.found if quick and witness is not None else "")
     caught = {p.code: p for p in result.promises if p.broken is not None and p.state in _CAUGHT}
+    failure = caught[mutant.breaks].broken if mutant.breaks in caught else None
+    accident = ""
+    if failure is not None and failure.problem is not None:
+        accident = _accident(mutant, failure.problem)
+        if not _counts(lab, mutant, failure.problem):
+            del caught[mutant.breaks]
     recorded = (
         keep and mutant.breaks in caught and _record_witness(lab, mutant, caught[mutant.breaks])
     )
     if recorded and (witness := load_witness(lab, mutant)) is not None:
-        shown = is_shown_by(lab, witness, solution)
+        shown = is_shown_by(lab, witness, solution, mutant)
     return Kill(
         mutant.name,
         mutant.code,
@@ -97,7 +110,26 @@ def verify_mutant(
         mutant.breaks,
         shown,
         recorded,
+        accident,
     )
+
+
+def _accident(mutant: Mutant, problem: Problem) -> str:
+    """Return what to do about this crash or hang, or an empty string if the mutant declares it."""
+    name = problem.state.value
+    if problem.state is State.CRASHED and problem.kind:
+        name = problem.kind
+    if name == mutant.fails_with:
+        return ""
+    return (
+        f"it breaks {mutant.breaks} only through an error that it does not declare ({problem.text}). "
+        f'If that error is the bug, declare fails_with="{name}"; otherwise correct the mutant'
+    )
+
+
+def _counts(lab: Lab, mutant: Mutant, problem: Problem) -> bool:
+    """An instructor's lab may be older than ``fails_with``, so its accidents get only a warning."""
+    return lab.name not in SHIPPED or not _accident(mutant, problem)
 
 
 def passes_smoke_test(part: Part, solution: Solution) -> bool:
@@ -126,12 +158,17 @@ def _record_witness(lab: Lab, mutant: Mutant, caught: PromiseResult) -> bool:
     return True
 
 
-def is_shown_by(lab: Lab, witness: Counterexample, solution: Solution) -> bool:
-    """Return whether this solution breaks the promise in the witness's scenario. A crash or a hang counts as broken."""
+def is_shown_by(
+    lab: Lab, witness: Counterexample, solution: Solution, mutant: Mutant | None = None
+) -> bool:
+    """Return whether this solution breaks the promise in the witness's scenario.
+
+    A crash or a hang counts as broken, unless it is an accident of ``mutant``.
+    """
     part = lab.part(witness.part)
     performance = perform(part, solution, witness.scenario)
     if performance.problem is not None:
-        return True
+        return mutant is None or _counts(lab, mutant, performance.problem)
     promise = {p.code: p for p in part.promises}[witness.promise]
     return judge(promise, performance).is_broken
 
