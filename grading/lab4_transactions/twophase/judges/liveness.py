@@ -20,7 +20,16 @@ from grading.lab4_transactions.twophase.judges.expected import (
     shown_by,
     words,
 )
-from labs.lab4_transactions.twophase import Desk, Holdings, Transact
+from labs.lab4_transactions.twophase import (
+    Ack,
+    Desk,
+    Holdings,
+    Inquiry,
+    Refused,
+    Transact,
+    Vote,
+    Worked,
+)
 
 LONG_WAIT = 200 * MS
 """The longest time that a transaction may take if later transactions overtake it."""
@@ -58,7 +67,10 @@ def ends_in_time(run: Run) -> Verdict:
             if entry.ended is None or entry.ended > entry.began + most:
                 goal = f"the reply to {words(entry)}"
                 return shown_by(bounded_liveness(entry.ended, entry.began + most, goal), entry.call)
-    return _nothing_is_left(run) if must_be_clean(run) else kept()
+    if not must_be_clean(run):
+        return kept()
+    verdict = _nothing_is_left(run)
+    return _commits_are_acknowledged(run) if verdict.is_kept else verdict
 
 
 def _gave_up(entry: Entry) -> bool:
@@ -102,6 +114,35 @@ def _still(run: Run, address: str, what: str) -> Verdict:
         f"{named(address)} was still {what}. By then, every transaction must have finished and released its locks.",
         *last,
     )
+
+
+def _commits_are_acknowledged(run: Run) -> Verdict:
+    """Check that some incarnation of the coordinator received an Ack from each writer of each committed transaction.
+
+    A later message of a type that the student defined also counts, because it may carry a batch of acknowledgements.
+    """
+    acks = {(event.node, event.peer, event.what.txn) for event in run.trace.delivered(Ack)}
+    last_custom = {
+        (event.node, event.peer): event.id
+        for event in run.trace.of(Kind.DELIVER)
+        if type(event.what) not in (Worked, Refused, Vote, Ack, Inquiry)
+    }
+    for txn, known in facts(run).txns.items():
+        commit = known.first(commit=True)
+        if commit is None or txn.coordinator not in run.probes:
+            continue
+        for writer in sorted(known.writers & known.asked_to_vote.keys()):
+            link = (txn.coordinator, writer)
+            if (*link, txn) in acks or last_custom.get(link, 0) > known.asked_to_vote[writer]:
+                continue
+            decisions = [said.event for said in known.said if said.to == writer]
+            return broken(
+                f"Transaction {txn} committed, but {named(txn.coordinator)} never received an Ack from "
+                f"{named(writer)}. The coordinator must resend a commit decision, even after a restart, "
+                "until every participant that voted yes has acknowledged it.",
+                max(decisions, default=commit.event),
+            )
+    return kept()
 
 
 def waits_for_locks(run: Run) -> Verdict:
