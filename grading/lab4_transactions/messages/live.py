@@ -63,6 +63,7 @@ def stage(solution: Solution) -> LiveStage:
         ),
         table=table,
         keep=keep,
+        has_backlog=has_backlog,
     )
 
 
@@ -86,6 +87,22 @@ def _rounds() -> Rounds:
         rounds.append(asked)
     # The initiator may have been down when the peak ended, so repeat that call.
     return [*rounds, [("initiator", SetPeak(False))]]
+
+
+def has_backlog(probes: Mapping[Any, Any]) -> bool:
+    """Return whether the shop, the broker or the initiator is still waiting for an acknowledgement or a decision."""
+    return any(map(_backlog, probes.values()))
+
+
+def _backlog(view: Any) -> int:
+    match view:
+        case ShopView(_, waiting):
+            return waiting
+        case BrokerView(halves, ready):
+            return halves + ready
+        case InitiatorView(_, _, pending):
+            return pending
+    return 0
 
 
 def table(probes: Mapping[Any, Any]) -> Sequence[str]:

@@ -156,6 +156,8 @@ class LiveStage(Struct, kw_only=True, metaclass=WithOldFields):
     """Whether to serve the status page of a playground during the run."""
     needs_one_machine: bool = False
     """Whether nodes connect to each other's local ports, so that the run cannot use ``HOSTS``."""
+    has_backlog: Callable[[Mapping[Address, Any]], bool] | None = None
+    """Whether the probes show work that continues after the last operation. The final probe waits for that work."""
 
     @property
     def plan(self) -> Plan:
@@ -297,6 +299,7 @@ def perform(
             if given_up := run.all_rounds():
                 return LiveReport((), (), given_up=given_up, seconds=run.seconds)
             run.until_all_are_back()
+            run.until_drained()
             seconds, probes = run.seconds, live.probes(_ANSWER)
             run.look("checking the results")
     except ProgramError as error:
@@ -375,6 +378,21 @@ class _Running:
                 return
             self._live.run_for(_LOOK)
             self.look()
+
+    def until_drained(self) -> None:
+        """Wait until the stage has no backlog, the probes stop changing, or the run reaches its time limit.
+
+        Nodes are probed at different times and keep running, so only idle nodes agree with each other and the trace.
+        """
+        has_backlog = self._stage.has_backlog
+        previous, changed_at = None, self.seconds
+        while has_backlog and has_backlog(probes := self._live.probes(_ANSWER)):
+            if probes != previous:
+                previous, changed_at = probes, self.seconds
+            if self.seconds > min(changed_at + PATIENCE, self._stage.limit):
+                return
+            self._live.run_for(_LOOK)
+            self.look("waiting for the nodes to finish their work")
 
     def look(self, doing: str = "") -> None:
         """Read the new events, and pass a snapshot of the run to the callback."""
