@@ -104,14 +104,14 @@ def half_compared(data: bytes) -> Frame | None:
     return Frame(number, data[HEADER_BYTES:]) if HEADER_BYTES + length == len(data) else None
 
 
-@mutant("OP-S3", replaces="framing:unseal", kind="liveness")
+@mutant("OP-S3", replaces="framing:unseal", kind="liveness", fails_with="error")
 def short_frame_raises(data: bytes) -> Frame | None:
     """unseal unpacks the header without checking the packet's size, so a short packet crashes the node."""
     LENGTH_AND_ID.unpack_from(data, CHECKSUM.size)
     return unseal(data)
 
 
-@mutant("OP-S3", replaces="framing:unseal", kind="liveness")
+@mutant("OP-S3", replaces="framing:unseal", kind="liveness", fails_with="ValueError")
 def damage_raises(data: bytes) -> Frame | None:
     """unseal raises an exception for a corrupted frame instead of returning None, so one flipped bit crashes the
     node.
@@ -246,9 +246,11 @@ class GivesUpOnDamage(Asker):
         super().on_response(response)
 
 
-@mutant("RPC-S2")
+@mutant("RPC-S2", fails_with="BadValue")
 class FinishesTwice(Asker):
-    """The asker keeps a question after it is answered, so a duplicate response finishes the operation twice."""
+    """The asker keeps a question after it is answered, so a duplicate response finishes the operation twice, which
+    crashes the node.
+    """
 
     def on_response(self, response: Response) -> None:
         frame = framing.unseal(response.frame)

@@ -331,9 +331,11 @@ class DebugIsSilent(Tracing):
         self.log.set_level("net", level)
 
 
-@mutant("OP-S1")
+@mutant("OP-S1", fails_with="KeyError")
 class CancelledTimerFires(Tracing):
-    """cancel_timer cancels the program's timer instead of the layer's wrapper, so the timer still fires."""
+    """cancel_timer cancels the program's timer instead of the layer's wrapper, so the timer still fires and crashes
+    the client.
+    """
 
     def cancel_timer(self, timer: Timer) -> None:
         if type(timer).__name__ == "Retry":

@@ -169,9 +169,11 @@ class HasAFixedLeader(Server):
             super().on_election_timer(timer)
 
 
-@mutant("DP-C1")
+@mutant("DP-C1", fails_with="stuck")
 class BroadcastsEveryVote(Server):
-    """The leader answers each vote for an open slot by sending all open proposals to all servers again."""
+    """The leader answers each vote for an open slot by sending all open proposals to all servers again, so messages
+    multiply until the run ends as a livelock.
+    """
 
     def on_accepted(self, accepted: Accepted, sender: Address) -> None:
         super().on_accepted(accepted, sender)

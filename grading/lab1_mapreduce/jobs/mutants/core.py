@@ -12,7 +12,7 @@ from distlab.grade.mutants import Mutants
 from grading.lab1_mapreduce.jobs.mutants import unsynced, without_names
 from labs.lab1_mapreduce import commit, map_side, records, reduce_side
 from labs.lab1_mapreduce.apps import App, find
-from labs.lab1_mapreduce.blocks import Group, read_blocks, write_run
+from labs.lab1_mapreduce.blocks import Group, read_blocks, read_groups, write_run
 from labs.lab1_mapreduce.map_side import MapSide
 from labs.lab1_mapreduce.my_app import Mean
 from labs.lab1_mapreduce.protocol import (
@@ -368,11 +368,24 @@ class SpillsOfTheTask(MapSide):
     attempt.
     """
 
+    has_appended = False
+
     def new_runs(self, count: int) -> list[str]:
         paths = super().new_runs(count)
         of_task = self.folder.rpartition("/")[0]
         paths[:] = [path.replace(self.folder, of_task) for path in paths]
+        self.has_appended |= any(map(self.disk.exists, paths))
         return paths
+
+    def merged(self, runs: list[str]) -> Iterator[list[Group]]:
+        if not self.has_appended:
+            return super().merged(runs)
+        # The reference's merge would loop forever on a run that is no longer sorted.
+        groups: dict[bytes, list[object]] = {}
+        for path in runs:
+            for key, values in read_groups(self.disk, path):
+                groups.setdefault(key, []).extend(values)
+        return iter([sorted(groups.items())])
 
 
 @mutant("MR-S1", replaces="records:line_start")
@@ -390,9 +403,11 @@ class WeighsKeysOnly(MapSide):
         self.uncombined_bytes = 0
 
 
-@mutant("MR-S6")
+@mutant("MR-S6", fails_with="NoSuchFile")
 class NeedsARow(MapSide):
-    """The map task writes no output files if its split contains no rows."""
+    """The map task writes no output files if its split contains no rows, so the reduce task crashes on a missing
+    file.
+    """
 
     def finish(self, task: int) -> Iterator[int]:
         if self.app.spreads and not self.pairs and not self.spills:

@@ -89,7 +89,7 @@ def one_backup_at_a_time(table: JobTable, worker: Address, now: int, factor: flo
     return backup_straggler(table, worker, now, factor)
 
 
-@mutant("MR-S7", replaces="backup:straggler", source="SPARK-24677")
+@mutant("MR-S7", replaces="backup:straggler", source="SPARK-24677", fails_with="StatisticsError")
 def median_of_nothing(table: JobTable, worker: Address, now: int, factor: float) -> Task | None:
     """The master computes the median task duration when no duration is known yet, and crashes."""
     if any(task.accepted for task in table.maps) and any(task.running for task in table.maps):

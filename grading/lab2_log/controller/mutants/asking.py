@@ -186,7 +186,7 @@ class FarewellInMemory(InSync):
         self.stop("asked to shut down")
 
 
-@mutant("RL-L1")
+@mutant("RL-L1", fails_with="KeyError")
 class KnowsWhatItAsked(InSync):
     """The broker crashes on a late PartitionAltered for a partition that it has not yet loaded after a restart."""
 

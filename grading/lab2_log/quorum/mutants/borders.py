@@ -52,10 +52,10 @@ def what_is_gone_conflicts(log: RaftLog, prev_index: int, entries: tuple[Entry, 
     return agreed
 
 
-@mutant("RF-L3", replaces="replication:send_entries")
+@mutant("RF-L3", replaces="replication:send_entries", fails_with="stuck")
 def passes_over_what_is_gone(server: Raft, peer: Address) -> None:
     """When a follower needs compacted entries, the leader sends the remaining entries instead of a snapshot, so the
-    follower never catches up.
+    two exchange requests and rejections forever.
     """
     progress, base = server.progress_of(peer), server.raft_log.base_index
     progress.next = max(progress.next, base + 1)

@@ -249,9 +249,11 @@ def waits_for_one_more_byte(records: bytes, min_bytes: int, now: int, due: int) 
     return len(records) > min_bytes or not min_bytes or now >= due
 
 
-@mutant("LOG-L1", replaces="leader:can_complete_fetch")
+@mutant("LOG-L1", replaces="leader:can_complete_fetch", fails_with="stuck")
 def never_due(records: bytes, min_bytes: int, now: int, due: int) -> bool:
-    """The leader ignores max_wait, so a fetch waits indefinitely for min_bytes."""
+    """The leader ignores max_wait, so a fetch waits indefinitely for min_bytes, and the broker's timer for it fires
+    in an endless loop.
+    """
     return len(records) >= min_bytes
 
 

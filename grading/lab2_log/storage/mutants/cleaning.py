@@ -71,10 +71,10 @@ class CleansOrDeletes(CommitLog):
             super().apply_retention(disk, now)
 
 
-@mutant("LOG-S5")
+@mutant("LOG-S5", fails_with="NoSuchFile")
 class RollsWhatIsEmpty(CommitLog):
     """The log rolls an empty active segment for an oversized batch. Two segments then share one file, which
-    retention deletes with the first.
+    retention deletes with the first, so reading the second crashes.
     """
 
     def _should_roll(self, head: Head) -> bool:
@@ -83,9 +83,11 @@ class RollsWhatIsEmpty(CommitLog):
         )
 
 
-@mutant("LOG-S3")
+@mutant("LOG-S3", fails_with="DamagedFile")
 class RecoveryPointStays(CommitLog):
-    """Truncation does not lower the recovery point, so recovery treats unsynced batches appended later as durable."""
+    """Truncation does not lower the recovery point, so recovery treats unsynced batches appended later as durable,
+    and raises DamagedFile for a torn one.
+    """
 
     def truncate(self, disk: Disk, end: int) -> None:
         while len(self.segments) > 1 and self.active.base >= end:
@@ -405,10 +407,10 @@ def counts_what_is_cleaned(
     segment.size = size
 
 
-@mutant("LOG-S3")
+@mutant("LOG-S3", fails_with="NoSuchFile")
 class OldThoughEmpty(Segment):
     """A segment truncated to zero length keeps its age and is rolled. Two segments then share one file, which
-    retention deletes.
+    retention deletes, so the log crashes on the missing file.
     """
 
     def truncate_to(self, disk: Disk, end: int, interval: int) -> None:

@@ -163,10 +163,10 @@ class RollsUnsynced(CommitLog):
         self.segments.append(Segment(self.folder, self.end, self.end))
 
 
-@mutant("LOG-S3")
+@mutant("LOG-S3", fails_with="DamagedFile")
 class VouchesWhenItCuts(CommitLog):
     """Truncation writes the recovery point to disk even when that raises it past index entries that were never
-    synced.
+    synced, so recovery raises DamagedFile.
     """
 
     def _lower_recovery_point(self, disk: Disk, end: int) -> None:
@@ -175,10 +175,10 @@ class VouchesWhenItCuts(CommitLog):
             self._write_recovery_point(disk)
 
 
-@mutant("LOG-S3")
+@mutant("LOG-S3", fails_with="DamagedFile")
 class VouchesForAGap(CommitLog):
-    """After a truncation inside a compaction gap, the recovery point stays beyond the log's end, so recovery
-    mistakes a later torn batch for corruption.
+    """After a truncation inside a compaction gap, the recovery point stays beyond the log's end, so recovery raises
+    DamagedFile for a later torn batch.
     """
 
     def _lower_recovery_point(self, disk: Disk, end: int) -> None:
@@ -242,7 +242,7 @@ def checks_everything(disk: Disk, folder: str, config: LogConfig) -> CommitLog:
     return log
 
 
-@mutant("LOG-S3", replaces="segment:recover", kind="liveness")
+@mutant("LOG-S3", replaces="segment:recover", kind="liveness", fails_with="DamagedFile")
 def starts_never_again(disk: Disk, folder: str, base: int, safe: int, interval: int) -> Segment:
     """The broker refuses to start when the log has a torn tail, instead of truncating it."""
     before = disk.size(f"{folder}/{base:020}.log")
@@ -340,10 +340,10 @@ def ends_with_its_file(
     return found
 
 
-@mutant("LOG-S3")
+@mutant("LOG-S3", fails_with="DamagedFile")
 class BeginsAnewAndVouches(CommitLog):
-    """``restart_at`` keeps the old recovery point when the log restarts at a lower offset, so recovery mistakes a
-    torn batch for corruption.
+    """``restart_at`` keeps the old recovery point when the log restarts at a lower offset, so recovery raises
+    DamagedFile for a torn batch.
     """
 
     def restart_at(self, disk: Disk, offset: int) -> None:

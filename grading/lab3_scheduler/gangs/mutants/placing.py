@@ -73,7 +73,7 @@ def a_sample_only(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> lis
     return _assign(members, dict(list(rooms.items())[: max(64, len(members))]))
 
 
-@mutant("SC-L4", replaces="gangs:assign")
+@mutant("SC-L4", replaces="gangs:assign", fails_with="stuck")
 def every_way_there_is(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
     """The search for a gang's placement is unbounded, so a gang that cannot fit blocks the scheduler."""
     budget, gangs.BUDGET = gangs.BUDGET, 1 << 62

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from msgspec import structs
 
-from distlab.core import Address
+from distlab.core import Address, JobOutcome
 from distlab.grade.mutants import Mutants
 from labs.lab3_scheduler import offers as p
 from labs.lab3_scheduler.agent import (
@@ -137,6 +137,11 @@ class RevokedOnPaper(Agent):
 
     def cancel_job(self, job) -> None:
         """Nothing."""
+
+    def on_run_attempt(self, job: RunAttempt, outcome: JobOutcome) -> None:
+        attempt = self.attempts.get(job.launch.id)
+        if attempt is not None and not attempt.is_over:
+            super().on_run_attempt(job, outcome)
 
 
 # -- Frameworks --------------------------------------------------------------------------------------------------
