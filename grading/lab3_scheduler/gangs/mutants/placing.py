@@ -213,9 +213,9 @@ class TheEmptiestNode(NodeOrder):
         return ""
 
 
-@mutant("SC-L4", kind="cost")
+@mutant("SC-L4", kind="cost", fails_with="stuck")
 class LooksAtAllNodes(NodeOrder):
-    """The scheduler sorts all nodes for every container, which is too slow."""
+    """The scheduler sorts all nodes for every container, so it exceeds the time limit in a large cluster."""
 
     def first(self, need: Resources, from_the_end: bool = False) -> str:
         rooms = sorted((self.memory[self.width + n], n) for n in range(len(self.names)))

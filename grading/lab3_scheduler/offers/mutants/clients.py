@@ -131,7 +131,7 @@ class OrdersForTheDead(Agent):
         super().on_orders(structs.replace(orders, life=self.life), master)
 
 
-@mutant("ME-S5")
+@mutant("ME-S1")
 class RevokedOnPaper(Agent):
     """The agent reports an attempt as revoked without killing its process."""
 
