@@ -42,7 +42,7 @@ class InTheOrderSet(Timers):
         return due
 
 
-@mutant("ST-S6")
+@mutant("ST-S6", fails_with="TypeError")
 class ComparesKeys(Timers):
     """The timer heap breaks ties by comparing keys, which raises an error for keys such as 7 and 'ann'."""
 
@@ -90,7 +90,7 @@ class NeverTakenBack(Timers):
             super().delete(due)
 
 
-@mutant("ST-S6", kind="liveness")
+@mutant("ST-S6", kind="liveness", fails_with="RecursionError")
 class SkipsByRecursion(Timers):
     """``first`` skips deleted timers recursively, so a long session exceeds the recursion limit."""
 
