@@ -28,11 +28,13 @@ def test_the_first_witnesses_of_each_part_expose_their_mutants(name):
     lab = load_lab(name)
     load_solution(lab, lab.parts[0], "reference")
     witnesses = [w for mutant in lab.mutants() if (w := load_witness(lab, mutant)) is not None]
+    by_name = {mutant.name: mutant for mutant in lab.mutants()}
     assert witnesses or not any(part.cluster for part in lab.parts)
     for part in lab.parts:
         for witness in [w for w in witnesses if w.part == part.code][:MUTANTS]:
             solution = load_solution(lab, part, witness.solution)
-            assert is_shown_by(lab, witness, solution), witness.solution
+            mutant = by_name[witness.solution.removeprefix("mutant:")]
+            assert is_shown_by(lab, witness, solution, mutant), witness.solution
 
 
 def test_a_mutant_without_a_name_is_refused():

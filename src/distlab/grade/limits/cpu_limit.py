@@ -96,6 +96,7 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         self._limit = limit * self.share * slowness()
         self._turns = limit * self.share * TURNS
         self._places = tuple(places)
+        self._until = self._first_until = 0.0
         self._ticks = 0
         self._running: dict[FrameType, int] = {}
         """The stack frames at the last tick, innermost first, each with the tick at which it was first seen."""
