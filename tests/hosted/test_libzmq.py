@@ -33,7 +33,7 @@ WITHOUT_RACES = [
 ]
 """Even in a settled network, peers reconnect in any order, and a call races with the thread that it wakes.
 
-In these sequences neither matters, and libzmq does not crash. The nightly test skips none.
+In these sequences neither matters, and libzmq does not crash. tests/soak/test_libzmq_sequences.py has the others.
 """
 
 
@@ -69,11 +69,3 @@ def test_without_races_every_seed_gives_the_result_of_libzmq():
 def test_some_seed_gives_the_result_of_each_burst():
     # In sequence 4, loopback often answers within the burst, which is a listed difference.
     compare(sequences(burst, range(5, 32)), partial(can_give, seeds=300))
-
-
-@pytest.mark.nightly
-@pytest.mark.parametrize("generate", [settled, burst])
-def test_many_sequences(generate):
-    """A few meet a difference that docs/programs.md lists, or have too many races for the search."""
-    left = disagreements(sequences(generate, range(600)), partial(can_give, seeds=300))
-    assert len(left) <= 6, list(left)
