@@ -10,6 +10,7 @@ import pytest
 
 from distlab.grade.limits import cpu_limit
 from distlab.grade.limits.cpu_limit import Stuck, processor_time
+from distlab.grader.sandbox.confine import level
 from distlab.grader.sandbox.copies import in_copy
 
 
@@ -149,3 +150,21 @@ def test_a_limit_that_could_not_be_entered_leaves_no_timer():
         pool.submit(return_at_once).result()
     return_at_once()
     assert signal.setitimer(signal.ITIMER_VIRTUAL, 0) == (0, 0)
+
+
+@pytest.mark.skipif(not level().startswith("sealed:"), reason="this machine has no sandbox")
+def test_the_sandbox_can_read_its_cpu_time_and_interrupts_an_endless_loop():
+    program = """
+import time
+from distlab.grade.limits.cpu_limit import Stuck, _used, processor_time
+from distlab.grader.sandbox.confine import confine
+confine([], may_set_timers=True)
+assert 0 < _used() <= time.process_time() + 1
+try:
+    with processor_time(0.1):
+        for _ in range(10**9):
+            pass
+except Stuck:
+    print("stuck")
+"""
+    assert subprocess.check_output([sys.executable, "-c", program]) == b"stuck\n"

@@ -61,13 +61,14 @@ SLOW_TURNS = 6
 """The factor by which wall-clock time may exceed the CPU limit when interval timers are unavailable."""
 
 
-_real_times = os.times
-"""The signal handler also runs inside simulated programs, whose ``os.times`` reads the simulated clock."""
+with contextlib.suppress(ImportError):  # a browser lacks this module
+    # The sandbox refuses the system call of ``os.times``, and in simulated programs it reads the simulated clock.
+    from resource import RUSAGE_SELF, getrusage
 
 
 def _used() -> float:
     """Return the user CPU time of this process, in seconds. A browser cannot separate user time from other time."""
-    return _real_times().user if HAS_TIMERS else time.process_time()
+    return getrusage(RUSAGE_SELF).ru_utime if HAS_TIMERS else time.process_time()
 
 
 class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time(5):``
