@@ -16,6 +16,7 @@ STEP = 7
 """The first tier has every seventh case. A prime number does not always pick the same value of a second parameter."""
 
 SECOND_TIER = {
+    "check": "benchmark",
     "cli": """
         check_protocol check_workloads combine debugging docs_command explanations explore hint*
         kafka_admin kafka_limits machines maelstrom* make_variables other_tools play* plot
@@ -23,6 +24,7 @@ SECOND_TIER = {
     """,
     "course": "difficulties estimate museum* page_runs warmups",
     "docs": "look museum search served_pages tutorial workbench",
+    "explore": "inside twin",
     "grader": "cause failure_location known_bugs omissions slips story* telling_reports walks",
     "hosted": "examples libzmq",
     "labs": "*_benchmark *_experiments lab7_reports lab10_paxos_model suspects",

@@ -11,7 +11,7 @@ import msgspec
 import pytest
 
 from distlab.course.teaching.route import tracks
-from distlab.grade.project.layout import SHIPPED
+from distlab.grade.project.layout import SHIPPED, lab_number
 from distlab.grade.rules import own_invariants
 from distlab.grade.solution import lab_names, load_definition, load_lab, load_solution, root
 from distlab.grader.planted.verify_mutant import Kill, is_shown_by
@@ -27,6 +27,9 @@ from distlab.grader.stages.known_failures import listed
 from tools.cache import folder_for, inputs_of
 
 LABS = lab_names(with_drafts=True)
+LATER = [lab for lab in LABS if lab in SHIPPED and lab_number(lab) > 5]
+"""Our labs after the core path. The first tier has only the sample of tests/labs/test_sample.py for them."""
+VERIFIED = [pytest.param(lab, marks=[pytest.mark.nightly] * (lab in LATER)) for lab in LABS]
 
 
 @cache
@@ -48,7 +51,7 @@ def results(lab: str) -> list[SolutionResult | Kill]:
     return found
 
 
-@pytest.mark.parametrize("lab", LABS)
+@pytest.mark.parametrize("lab", VERIFIED)
 def test_the_solutions_and_the_last_variant_pass_every_part(lab: str) -> None:
     solutions = [result for result in results(lab) if isinstance(result, SolutionResult)]
     definition = load_lab(lab)
@@ -97,7 +100,7 @@ def test_the_other_variants_break_no_promise(name, codes):
     assert not wrong
 
 
-@pytest.mark.parametrize("lab", LABS)
+@pytest.mark.parametrize("lab", VERIFIED)
 def test_every_known_bug_is_caught_by_the_promise_it_breaks(lab: str) -> None:
     kills = [result for result in results(lab) if isinstance(result, Kill)]
     definition = load_lab(lab)
@@ -110,7 +113,7 @@ def test_every_known_bug_is_caught_by_the_promise_it_breaks(lab: str) -> None:
     ]
 
 
-@pytest.mark.parametrize("lab", LABS)
+@pytest.mark.parametrize("lab", VERIFIED)
 def test_no_mutant_depends_on_the_seed_to_be_caught(lab: str) -> None:
     """If this test fails, delete the mutant's witness, and run `make regenerate`."""
     saved = {one.bug for one in listed(load_lab(lab)) if one.scenario}
@@ -138,7 +141,7 @@ def test_every_skeleton_is_not_started_and_earns_nothing() -> None:
     assert report.earned == 0
 
 
-@pytest.mark.parametrize("lab", LABS)
+@pytest.mark.parametrize("lab", VERIFIED)
 def test_every_witness_exposes_its_mutant(lab: str) -> None:
     kills = [result for result in results(lab) if isinstance(result, Kill)]
     assert not [kill.mutant for kill in kills if kill.is_witnessed is False]

@@ -80,7 +80,10 @@ PROTECTING = {
     "cli/test_wheel": ["a_course_has_no_source", "neither_a_course", "the_solutions_are_not"],
     "course/test_class": ["only_what_changed", "a_corrected_data_file", "a_part_is_reused"],
     "course/test_leak_check": [""],
-    "grader/test_graders": ["the_solutions_and", "every_known_bug"],
+    "grader/test_graders": [
+        "the_solutions_and_the_last_variant_pass_every_part[lab2_log]",
+        "every_known_bug_is_caught_by_the_promise_it_breaks[lab2_log]",
+    ],
     "labs/test_false_alarms": [""],
 }
 """For each file, how the names of the tests begin that must never move to the second tier."""
