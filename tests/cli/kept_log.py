@@ -95,6 +95,18 @@ class Project:
         with self.control() as control:
             control.crash(node, int(seconds * 1e6))
 
+    def take_down(self, node, seconds=3600):
+        """Kill a node, and return once the cluster has seen its process end."""
+        pid = self.nodes()[node].pid
+        self.crash(node, seconds)
+        until(lambda: pid is None or self.nodes()[node].pid != pid)
+
+    def restart(self, node):
+        """Start a node that is down, and wait for its process."""
+        life = self.nodes()[node].life
+        self.crash(node, 0)
+        until(lambda: (now := self.nodes()[node]).life > life and now.state != "starting")
+
     def log(self, *words: str, given: str = "", code: int | None = 0) -> str:
         """Run a command and return its stdout and stderr. Check its exit code, if one is given."""
         done = subprocess.run(

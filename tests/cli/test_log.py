@@ -2,12 +2,11 @@
 
 import re
 import signal
-import time
 from pathlib import Path
 
 import pytest
 
-from tests.cli.kept_log import Project
+from tests.cli.kept_log import Project, until
 
 
 def test_what_is_produced_is_consumed_in_order(project: Project) -> None:
@@ -91,20 +90,22 @@ def test_a_producer_writes_each_record_once_and_in_order_despite_kills(
     assert read == [f"{turn}.{n}" for turn in range(30) for n in range(20)]
 
 
-def test_a_producer_that_was_killed_between_two_lines_is_replaced(project: Project) -> None:
-    project.log("topics", "create", "patient")
-    producer = project.begin("produce", "patient")
+@pytest.mark.parametrize("topic", ["restarted", "down"])
+def test_a_producer_that_was_killed_between_two_lines_is_replaced(project, topic):
+    project.log("topics", "create", topic)
+    producer = project.begin("produce", topic)
     assert producer.stdin is not None
     assert producer.stdout is not None
     producer.stdin.write("one\n")
     producer.stdin.flush()
-    assert producer.stdout.readline() == "patient-0 @ 0\n"
+    assert producer.stdout.readline() == f"{topic}-0 @ 0\n"
     for pen in ("p1", "p2"):
-        project.log("crash", pen, "--for", "0.1")
-    time.sleep(2)  # let the broker restart
+        project.take_down(pen, 3)
+    if topic == "restarted":
+        until(lambda: all(node.state == "up" for node in project.nodes().values()))
     producer.stdin.write("two\n")
     said, refused = producer.communicate(timeout=60)
-    assert said == "patient-0 @ 1\n", refused
+    assert said == f"{topic}-0 @ 1\n", refused
 
 
 def test_keyless_records_are_spread_and_their_offsets_are_printed(project: Project) -> None:

@@ -66,12 +66,12 @@ def is_in_sync(project: Project, topic: str) -> bool:
 @pytest.mark.nightly
 def test_a_missing_index_is_rebuilt_and_a_torn_tail_is_truncated(damaged: Project) -> None:
     made(damaged, "hurt")
-    damaged.log("crash", "b1", "--for", "2")
-    time.sleep(0.5)
+    damaged.take_down("b1")
     files = folder(damaged, "b1", "hurt")
     (files / SEGMENT).with_suffix(".index").unlink()
     with (files / SEGMENT).open("ab") as segment:
         segment.write(b"\0\0\0\0\0\0\7\xd0 half a batch")
+    damaged.restart("b1")
     sound = folder(damaged, "b2", "hurt") / SEGMENT
     wait(lambda: (files / SEGMENT).read_bytes() == sound.read_bytes())
     wait(lambda: is_in_sync(damaged, "hurt"))
@@ -85,15 +85,14 @@ def test_a_broker_with_a_corrupt_segment_stops_and_restarts_without_it(
 ) -> None:
     topic = f"rotten-{damage}"
     made(damaged, topic)
-    damaged.log("crash", "b1", "--for", "1")
-    time.sleep(0.5)
+    damaged.take_down("b1")
     segment = folder(damaged, "b1", topic) / SEGMENT
     if damage == "flipped":
         flip(segment, segment.stat().st_size - 40)
     else:
         os.truncate(segment, segment.stat().st_size - 40)
-    time.sleep(3)
-    assert not is_in_sync(damaged, topic)
+    damaged.restart("b1")
+    wait(lambda: damaged.nodes()["b1"].pid is None and not is_in_sync(damaged, topic))
     assert "1 record" in damaged.log("produce", topic, given="more\n")
     assert read(damaged, topic) == VALUES
     shutil.rmtree(segment.parent)

@@ -477,7 +477,7 @@ def test_an_interrupted_run_leaves_no_process_or_partial_file(
         stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
     )  # fmt: skip
     until = time.monotonic() + 60
-    while not _below(child.pid) and time.monotonic() < until:
+    while len(_below(child.pid)) < 2 and time.monotonic() < until:
         time.sleep(0.2)
     time.sleep(1.5)
     below = _below(child.pid)

@@ -6,7 +6,8 @@ Requests go through the cluster's gateway, which looks for the partition's leade
 from __future__ import annotations
 
 import importlib
-from collections.abc import Iterable
+import time
+from collections.abc import Sequence
 from importlib.util import find_spec
 from pathlib import Path
 from typing import Any, Final
@@ -20,6 +21,8 @@ from distlab.course.assignments.loading import load_lab
 
 _LAB: Final = "lab2_log"
 _GATEWAY: Final = "gateway"
+_RESTART_SECONDS: Final = 30
+"""The time for which a command waits for a producer or consumer that is down."""
 
 WORDS: Final = {
     "UNKNOWN_TOPIC_OR_PARTITION": "there is no such topic or partition; `distlab log topics` lists them",
@@ -87,6 +90,7 @@ class Cluster:
     def ask(self, operation: Operation, node: str = _GATEWAY) -> Any:
         """Send an operation to the gateway, or to ``node``; returns its result. Raises ``Refusal``."""
         from distlab.live.supervision.control_socket import NotRunning
+        from distlab.live.supervision.down import was_down
 
         try:
             outcome = self._client.ask(node, operation)
@@ -94,22 +98,29 @@ class Cluster:
             raise NotReady("the log is no longer running") from None
         if isinstance(outcome, Ok):
             return outcome.value
+        if was_down(outcome, node):
+            raise NodeDown(outcome.reason)
         about = (
             "the operation may or may not have taken effect" if isinstance(outcome, Info) else ""
         )
         raise Refusal(outcome.reason, about)
 
-    def borrow(self, request: Operation, nodes: Iterable[str]) -> tuple[int, str]:
+    def borrow(self, request: Operation, nodes: Sequence[str]) -> tuple[int, str]:
         """Lease the first free node in ``nodes``, and return the lease token and the node's name. Raises
         ``Refusal``.
         """
-        refusals = []
-        for node in nodes:
-            try:
-                return self.ask(request, node), node
-            except Refusal as refusal:
-                refusals.append(refusal)
-        raise max(refusals, key=lambda refusal: refusal.code == self.requests.TAKEN)
+        deadline = time.monotonic() + _RESTART_SECONDS
+        while True:
+            refusals = []
+            for node in nodes:
+                try:
+                    return self.ask(request, node), node
+                except Refusal as refusal:
+                    refusals.append(refusal)
+            may_restart = any(isinstance(refusal, NodeDown) for refusal in refusals)
+            if not may_restart or time.monotonic() > deadline:
+                raise max(refusals, key=lambda refusal: refusal.code == self.requests.TAKEN)
+            time.sleep(0.1)
 
     def partitions(self, topic: str) -> list[Any]:
         """Return the controller's state for each partition of a topic, or of all topics. Raises ``Refusal`` for an
@@ -157,3 +168,7 @@ class Refusal(Exception):
         return (
             f"{self.code}{f' ({self.about})' if self.about else ''}{f': {words}' if words else ''}"
         )
+
+
+class NodeDown(Refusal):
+    """The request was not sent, because its node was down."""

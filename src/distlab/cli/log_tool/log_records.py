@@ -12,7 +12,7 @@ from typing import Any, Final
 
 import click
 
-from distlab.cli.log_tool.log_cluster import Cluster, Refusal
+from distlab.cli.log_tool.log_cluster import Cluster, NodeDown, Refusal
 from distlab.cli.log_tool.log_groups import Membership, consume_as_member
 from distlab.cli.program import NotReady, usage
 from distlab.cli.terminal.screen import plural
@@ -104,9 +104,9 @@ class Producer:
         try:
             return self._cluster.ask(requests.Write(self._token, lines, partition), self._node)
         except Refusal as refusal:
-            if refusal.code != requests.UNKNOWN_PRODUCER:
+            if refusal.code != requests.UNKNOWN_PRODUCER and not isinstance(refusal, NodeDown):
                 raise
-        self.lease()  # the lease has expired, and nothing was sent
+        self.lease()  # the lease has ended, and nothing was sent
         return self._cluster.ask(requests.Write(self._token, lines, partition), self._node)
 
     def close(self) -> None:

@@ -27,13 +27,14 @@ from typing import Any, Final
 
 from distlab.core.cluster import Cluster
 from distlab.core.errors import HarnessBug, headline
-from distlab.core.values import SECOND, Fail, Info, Outcome
+from distlab.core.values import SECOND, Info, Outcome
 from distlab.faults import Plan
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.records.portable import from_json
 from distlab.live.records.recorder import Recorder
 from distlab.live.supervision.children import Child
 from distlab.live.supervision.controls import Controls
+from distlab.live.supervision.down import down
 from distlab.live.supervision.injector import Injector
 from distlab.live.supervision.launch_spec import LaunchSpec
 from distlab.live.supervision.probes import PROXY, Probes, Roles
@@ -366,7 +367,7 @@ class Supervisor(Controls):
         if slot.child is None or not slot.is_up:
             if then is None:
                 self.refused.add(ticket)
-            self._finish(ticket, Fail(f"{slot.address} was down"))
+            self._finish(ticket, down(slot.address))
             return
         self._asked[ticket] = (slot, slot.incarnation)
         if slot.host and then is None:
