@@ -14,6 +14,8 @@ from collections.abc import Callable, Iterable, Mapping
 from importlib.metadata import distributions
 from pathlib import Path
 
+from distlab.atomic_files import write_atomically
+
 ROOT = Path(__file__).resolve().parent.parent
 FOLDERS = (
     "benchmarks",
@@ -70,11 +72,8 @@ def past_of(test_file: str) -> dict[str, tuple[float, str]]:
 def add_to_past(test: str, seconds: float, passed_with: str) -> None:
     """Store a test's duration, and the input hash with which it has last passed."""
     test_file = test.partition("::")[0]
-    file = PAST / f"{test_file}.json"
-    file.parent.mkdir(parents=True, exist_ok=True)
     past = past_of(test_file) | {test: (round(seconds, 2), passed_with)}
-    file.with_suffix(".new").write_text(json.dumps(past))
-    file.with_suffix(".new").replace(file)
+    write_atomically(PAST / f"{test_file}.json", json.dumps(past).encode())
 
 
 def forget(test_files: Iterable[str]) -> None:

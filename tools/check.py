@@ -92,7 +92,7 @@ def slow_steps() -> Row:
 def long_steps() -> Row:
     """Return the first tier's tests in ``LONG``, except for the quick ones and ``GRADERS``."""
     options = (*DURATIONS, "-m", "not nightly", *_ignoring(*quick_paths(), GRADERS))
-    clusters = _files(*(f"tests/cli/test_{name}*.py" for name in ("kafka", "log", "zookeeper")))
+    clusters = _files(*(f"tests/cli/test_{name}*.py" for name in ("kafka", "log")))
 
     def live(name: str, *paths: str) -> Step:
         """These results depend on the machine's load, so they are never cached."""
@@ -255,7 +255,8 @@ def main(arguments: Sequence[str] = ()) -> int:
             is_good = check_second_tier(asked.seconds)
         else:
             is_good = check_rows(rows, asked.quick)
-            if is_good and rows == all_rows():
+            is_partial = asked.quick or asked.ci or asked.nightly or asked.searches or asked.step
+            if is_good and not is_partial:
                 is_good = check_second_tier(asked.seconds)
         return 0 if is_good else 1
     except KeyboardInterrupt:

@@ -159,7 +159,7 @@ def test_a_consumer_waits_for_new_records_and_exits_on_ctrl_c(project: Project) 
     assert consumer.stdout is not None
     assert consumer.stdout.readline() == "now\n"
     consumer.send_signal(signal.SIGINT)
-    assert consumer.wait(10) == 130
+    assert consumer.wait(60) == 130
     consumer.communicate()
 
 

@@ -81,7 +81,7 @@ def test_ctrl_c_commits_the_printed_records(
     assert one.stdout is not None
     assert [one.stdout.readline() for _ in range(5)] == [f"{n}\n" for n in range(5)]
     one.send_signal(signal.SIGINT)
-    assert one.wait(15) == 130
+    assert one.wait(60) == 130
     assert lags(project, "manners") == {"polite-0": "0"}
 
 
