@@ -2,6 +2,7 @@
 
 import json
 import sys
+from multiprocessing import get_context
 from random import Random
 
 import pytest
@@ -110,8 +111,16 @@ def test_a_part_without_a_model_offers_the_faults_and_calls_of_its_grader():
 @pytest.mark.timeout(1800)
 def test_random_moves_never_break_a_promise_of_our_solution(share):
     labs = map(load_definition, tutorial_and_lab_names())
-    parts = [(lab, part) for lab in labs for part in lab.parts if part.cluster]
-    for lab, part in share(parts):
+    parts = [(lab.name, part.code) for lab in labs for part in lab.parts if part.cluster]
+    # Lab 12 keeps the classes of earlier labs, so it must be loaded after their solutions were last replaced.
+    with get_context("spawn").Pool(1) as fresh:
+        fresh.apply(make_random_moves, [share(parts)])
+
+
+def make_random_moves(parts):
+    for name, code in parts:
+        lab = load_definition(name)
+        part = lab.part(code)
         random, page = Random(lab.name_of(part)), Page(lab, part.code)
         for _ in range(4):
             view = page.act(wait=random.uniform(1, 60)).view
