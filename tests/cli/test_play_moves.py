@@ -1,8 +1,8 @@
 """``distlab play`` offers only moves that the part's failure model allows, so it never blames our solutions."""
 
 import json
+import subprocess
 import sys
-from multiprocessing import get_context
 from random import Random
 
 import pytest
@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from distlab.cli.play.session import Request, Session, Subject
 from distlab.core.errors import ScenarioError
-from distlab.grade.solution import load_definition, tutorial_and_lab_names
+from distlab.grade.solution import load_definition, root, tutorial_and_lab_names
 
 
 class Page:
@@ -113,8 +113,8 @@ def test_random_moves_never_break_a_promise_of_our_solution(share):
     labs = map(load_definition, tutorial_and_lab_names())
     parts = [(lab.name, part.code) for lab in labs for part in lab.parts if part.cluster]
     # Lab 12 keeps the classes of earlier labs, so it must be loaded after their solutions were last replaced.
-    with get_context("spawn").Pool(1) as fresh:
-        fresh.apply(make_random_moves, [share(parts)])
+    program = f"from {__name__} import make_random_moves; make_random_moves({share(parts)})"
+    subprocess.run([sys.executable, "-c", program], cwd=root(), check=True)
 
 
 def make_random_moves(parts):
