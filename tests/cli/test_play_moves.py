@@ -113,7 +113,7 @@ def test_random_moves_never_break_a_promise_of_our_solution(share):
     labs = map(load_definition, tutorial_and_lab_names())
     parts = [(lab.name, part.code) for lab in labs for part in lab.parts if part.cluster]
     # Lab 12 keeps the classes of earlier labs, so it must be loaded after their solutions were last replaced.
-    program = f"from {__name__} import make_random_moves; make_random_moves({share(parts)})"
+    program = f"import tests.cli.test_play_moves as moves; moves.make_random_moves({share(parts)})"
     subprocess.run([sys.executable, "-c", program], cwd=root(), check=True)
 
 
