@@ -19,6 +19,8 @@ from distlab.core.errors import headline
 from distlab.grade.playground import Playground, free_ports
 from distlab.grade.runs.earlier_labs import load_beside
 from distlab.grade.solution import Solution, lab_names
+from distlab.live import Copies
+from grading.lab2_log.playground.broker_copies import BrokerCopies
 from grading.lab2_log.playground.consumer_proxy import ConsumerProxy
 from grading.lab2_log.playground.fetch_router import FetchRouter
 from grading.lab2_log.playground.gateway import Gateway, GatewayConfig
@@ -129,6 +131,11 @@ def playground(solution: Solution, data: Path | None = None, is_remote: bool = F
         ports=ports,
         table=_table,
         data=data,
+        copies=[
+            Copies.of_raft(CONTROLLERS),
+            BrokerCopies(BROKERS, derived=(".index",)),
+            Copies([FIRST_GATEWAY]),  # it stores the log of the transaction coordinator
+        ],
     )
 
 

@@ -19,7 +19,17 @@ from msgspec import Struct, structs
 
 from distlab.core import MS, SECOND, Address, Message, Timer
 from grading.lab2_log.shared.last_replica import Apply as Apply
-from grading.lab2_log.shared.last_replica import TrustLastReplica, with_last_replica
+from grading.lab2_log.shared.last_replica import (
+    LogEnds,
+    QueryLogEnds,
+    Recovery,
+    TrustLastReplica,
+    has_no_candidate,
+    recovered,
+    recovery_of,
+    with_last_replica,
+)
+from grading.lab2_log.shared.lost_votes import must_withhold
 from grading.lab2_log.shared.topics import (
     INVALID_PARTITIONS,
     INVALID_REPLICATION,
@@ -73,7 +83,7 @@ class Deletion(Struct, frozen=True, tag=True):
     topic_id: int
 
 
-def as_request(number: int, change: Creation | Deletion) -> AlterPartition:
+def as_request(number: int, change: Creation | Deletion | list[Recovery]) -> AlterPartition:
     return AlterPartition(number, CATALOG, NO_EPOCH, (msgspec.json.encode(change).decode(),), -1)
 
 
@@ -120,11 +130,18 @@ def with_topics(apply: Apply) -> Apply:
         entry, states = cluster.partitions.get(CATALOG), partitions_of(cluster)
         commands = [command]
         if isinstance(command, Alter) and command.request.partition == CATALOG:
-            change = msgspec.json.decode(command.request.isr[0], type=Creation | Deletion)
-            catalog, states = changed(catalog_of(cluster), states, change)
-            text = msgspec.json.encode(catalog).decode()
-            entry = PartitionState(CATALOG, (), "", 0, (), catalog.revision, (text,))
-            commands = [Prefer(name) for name in states if name not in cluster.partitions]
+            change = msgspec.json.decode(
+                command.request.isr[0], type=Creation | Deletion | list[Recovery]
+            )
+            if isinstance(change, list):
+                for recovery in change:
+                    states |= recovered(cluster, recovery)
+            else:
+                catalog, states = changed(catalog_of(cluster), states, change)
+                text = msgspec.json.encode(catalog).decode()
+                entry = PartitionState(CATALOG, (), "", 0, (), catalog.revision, (text,))
+            old = cluster.partitions
+            commands = [Prefer(name) for name, state in states.items() if state != old.get(name)]
         cluster = structs.replace(cluster, partitions=states)
         for one in commands:
             cluster = apply(cluster, one, rules)
@@ -163,6 +180,10 @@ class ListTopics(Timer, frozen=True):
     """A periodic timer for sending :class:`LiveTopics` to the brokers."""
 
 
+class RecoverPartitions(Timer, frozen=True):
+    """A periodic timer for asking about the partitions that have no candidate for leader."""
+
+
 class Topics(Controller):
     """The solution's controller, extended with topics and producer IDs. Only the active controller replies."""
 
@@ -171,11 +192,15 @@ class Topics(Controller):
     """The requests whose changes have not been committed yet."""
     handed_out: tuple[int, int]
     """A controller epoch, and the number of producer IDs that have been allocated in it."""
+    reported_log_ends: dict[str, LogEnds]
 
     def on_start(self) -> None:
+        self.reported_log_ends = {}
         self.changing, self.handed_out = {}, (NO_EPOCH, 0)
         super().on_start()
         self.set_timer(ListTopics(), 1 * SECOND)
+        if isinstance(self.config.rules, TrustLastReplica):
+            self.set_timer(RecoverPartitions(), 0)
 
     def states(self) -> dict[str, PartitionState]:
         return partitions_of(self.probe().cluster)
@@ -189,7 +214,24 @@ class Topics(Controller):
             if topic is None or message.state.version < topic.first_epoch:
                 return  # The state does not belong to a committed topic.
             message = Announcement(message, topic)
-        super().send(to, message)
+        if not must_withhold(self, message):
+            super().send(to, message)
+
+    def on_recover_partitions(self, timer: RecoverPartitions) -> None:
+        self.set_timer(timer, 200 * MS)
+        view = self.probe()
+        offline = list(filter(has_no_candidate, partitions_of(view.cluster).values()))
+        if not (view.is_active and offline):
+            return
+        for broker in self.config.brokers:
+            self.send(Address(broker), QueryLogEnds(tuple(state.partition for state in offline)))
+        replies, rules = self.reported_log_ends, self.config.rules
+        chosen = (recovery_of(state, view.cluster, replies, rules) for state in offline)
+        if changes := list(filter(None, chosen)):
+            self.on_alter_partition(as_request(self.now(), changes), self.address)
+
+    def on_log_ends(self, reply: LogEnds, broker: Address) -> None:
+        self.reported_log_ends[broker] = reply
 
     def on_list_topics(self, timer: ListTopics) -> None:
         self.set_timer(timer, 1 * SECOND)

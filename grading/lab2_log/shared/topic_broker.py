@@ -8,14 +8,24 @@ from __future__ import annotations
 
 from msgspec import Struct, structs
 
-from distlab.core import SECOND, Address, Timer
+from distlab.core import SECOND, Address, Message, Timer
+from distlab.live import WHOLE, inventory_of
 from grading.lab2_log.shared.client import batches_in
 from grading.lab2_log.shared.compression import is_rewritable
+from grading.lab2_log.shared.last_replica import LOST_FILES, LogEnd, LogEnds, QueryLogEnds
 from grading.lab2_log.shared.topic_configs import log_config
 from grading.lab2_log.shared.topics import Announcement, LiveTopics, topic_of
 from labs.lab2_log.batches import Corrupt
 from labs.lab2_log.broker import Broker
-from labs.lab2_log.brokers import BrokerProbe, ListedOffset, ListOffsets, LogConfig, Replica
+from labs.lab2_log.brokers import (
+    NO_EPOCH,
+    Alive,
+    BrokerProbe,
+    ListedOffset,
+    ListOffsets,
+    LogConfig,
+    Replica,
+)
 from labs.lab2_log.replicas import Partition
 
 IDS = "topic.ids"
@@ -52,10 +62,13 @@ class TopicBroker(Broker):
     cleanings: dict[str, Cleaning]
     partition_timers: dict[Timer, int]
     """The deadline of each timer that refers to a partition, on the monotonic clock."""
+    may_have_lost_logs: bool
 
     def on_start(self) -> None:
         self.topic_ids = {one.topic: one.id for one in self.disk.recover(IDS, StoredTopic)}
         self.cleanings, self.partition_timers = {}, {}
+        self.may_have_lost_logs = bool(self.logs_being_copied()) or not self.topic_ids
+        self.end_copying_log(WHOLE)
         super().on_start()
         self.set_timer(Clean(), CLEAN_EVERY)
 
@@ -63,6 +76,31 @@ class TopicBroker(Broker):
         if hasattr(timer, "partition"):
             self.partition_timers[timer] = self.monotonic() + after
         super().set_timer(timer, after)
+
+    # -- lost logs (last_replica.py) ----------------------------------------------------------------------------------
+
+    def logs_being_copied(self) -> set[str]:
+        inventory = inventory_of(self)
+        return set(inventory.rebuilding) if inventory else set()
+
+    def end_copying_log(self, name: str) -> None:
+        if inventory := inventory_of(self):
+            inventory.end_rebuilding(name)
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, Alive) and self.may_have_lost_logs:
+            message = structs.replace(message, previous=LOST_FILES)
+        super().send(to, message)
+
+    def on_query_log_ends(self, query: QueryLogEnds, controller: Address) -> None:
+        ends, incomplete = {}, self.logs_being_copied()
+        for name in query.partitions:
+            if partition := self.partitions.get(name):
+                end = partition.log.end
+                epochs = (epoch for epoch, start in partition.epochs if start < end)
+                epoch = max(epochs, default=NO_EPOCH)
+                ends[name] = LogEnd(partition.version, epoch, end, name not in incomplete)
+        self.send(controller, LogEnds(self.life, ends))
 
     # -- creating and deleting topics ---------------------------------------------------------------------------------
 
@@ -74,6 +112,8 @@ class TopicBroker(Broker):
         if topic.id > stored:
             self.replace_topic(topic_of(name), topic.id)
         self.on_leader_and_isr(announcement.news, sender)
+        if name in self.partitions and self.address in self.partitions[name].isr:
+            self.end_copying_log(name)
         if topic.configs and name in self.partitions and name not in self.cleanings:
             config = log_config(self.config.log, topic.configs)
             self.cleanings[name] = Cleaning(config)
@@ -86,6 +126,9 @@ class TopicBroker(Broker):
             if stored <= live.revision and topic not in live.topics:
                 self.remove_logs(topic)
                 del self.topic_ids[topic]
+        for name in self.logs_being_copied():
+            if topic_of(name) not in (*live.topics, *self.topic_ids):
+                self.end_copying_log(name)
 
     def replace_topic(self, topic: str, new_id: int) -> None:
         if (

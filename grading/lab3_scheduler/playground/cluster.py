@@ -17,6 +17,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import NotFit
 from distlab.grade.playground import Playground
 from distlab.grade.solution import Solution, unwritten, withholding
+from distlab.live import Copies
 from grading.lab3_scheduler import LAB
 from grading.lab3_scheduler.playground.dispatcher import Dispatcher
 from grading.lab3_scheduler.playground.extension import MANAGER, NODE_LEASE
@@ -51,7 +52,14 @@ def playground(
     if "E1" not in parts:
         about.append("without 3E1, the death of the resource manager restarts all running tasks")
     cluster = _cluster(settings, parts, str(spool))
-    return Playground(about=about, cluster=cluster, table=_table, data=data, parts=parts)
+    copies = [
+        Copies([MASTER], folder=spool, unlisted=["*.log"]),
+        # These disks only count their nodes' starts, which matters to a manager that remembers the last one.
+        Copies([MANAGER, MASTER, *settings.node_names], needed=0, restarts=[MANAGER]),
+    ]
+    return Playground(
+        about=about, cluster=cluster, table=_table, data=data, parts=parts, copies=copies
+    )
 
 
 def _parts(solution: Solution, settings: Settings) -> list[str]:

@@ -21,7 +21,7 @@ from msgspec import Struct
 
 from distlab.batch.protocol import Submit, TaskInfo
 from distlab.core.errors import DistlabError
-from distlab.live import FolderStore
+from distlab.live import INVENTORIES, FolderStore, Inventory
 
 _Record = TypeVar("_Record")
 
@@ -51,7 +51,7 @@ class JobFiles:
 
     def create(self, submission: Submit) -> None:
         self.directory.mkdir(exist_ok=True)
-        _create(self.directory.with_suffix(".json"), submission)
+        self._create(self.directory.with_suffix(".json"), submission)
 
     def submission(self) -> Submit:
         return _read(self.directory.with_suffix(".json"), Submit)
@@ -63,7 +63,7 @@ class JobFiles:
         return found
 
     def claim(self, task: int, number: int, attempt: Attempt) -> bool:
-        return _create(self.directory / f"{task}.{number}.json", attempt)
+        return self._create(self.directory / f"{task}.{number}.json", attempt)
 
     def result(self, task: int) -> TaskInfo | None:
         file = self.directory / f"{task}.result"
@@ -76,17 +76,20 @@ class JobFiles:
     def record(self, result: TaskInfo) -> TaskInfo:
         """Store the result unless the task has one, and return the one that counts."""
         file = self.directory / f"{result.task}.result"
-        return result if _create(file, result) else _read(file, TaskInfo)
+        return result if self._create(file, result) else _read(file, TaskInfo)
 
     def cancel(self, task: int | None) -> None:
-        _create(self.directory / f"{'all' if task is None else task}.cancel", None)
+        self._create(self.directory / f"{'all' if task is None else task}.cancel", None)
 
     def is_cancelled(self, task: int) -> bool:
         return any((self.directory / f"{name}.cancel").exists() for name in ("all", task))
 
-
-def _create(file: Path, record: object) -> bool:
-    return FolderStore(file.parent).put_if_absent(file.name, msgspec.json.encode(record))
+    def _create(self, file: Path, record: object) -> bool:
+        if not FolderStore(file.parent).put_if_absent(file.name, msgspec.json.encode(record)):
+            return False
+        spool = self.directory.parent
+        Inventory(spool.parent / INVENTORIES, spool.name, spool).add(str(file.relative_to(spool)))
+        return True
 
 
 def _read(file: Path, kind: type[_Record]) -> _Record:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 from collections.abc import Iterator, Mapping
 from contextlib import closing, suppress
 from functools import partial
@@ -15,7 +16,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import NotFit
 from distlab.grade.playground import Playground, install_command
 from distlab.grade.solution import Solution
-from distlab.live import FolderStore
+from distlab.live import INVENTORIES, Copies, FolderStore, Inventory
 from distlab.sql import Aborted
 from distlab.sql.errors import transient
 from distlab.sql.protocol import COORDINATOR, TELLER, DatabaseInfo
@@ -55,6 +56,7 @@ def playground(solution: Solution, data: Path, settings: Settings | None = None)
     _store_unsettled(data, unsettled | current)
     about.append("in another terminal: .venv/bin/distlab sql")
     risk = f"a bug in the coordinator could commit half of a transaction in {', '.join(users_own)}"
+    remedy = f"To start a new log, delete {os.path.relpath(data / COORDINATOR)}"
     return Playground(
         about=about,
         cluster=_cluster(settings, data, log),
@@ -63,11 +65,19 @@ def playground(solution: Solution, data: Path, settings: Settings | None = None)
         parts=("A",),
         risk=risk if users_own else "",
         epilogue=partial(_remaining, settings, data, log, current),
+        copies=[Copies([COORDINATOR], remedy=remedy)],
     )
 
 
 def _log_identity(folder: Path) -> str:
     """Return the identity of the log in this folder. Deleting the folder gives the next log a new one."""
+    inventory = Inventory(folder.parent / INVENTORIES, folder.name, folder / "disk")
+    if not (folder / IDENTITY).exists():
+        if inventory.files():
+            raise NotFit(
+                f"{folder / IDENTITY} is missing: restore it. To start a new log, delete {folder}"
+            )
+        shutil.rmtree(inventory.folder, ignore_errors=True)
     FolderStore(folder).put_if_absent(IDENTITY, os.urandom(8).hex().encode())
     identity = (folder / IDENTITY).read_bytes().strip()
     if not identity.isalnum():
@@ -149,7 +159,7 @@ def _cluster(settings: Settings, data: Path, log: str) -> Cluster:
     names = tuple(map(Address, settings.databases))
     patience = int(settings.commit_timeout * SECOND)
     # Each node of an earlier run has left a directory.
-    ever = {*names, *(Address(entry.name) for entry in data.iterdir() if entry.is_dir())}
+    ever = {*names, *(Address(entry.name) for entry in data.glob("[a-z]*") if entry.is_dir())}
     participants = tuple(sorted(ever - {COORDINATOR, TELLER}))
     coordinator = KeptCoordinatorConfig(
         participants, _RETRY, patience // 3, folder=str(data / COORDINATOR), running=names

@@ -35,6 +35,7 @@ from grading.lab4_transactions.playground.database import (
     PreparedName,
     limited,
 )
+from grading.lab4_transactions.playground.last_commit import LastCommit
 
 MAX_BYTES: Final = 64 << 20
 _MARKER: Final = slice(68, 72)
@@ -48,9 +49,12 @@ _READING: Final = (
 _DENIED: Final = (sqlite3.SQLITE_TRANSACTION, sqlite3.SQLITE_SAVEPOINT, sqlite3.SQLITE_ATTACH)
 # Full-text search uses the last two, and the page size of a database in WAL mode cannot change.
 _READING_PRAGMAS: Final = ("table_", "index_", "foreign_key_", "data_version", "page_size")
+_RESTORE: Final = "; restore its file from a backup, or move it away"
 _ADVICE: Final = {
     sqlite3.SQLITE_AUTH: "; ATTACH and most PRAGMAs cannot be part of a transaction",
     sqlite3.SQLITE_FULL: "; a database may have 64 MiB",
+    sqlite3.SQLITE_CORRUPT: _RESTORE,
+    sqlite3.SQLITE_NOTADB: _RESTORE,
 }
 _COLUMN_TYPES: Final[dict[str, Callable[[str], object]]] = {
     "DECIMAL": Decimal,
@@ -75,12 +79,14 @@ class Sqlite:
         self.file = folder / f"{name}.sqlite"
         self._redo = folder / name / "redo"
         self._images = FolderStore(self._redo)
+        self.last_commit = LastCommit(self.file)
         self.turn = threading.Lock()
         """Sessions queue here, because SQLite's own lock would make them poll."""
         for column_type, convert in _COLUMN_TYPES.items():
             sqlite3.register_converter(column_type, partial(_converted, convert))
 
     def connect(self) -> sqlite3.Connection:
+        self.last_commit.require_file()
         return sqlite3.connect(
             self.file,
             timeout=CHECK_SECONDS,
@@ -97,6 +103,10 @@ class Sqlite:
             _configure(connection)
             for draft in self._redo.glob("~*"):  # its writer was killed
                 draft.unlink()
+            self.last_commit.require(_marker(connection), self._redo.glob("*"))
+            (verdict,) = connection.execute("PRAGMA quick_check(1)").fetchone()
+        if verdict != "ok":
+            raise Aborted(f"{self.file.name} is damaged{_RESTORE}")
         if self.file.stat().st_size > MAX_BYTES:
             raise Aborted("an SQLite database may have 64 MiB: use PostgreSQL")
         return f"SQLite, {self.file.name} in the data directory"
@@ -119,9 +129,10 @@ class Sqlite:
         try:
             _configure(connection)
             connection.execute("BEGIN IMMEDIATE")
-        except sqlite3.Error as error:
+            self.last_commit.require(_marker(connection), ())
+        except BaseException as error:
             connection.close()
-            if error.sqlite_errorname.startswith("SQLITE_BUSY"):
+            if getattr(error, "sqlite_errorname", "").startswith("SQLITE_BUSY"):
                 return None
             raise
         return connection
@@ -136,16 +147,23 @@ class Sqlite:
             self.connect()
         ) as reader:  # it sees the state before the transaction
             self._images.put_if_absent(f"{name}.{_digest(reader.serialize())}", image)
+            self.last_commit.note_prepared(_marker(reader), int.from_bytes(image[_MARKER]), image)
 
     @_translated()
     def resolve(self, name: PreparedName, commit: bool) -> None:
         for key in self._images.keys(f"{name}."):
+            with contextlib.closing(self.connect()) as reader:
+                marker = _marker(reader)
+            self.last_commit.require(marker, [self._redo / key])
             if commit:
-                self._restore(name, self._redo / key)
+                marker = self._restore(name, self._redo / key)
+            self.last_commit.note_settled(marker)
             self._images.delete(key)
 
-    def _restore(self, name: PreparedName, file: Path) -> None:
+    def _restore(self, name: PreparedName, file: Path) -> int:
+        """Apply the image unless it has been applied, and return its marker."""
         image = bytearray(file.read_bytes())
+        marker = int.from_bytes(image[_MARKER])
         with contextlib.closing(self.connect()) as target:
             # This mode keeps the lock from the comparison until the end of the copy.
             target.execute("PRAGMA locking_mode = EXCLUSIVE")
@@ -155,7 +173,7 @@ class Sqlite:
                 raise Aborted(f"{error}: close the programs that have opened {self.file}") from None
             current = target.serialize()
             if current[_MARKER] == image[_MARKER]:
-                return
+                return marker
             if _digest(current) != file.suffix[1:]:
                 raise Aborted(
                     f"another program has changed the database, and a commit would undo that. {self.manual_steps(name)}"
@@ -164,11 +182,12 @@ class Sqlite:
             with contextlib.closing(sqlite3.connect(":memory:")) as source:
                 source.deserialize(image)
                 source.backup(target)
+        return marker
 
     def manual_steps(self, name: PreparedName) -> str:
         return (
             f"To commit by hand, stop the cluster and move the file in {self._redo} over {self.file.name}. "
-            "To roll back, delete that file"
+            f"To roll back, delete that file and {self.last_commit.file}"
         )
 
 
@@ -219,7 +238,7 @@ class _Session:
             raise Aborted(
                 f"FOREIGN KEY constraint failed: row {row[1]} of {row[0]} has no parent in {row[2]}"
             )
-        (marker,) = connection.execute("PRAGMA application_id").fetchone()
+        marker = _marker(connection)
         connection.execute(f"PRAGMA application_id = {(marker + 1 + secrets.randbits(30)) % 2**31}")
         connection.execute("SAVEPOINT flush")  # makes full-text indexes write their buffers
         self._database.save_image(name, connection.serialize())
@@ -243,6 +262,10 @@ def _configure(connection: sqlite3.Connection) -> None:
     (page_size,) = connection.execute("PRAGMA page_size").fetchone()
     connection.execute(f"PRAGMA max_page_count = {MAX_BYTES // page_size}").fetchall()
     connection.setlimit(sqlite3.SQLITE_LIMIT_LENGTH, MAX_BYTES)
+
+
+def _marker(connection: sqlite3.Connection) -> int:
+    return int(connection.execute("PRAGMA application_id").fetchone()[0])
 
 
 def _digest(image: bytes) -> str:

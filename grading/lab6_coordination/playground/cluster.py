@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 from collections import Counter
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
@@ -16,6 +17,7 @@ from distlab.core import MS, SECOND, Address
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.playground import HOST, Playground, free_ports
 from distlab.grade.solution import Solution
+from distlab.live import Copies
 from grading.lab6_coordination.playground.gateway import Gateway, GatewayConfig, GatewayStatus
 from grading.lab6_coordination.playground.kept_server import KeptServer
 from grading.lab6_coordination.playground.operations import OperationClient
@@ -40,6 +42,7 @@ def playground(solution: Solution, data: Path | None = None) -> Playground:
     session = ClientConfig(tuple(map(Address, SERVERS)), timeout=6 * SECOND, redial=100 * MS)
     gateways["client"] = Member(OperationClient, session)
     hosts = ",".join(f"{HOST}:{port}" for port in ports.values())
+    members = Copies.of_raft(QUORUM)
     return Playground(
         about=[
             f"three servers for ZooKeeper's clients, until Ctrl-C; {log.about}",
@@ -54,6 +57,8 @@ def playground(solution: Solution, data: Path | None = None) -> Playground:
         ports={server: [port] for server, port in ports.items()},
         table=table,
         data=data,
+        # The log releases what a majority has archived, so the archives need a majority too.
+        copies=[members, replace(members, nodes=SERVERS, is_never_empty=False)],
     )
 
 

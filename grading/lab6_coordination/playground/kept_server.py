@@ -6,6 +6,7 @@ import pickle
 from typing import Final
 
 from distlab.core import SECOND, Address, Message, Node, Timer
+from distlab.live import WHOLE, inventory_of
 from grading.lab6_coordination.playground import extended as x
 from grading.lab6_coordination.playground.archive import (
     Archive,
@@ -105,6 +106,8 @@ class KeptServer(Backlogged, Server):
         if self.zxid > before and count_until_full(entry.change for entry in message.entries):
             self.send(sender, Fetch(self.zxid))  # The log may have more entries that did not fit.
         self.state_archive.write_if_due()
+        if self.zxid > before and (inventory := inventory_of(self)):
+            inventory.end_rebuilding(WHOLE)  # it has all that the log has released
 
     def on_released(self, released: Released, sender: Address) -> None:
         self.state_archive.catch_up(released)

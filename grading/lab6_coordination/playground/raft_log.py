@@ -21,7 +21,8 @@ from typing import Final, NamedTuple
 import msgspec
 from msgspec import Struct
 
-from distlab.core import MS, Address, Node, StudentError, Timer
+from distlab.core import MS, Address, Message, Node, StudentError, Timer
+from grading.lab2_log.shared.lost_votes import must_withhold
 from grading.lab2_log.shared.record_log import BATCH_BYTES, RecordLog
 from grading.lab6_coordination.playground.archive import Archived, Released
 from grading.lab6_coordination.playground.sizes import count_until_full
@@ -124,6 +125,10 @@ class RaftLog(Log, RecordLog):
     def probe(self) -> LogStatus:  # type: ignore[override]  # Raft's has the whole log in it
         status = Raft.probe(self)
         return LogStatus(status.role, status.term, self.last_zxid, self.named_server)
+
+    def send(self, to: Address, message: Message) -> None:
+        if not must_withhold(self, message):
+            super().send(to, message)
 
     # -- servers ----------------------------------------------------------------------------------------
 

@@ -39,12 +39,19 @@ MAX_CALL_BYTES: Final = 2 << 20
 _TICK: Final = 100 * MS
 _SILENCE: Final = SECOND
 """The time without a status after which another machine counts as down."""
+_STARTS: Final = "named-starts"
 _BOOTSTRAP: Final = 0
 """The token of the request that assigns the partitions of a new store."""
 
 
 class FrontConfig(StoreConfig, frozen=True, kw_only=True):
     ports: dict[Address, dict[str, int]]
+
+
+class FrontStart(Struct, frozen=True):
+    """A record in ``_STARTS``. A front that has lost that file picks a new name, so no request looks like a retry."""
+
+    name: str
 
 
 class FrontTick(Timer, frozen=True):
@@ -92,9 +99,15 @@ class Front(CheckedClient):
     statuses: dict[Address, tuple[MachineStatus, int]]
     """The latest status of each machine, and the time at which it arrived."""
     topology: Topology
+    session_name: str
 
     def on_start(self) -> None:
         super().on_start()
+        starts = self.disk.recover(_STARTS, FrontStart)
+        self.session_name = starts[0].name if starts else f"{self.random.getrandbits(48):x}"
+        self.disk.append(_STARTS, FrontStart(self.session_name))
+        self.disk.sync(_STARTS, "/")
+        self._seq = len(starts) * 10**12
         guest = guest_of(self)
         self.machine, self.statuses, self.backoff = guest.host.address, {}, Backoff()
         self.connections, self.paused_connections = {}, {}
@@ -102,6 +115,10 @@ class Front(CheckedClient):
         self.is_retry_due = self.has_bootstrapped = False
         self.listening = ports.Ports(self.config.ports[self.machine], self._accept, guest.watch)
         self.on_front_tick()
+
+    def _next_id(self) -> tuple[str, int]:
+        session, seq = super()._next_id()
+        return f"{self.session_name}/{session.rpartition('/')[2]}", seq
 
     def on_front_tick(self) -> None:
         self.set_timer(FrontTick(), _TICK)

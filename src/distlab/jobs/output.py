@@ -6,6 +6,7 @@ The state is kept with the output because the two must match: deleting the direc
 from __future__ import annotations
 
 import contextlib
+import os
 import shutil
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
@@ -14,6 +15,7 @@ import msgspec
 from msgspec import Struct
 
 from distlab.jobs.errors import UnusableJob
+from distlab.live.storage.inventory import INVENTORIES, STORE, Inventory, summary
 from distlab.live.system import durable
 from distlab.live.system.file_locks import exclusive
 from distlab.live.system.rename import rename_if_absent
@@ -66,6 +68,7 @@ def claimed(out: Path, identity: Identity | None) -> Iterator[Path]:
             stack.enter_context(exclusive(state / _LOCK))
             if identity:
                 _match_or_reset(out, identity)
+                _check_store(out)
             else:
                 _reset(out, "this job never replaces output")
                 stack.callback(_keep_only_logs, cluster_folder(out))
@@ -110,6 +113,19 @@ def _match_or_reset(out: Path, identity: Identity) -> None:
     if difference:
         _reset(out, difference)
         _write(file, [msgspec.json.encode(identity)])
+
+
+def _check_store(out: Path) -> None:
+    """Refuse lost checkpoints. A task could take a missing snapshot for an empty state, and write wrong results."""
+    folder = cluster_folder(out)
+    inventory = Inventory(folder / INVENTORIES, STORE, folder / "store")
+    if not inventory.exists():
+        inventory.create()
+    elif faults := inventory.faults():
+        raise UnusableJob(
+            f"the job's store has lost data: in {os.path.relpath(inventory.root)}, {summary(faults)}. "
+            f"Put the files back, or restore all of {out} from one backup. {START_AGAIN}"
+        )
 
 
 def _reset(out: Path, reason: str) -> None:

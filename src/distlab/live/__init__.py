@@ -22,23 +22,30 @@ if TYPE_CHECKING:
     from distlab.live.records.follow import as_event
     from distlab.live.records.portable import from_plain
     from distlab.live.records.recorder import Line
+    from distlab.live.storage.disk_checks import WHOLE, Copies
+    from distlab.live.storage.inventory import INVENTORIES, Inventory, inventory_of
     from distlab.live.storage.store import FolderStore
     from distlab.live.storage.syncer import Syncer
     from distlab.live.supervision.control_socket import ControlClient, ControlSocket, NotRunning
     from distlab.live.supervision.run import Call, Live, ProgramError
     from distlab.live.supervision.slot import Failure
     from distlab.live.supervision.support import unsupported
+    from distlab.live.system.durable import sync_path
     from distlab.live.system.file_locks import lockable_folder
     from distlab.live.system.machine import usable_cores
     from distlab.live.system.parent_death import tie_to_parent
     from distlab.live.system.rlimits import allow_many_files
 
 __all__ = [
+    "INVENTORIES",
+    "WHOLE",
     "Call",
     "ControlClient",
     "ControlSocket",
+    "Copies",
     "Failure",
     "FolderStore",
+    "Inventory",
     "Line",
     "Live",
     "Mailbox",
@@ -48,8 +55,10 @@ __all__ = [
     "allow_many_files",
     "as_event",
     "from_plain",
+    "inventory_of",
     "lockable_folder",
     "mailbox_of",
+    "sync_path",
     "tie_to_parent",
     "unsupported",
     "usable_cores",
@@ -60,6 +69,12 @@ _HOMES = {
     "as_event": "records.follow",
     "from_plain": "records.portable",
     "FolderStore": "storage.store",
+    "Copies": "storage.disk_checks",
+    "WHOLE": "storage.disk_checks",
+    "INVENTORIES": "storage.inventory",
+    "Inventory": "storage.inventory",
+    "inventory_of": "storage.inventory",
+    "sync_path": "system.durable",
     "Syncer": "storage.syncer",
     "ControlClient": "supervision.control_socket",
     "ControlSocket": "supervision.control_socket",

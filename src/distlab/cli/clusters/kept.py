@@ -6,12 +6,13 @@ import os
 from pathlib import Path
 
 from distlab.cli.clusters.screens import Head, painter, stopped_text
-from distlab.cli.program import FAILED, INTERRUPTED
+from distlab.cli.program import FAILED, INTERRUPTED, NotReady
 from distlab.cli.terminal.screen import Screen, styled
 from distlab.grade.playground import Playground, serve
 from distlab.grade.playground.status_page import StatusPage
 from distlab.live import ProgramError
 from distlab.live.hosts.fleet import Fleet
+from distlab.live.storage.disk_checks import LostData
 
 
 def keep_running(
@@ -36,6 +37,8 @@ def keep_running(
             paint.shows_reports = True
             paint.shows_pids = True
             serve(playground, folder, paint, page, fleet, announce)
+    except LostData as error:
+        raise NotReady(str(error)) from None
     except ProgramError as error:
         screen.say(f"the cluster cannot start, because {error.failure.address} has failed:", "bad")
         screen.lines(styled(f"  {line}") for line in error.failure.report.splitlines())

@@ -25,8 +25,10 @@ from distlab.cli.terminal.screen import Screen, styled
 from distlab.cli.views.live_parts import whose_parts
 from distlab.core.overlay import text_of
 from distlab.core.values import MS
+from distlab.faults import QUIET
 from distlab.grade.lab import Lab
 from distlab.grade.live import Moment
+from distlab.grade.playground import fresh_noise
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.solution import load_definition, load_whole, unwritten
@@ -44,6 +46,7 @@ from distlab.jobs.job_file import digest_of
 from distlab.jobs.output import SUCCESS, Identity, claimed
 from distlab.live import Failure, FolderStore, Live, ProgramError, as_event
 from distlab.live.records.follow import Follower
+from distlab.live.storage.inventory import INVENTORIES, STORE, Inventory
 from distlab.live.system.machine import usable_cores
 from distlab.trace import Kind
 
@@ -165,6 +168,7 @@ def _watch(
     live = Live(
         job.cluster,
         plan,
+        fresh_noise() if (folder / INVENTORIES).exists() else QUIET,
         folder=folder,
         record=_SHOWN_EVENTS,
         restart_killed=True,
@@ -173,7 +177,8 @@ def _watch(
     page.spared = job.spared
     with live, page.serving(live), painter(screen) as paint:
         paint.page = page
-        store = FolderStore(folder / "store")
+        inventory = Inventory.if_kept(str(folder / INVENTORIES), STORE, folder / "store")
+        store = FolderStore(folder / "store", inventory=inventory)
         follower = Follower(folder / "events")
         progress: object = None
         progressed_at = 0.0

@@ -12,6 +12,7 @@ Its ``DEFAULT_DATA`` names a directory of the project for a cluster that must al
 from __future__ import annotations
 
 import os
+import secrets
 import socket
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
@@ -23,6 +24,7 @@ from msgspec.structs import replace
 
 from distlab.core.cluster import Cluster, Member
 from distlab.core.values import MS, Address
+from distlab.faults import QUIET, Noise
 from distlab.grade.live import STRIKING, Moment
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands as adapt_commands
@@ -32,6 +34,8 @@ from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
 from distlab.live.hosts.reservation import Reservation
 from distlab.live.records.follow import Follower, as_event
+from distlab.live.storage.disk_checks import Copies, DiskChecks
+from distlab.live.storage.inventory import INVENTORIES
 from distlab.live.supervision.control_socket import ControlSocket
 
 HOST: Final = "127.0.0.1"
@@ -67,6 +71,11 @@ class Playground(Struct, kw_only=True):
 
     The page splits each line into a label and figures wherever it has two or more spaces.
     """
+
+    copies: Sequence[Copies] = ()
+    """The nodes whose disks are checked before they start, grouped by the data that they replicate."""
+    checked_in: Path | None = None
+    """The directory for the records of those checks, if the disks outlast the run but are not in ``data``."""
 
     @property
     def live_cluster(self) -> Cluster:
@@ -119,7 +128,7 @@ def serve(
 
     Once the cluster accepts connections, ``on_ready`` gets the ZeroMQ endpoint of its control socket. From then
     on, ``folder/endpoint`` holds that endpoint, and ``folder/door`` the socket's path. ``ProgramError`` is raised
-    if an error keeps the cluster from starting or from opening its ports.
+    if an error keeps the cluster from starting or from opening its ports, and ``LostData`` if lost files do.
 
     A node that is killed from outside is restarted, but one whose program fails stays down. No process outlives
     this call.
@@ -129,14 +138,17 @@ def serve(
     folder.chmod(0o700)  # it has the user's own data
     if playground.data:
         _link_nodes(cluster, folder / "nodes", playground.data)
+    checks = _checked_disks(playground, folder, tell, fleet)
     live = Live(
         cluster,
+        noise=fresh_noise() if playground.copies else QUIET,
         folder=folder,
         record=STRIKING,
         keep_going=True,
         fleet=fleet,
         restart_killed=True,
         observations=page.observations if page else None,
+        disk_checks=checks,
     )
     with live, ExitStack() as stack:
         _wait_for_nodes(live, {*playground.gateways, *playground.ports}, tell)
@@ -149,7 +161,7 @@ def serve(
         on_ready(control.endpoint)
         follower = Follower(folder / "events")
         while True:
-            lines = playground.table(live.probes(_EVERY // 2))
+            lines = [*playground.table(live.probes(_EVERY // 2)), *checks.lines()]
             lines = [*lines, *fleet.warnings()] if fleet else lines
             news = [as_event(line) for line in follower.news()]
             moment = Moment(live.seconds, live.rows(), lines, news)
@@ -157,6 +169,22 @@ def serve(
             if page:
                 page.show(moment)
             live.run_for(_EVERY)
+
+
+def fresh_noise() -> Noise:
+    """Return a new seed, so that the nodes' random IDs do not repeat even if their incarnation numbers are lost."""
+    return replace(QUIET, seed=secrets.randbits(48))
+
+
+def _checked_disks(
+    playground: Playground, folder: Path, tell: Callable[[Moment], None], fleet: Fleet | None
+) -> DiskChecks:
+    copies = () if fleet else playground.copies
+    if copies and (data := playground.checked_in or playground.data):
+        (folder / INVENTORIES).symlink_to(data / INVENTORIES)
+    checks = DiskChecks(copies, folder)
+    checks.check_all(lambda node: tell(Moment(0, [], [f"checking the files of {node}"], [])))
+    return checks
 
 
 def _wait_for_nodes(live: Live, listeners: set[str], tell: Callable[[Moment], None]) -> None:

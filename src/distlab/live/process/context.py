@@ -44,6 +44,7 @@ from distlab.live.records.portable import class_path, to_json
 from distlab.live.records.recorder import Recorder
 from distlab.live.records.run_folder import log_to, stream
 from distlab.live.storage.disk import LiveDisk, Mark
+from distlab.live.storage.inventory import STORE, Inventory
 from distlab.live.storage.outbox import Outbox
 from distlab.live.storage.store import FolderStore
 from distlab.live.storage.syncer import Completed, Syncer
@@ -110,9 +111,13 @@ class LiveContext:
         )
         self.observer = Observer(self.channel, self.recorder.now)
         self.log = log_to(folder / "log", self.recorder, lambda: self.event)
-        self.disk = LiveDisk(folder / "disk", self, spec.capacity, shared=self.jobs is not None)
+        listed = Inventory.if_kept(spec.inventories, spec.address, folder / "disk")
+        self.disk = LiveDisk(
+            folder / "disk", self, spec.capacity, shared=self.jobs is not None, inventory=listed
+        )
         mounts = {at: Path(path) for at, path in spec.mounts.items()}
-        self.store = FolderStore(Path(spec.store), mounts, self._before_store, self._stored)
+        listed = Inventory.if_kept(spec.inventories, STORE, Path(spec.store))
+        self.store = FolderStore(Path(spec.store), mounts, self._before_store, self._stored, listed)
 
     # -- messages -------------------------------------------------------------------------------------------------
 

@@ -36,6 +36,7 @@ from distlab.live.records.portable import found
 from distlab.live.records.recorder import Recorder, process_number
 from distlab.live.records.run_folder import PrintLog, log_to, stream
 from distlab.live.storage.disk import LiveDisk, Mark, make_durable
+from distlab.live.storage.inventory import STORE, Inventory
 from distlab.live.storage.store import FolderStore
 from distlab.live.system.parent_death import tie_to_parent, watch
 from distlab.live.system.rlimits import keep_to
@@ -213,9 +214,11 @@ class _Work:
         )
         folder = Path(spec.folder)
         self.log = log_to(folder / "log", self._recorder, lambda: self._started)
-        self.disk = LiveDisk(folder / "disk", self, spec.capacity)
+        listed = Inventory.if_kept(spec.inventories, spec.address, folder / "disk")
+        self.disk = LiveDisk(folder / "disk", self, spec.capacity, inventory=listed)
         mounts = {at: Path(path) for at, path in spec.mounts.items()}
-        self.store = FolderStore(Path(spec.store), mounts, self._before_store, self._stored)
+        listed = Inventory.if_kept(spec.inventories, STORE, Path(spec.store))
+        self.store = FolderStore(Path(spec.store), mounts, self._before_store, self._stored, listed)
         self.random = stream(spec.seed, "job", spec.address, spec.incarnation, self._job)
 
     def run(self) -> NoReturn:

@@ -16,12 +16,13 @@ from __future__ import annotations
 import errno
 import os
 from collections import OrderedDict
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from pathlib import Path
 from typing import Any, Final, NamedTuple, Protocol
 
 from distlab.core.disk import RecordFiles, checked_path
 from distlab.core.errors import BadPath, DiskError, DiskFull, DistlabError, NoSuchFile
+from distlab.live.storage.inventory import Inventory
 from distlab.live.system import durable
 
 _KEPT_OPEN: Final = 64
@@ -57,8 +58,15 @@ class LiveDisk(RecordFiles):
     """The files in ``folder``, limited to ``capacity`` bytes in total. If ``shared``, other processes use them too."""
 
     def __init__(
-        self, folder: Path, owner: Owner, capacity: int | None = None, *, shared: bool = True
+        self,
+        folder: Path,
+        owner: Owner,
+        capacity: int | None = None,
+        *,
+        shared: bool = True,
+        inventory: Inventory | None = None,
     ) -> None:
+        self.inventory = inventory
         self._root = str(folder)
         self._shared = shared
         self._owner = owner
@@ -121,6 +129,8 @@ class LiveDisk(RecordFiles):
         try:
             file = self._file(path)
             if size < os.fstat(file).st_size:
+                if self.inventory:
+                    self.inventory.shorten(path, size)
                 os.ftruncate(file, size)
         except OSError as error:
             raise _in_our_words(path, error) from None
@@ -136,7 +146,8 @@ class LiveDisk(RecordFiles):
             if old == new:
                 return
             os.makedirs(os.path.dirname(new), exist_ok=True)
-            os.replace(old, new)
+            with self.inventory.replacing(source, target) if self.inventory else nullcontext():
+                os.replace(old, new)
         except OSError as error:
             raise _in_our_words(source, error) from None
         self._forget(source)
@@ -147,7 +158,9 @@ class LiveDisk(RecordFiles):
 
     def delete(self, path: str) -> None:
         try:
-            os.unlink(self._path(path))
+            file = self._path(path)
+            with self.inventory.deleting(path) if self.inventory else nullcontext():
+                os.unlink(file)
         except FileNotFoundError:
             pass
         except OSError as error:
@@ -196,6 +209,8 @@ class LiveDisk(RecordFiles):
         if not path.endswith("/"):
             file = self._file(path)
             status = os.fstat(file)
+            if self.inventory:
+                self.inventory.extend(path, file, status.st_size)
             marks.append(Mark(path, os.dup(file), status.st_ino, status.st_size))
             return
         # Programs do not create directories explicitly, so they never sync the parent directories. Do that for them.

@@ -14,13 +14,14 @@ from __future__ import annotations
 import os
 from collections import OrderedDict
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import Final
 from urllib.parse import quote, unquote
 
 from distlab.core.errors import BadPath, NoSuchFile, StoreUnavailable
 from distlab.core.objects import checked_key
+from distlab.live.storage.inventory import Inventory
 from distlab.live.system import durable
 from distlab.live.system.rename import rename_if_absent
 
@@ -40,7 +41,9 @@ class FolderStore:
         mounts: Mapping[str, Path] | None = None,
         before: Callable[[str], None] = lambda key: None,
         after: Callable[[str, str, bool], None] = lambda verb, key, result: None,
+        inventory: Inventory | None = None,
     ) -> None:
+        self._inventory = inventory
         self._folder = str(folder)
         self._mounts = dict(mounts or {})
         self._before = before
@@ -94,6 +97,7 @@ class FolderStore:
             made = rename_if_absent(draft, path)
             if made:
                 self._sync_names()
+                self._list(key)
             else:
                 os.unlink(draft)
         self._after("put_if_absent", key, made)
@@ -114,14 +118,12 @@ class FolderStore:
         old, new = self._writable(source), self._writable(target)
         self._before(target)
         with _translated(source):
-            file = os.open(old, os.O_RDONLY | os.O_CLOEXEC)
-            try:
-                durable.sync(file)
-            finally:
-                os.close(file)
-            done = rename_if_absent(old, new)
+            durable.sync_path(old)
+            with self._deleting(source):
+                done = rename_if_absent(old, new)
             if done:
                 self._sync_names()
+            self._list(target if done else source)
         self._after("rename", target, done)
         return done
 
@@ -129,7 +131,8 @@ class FolderStore:
         path = self._writable(key)
         self._before(key)
         with _translated(key), suppress(FileNotFoundError):
-            os.unlink(path)
+            with self._deleting(key):
+                os.unlink(path)
             self._sync_names()
         self._after("delete", key, True)
 
@@ -182,11 +185,14 @@ class FolderStore:
         return file
 
     def _sync_names(self) -> None:
-        folder = os.open(self._folder, os.O_RDONLY | os.O_CLOEXEC)
-        try:
-            durable.sync(folder)
-        finally:
-            os.close(folder)
+        durable.sync_path(self._folder)
+
+    def _list(self, key: str) -> None:
+        if self._inventory:
+            self._inventory.add(_file_name(key))
+
+    def _deleting(self, key: str) -> AbstractContextManager[None]:
+        return self._inventory.deleting(_file_name(key)) if self._inventory else nullcontext()
 
 
 def _file_name(key: str) -> str:

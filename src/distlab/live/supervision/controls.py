@@ -51,6 +51,10 @@ class Controls(ABC):
     def _watched(self) -> list[tuple[str, str]]:
         """Return the effects that a new process must announce, as (verb, what)."""
 
+    @abstractmethod
+    def _check_disks(self, slot: Slot) -> bool:
+        """Prepare the disks of a process that is about to start, and return whether it may."""
+
     def at(self, time: int, action: Callable[[], object]) -> None:
         """Run ``action`` at ``time``, in microseconds since the run began."""
         self._number += 1
@@ -71,7 +75,7 @@ class Controls(ABC):
         """Start a new incarnation, unless one is alive; if that one is being killed, start after its end."""
         slot.is_wanted = slot.child is not None and slot.child.is_killed
         has_ended = any(one.has_failed or one.is_gone for one in slot.hosted)
-        if slot.child is not None or has_ended or self._is_over:
+        if slot.child is not None or has_ended or self._is_over or not self._check_disks(slot):
             return
         watched = self._watched()
         for one, child in zip(slot.hosted, self._new_children(slot.hosted), strict=True):

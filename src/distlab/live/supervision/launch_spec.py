@@ -13,6 +13,7 @@ from distlab.core.overlay import pins_of
 from distlab.core.values import Address, Message
 from distlab.faults import Noise, Plan
 from distlab.live.records.portable import class_path
+from distlab.live.storage.inventory import INVENTORIES
 from distlab.live.supervision.observations import Observations
 from distlab.live.supervision.slot import Slot
 from distlab.live.wire import child_protocol as protocol
@@ -55,7 +56,7 @@ class LaunchSpec:
         """Return the start message for a node's next incarnation."""
         live, member, address = self._live, slot.member, slot.address
         folder = self.node_folder(address)
-        folder.mkdir(parents=True, exist_ok=True)
+        folder.resolve().mkdir(parents=True, exist_ok=True)  # it may be a link to deleted data
         (folder / "incarnation.new").write_text(str(slot.incarnation))
         (folder / "incarnation.new").replace(folder / "incarnation")  # a kill leaves no empty file
         return protocol.StartNode(
@@ -77,6 +78,7 @@ class LaunchSpec:
             watched=watched,
             observed_sends=self.observations.sent if self.observations else frozenset(),
             observed_deliveries=self.observations.received if self.observations else frozenset(),
+            inventories="" if slot.host else str(live.folder / INVENTORIES),
         )
 
     def proxy(self, process: int) -> protocol.StartProxy:
@@ -100,8 +102,10 @@ class LaunchSpec:
         """Return the number of the node's last incarnation in this folder, including earlier runs, or -1 if there
         was none.
         """
-        path = self.node_folder(address) / "incarnation"
-        return int(path.read_text()) if path.exists() else -1
+        try:
+            return int((self.node_folder(address) / "incarnation").read_text())
+        except (FileNotFoundError, ValueError):
+            return -1
 
     def _transport(self, name: str, proxy: str) -> protocol.TransportConfig:
         bind = f"tcp://{self._bind}:*" if self._bind else f"ipc://{self._sockets}/{name}"

@@ -23,6 +23,7 @@ from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
 from distlab.live.records.portable import class_path, to_json
 from distlab.live.records.recorder import Recorder, merged
+from distlab.live.storage.disk_checks import DiskChecks
 from distlab.live.storage.store import FolderStore
 from distlab.live.supervision.launch_spec import LaunchSpec
 from distlab.live.supervision.observations import Observations
@@ -84,6 +85,7 @@ class Live:
     - Unless ``keep_going`` is set, an error in a node's program makes every wait raise :class:`ProgramError`.
     - With ``restart_killed``, a node that another program kills is restarted. Otherwise, that counts as an error.
     - ``observations`` collects what the status page draws.
+    - ``disk_checks`` examines the disk of each node that restarts. The caller checks all disks before the run.
 
     Each process imports its program by name, using this process's overlays and search path.
     """
@@ -105,6 +107,7 @@ class Live:
         fleet: Fleet | None = None,
         restart_killed: bool = False,
         observations: Observations | None = None,
+        disk_checks: DiskChecks | None = None,
     ) -> None:
         self.cluster = cluster
         self.plan = plan or Plan()
@@ -125,6 +128,7 @@ class Live:
         self._status = status
         self._keep_going = keep_going
         self._restart_killed = restart_killed
+        self._disk_checks = disk_checks
         self._kept = folder
         self._tickets = count(1)
         self._trace: Trace | None = None
@@ -196,6 +200,7 @@ class Live:
             self._roles,
             self.fleet,
             self._restart_killed,
+            self._disk_checks,
         )
         defer(self._supervisor.end)
         self.times = self._supervisor.times

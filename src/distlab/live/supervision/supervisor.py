@@ -32,6 +32,7 @@ from distlab.faults import Plan
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.records.portable import from_json
 from distlab.live.records.recorder import Recorder
+from distlab.live.storage.disk_checks import DiskChecks
 from distlab.live.supervision.children import Child
 from distlab.live.supervision.controls import Controls
 from distlab.live.supervision.down import down
@@ -60,6 +61,7 @@ class Supervisor(Controls):
         roles: Roles | None,
         fleet: Fleet | None = None,
         restart_killed: bool = False,
+        disk_checks: DiskChecks | None = None,
     ) -> None:
         super().__init__(cluster, recorder, launch_spec)
         self._connections = fleet.connections if fleet else {}
@@ -68,6 +70,7 @@ class Supervisor(Controls):
         self.times: dict[int, list[int]] = {}
         """When each operation on another host was sent and returned, on this machine's clock."""
         self._restart_killed = restart_killed
+        self._disk_checks = disk_checks
         self._errors = errors
         self._parent_pipe = parent_pipe
         self.probes = Probes(self, roles)
@@ -202,6 +205,20 @@ class Supervisor(Controls):
             self._selector.register(child.channel, selectors.EVENT_READ, (slot, child))
         return children
 
+    def _check_disks(self, slot: Slot) -> bool:
+        if self._disk_checks is None or not self.has_begun:
+            return True
+        running = [one.address for one in self.slots.values() if one.child is not None]
+        for one in slot.hosted:
+            restarts = self._disk_checks.check(one.address, running)
+            if restarts is None:
+                return False
+            reason = f"it restarts, because {one.address} has lost files"
+            for other in self.slots.values():
+                if other.address in restarts and self.kill(other, reason):
+                    self.start(other)
+        return True
+
     def _ready(self, slot: Slot, endpoint: str) -> None:
         """Start a new incarnation that listens at ``endpoint``. At the beginning of a run, wait until all nodes are
         ready.
@@ -260,8 +277,14 @@ class Supervisor(Controls):
                 self.start(one)
             elif self._restart_killed and sibling.outside_signal:
                 self.after(_RESTART_DELAY, partial(self.restart, one, one.incarnation))
+            elif not sibling.is_killed and self._has_lost_files(one):
+                one.has_failed = False  # its program is not to blame
+                self.after(_RESTART_DELAY, partial(self.restart, one, one.incarnation))
             elif one.child is None and not sibling.is_killed and after is not None:
                 self.after(after, partial(self.restart, one, one.incarnation))
+
+    def _has_lost_files(self, slot: Slot) -> bool:
+        return self._disk_checks is not None and self._disk_checks.is_damaged(slot.address)
 
     def _remove(self, slot: Slot, child: Child) -> None:
         self._selector.unregister(child.channel)

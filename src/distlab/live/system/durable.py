@@ -9,6 +9,7 @@ from __future__ import annotations
 import errno
 import fcntl
 import os
+from pathlib import Path
 from typing import Final
 
 _UNKNOWN: Final = frozenset((errno.ENOTSUP, errno.EOPNOTSUPP, errno.EINVAL, errno.ENOTTY))
@@ -27,3 +28,12 @@ def sync(file: int) -> None:
             if error.errno not in _UNKNOWN:
                 raise
     os.fsync(file)
+
+
+def sync_path(path: Path | str) -> None:
+    """Sync the file or directory with this name."""
+    file = os.open(path, os.O_RDONLY)
+    try:
+        sync(file)
+    finally:
+        os.close(file)

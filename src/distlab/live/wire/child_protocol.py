@@ -97,6 +97,8 @@ class StartNode(ControlMessage, frozen=True, metaclass=WithOldFields):
     observed_sends: frozenset[str] = frozenset()
     """The classes of the messages whose sending the node reports for the run's picture."""
     observed_deliveries: frozenset[str] = frozenset()
+    inventories: str = ""
+    """The run's folder of inventories, which need not exist."""
 
 
 class StartProxy(ControlMessage, frozen=True, metaclass=WithOldFields):
