@@ -8,6 +8,7 @@ from pathlib import Path
 from distlab.core.cluster import Cluster
 from distlab.grade.playground import HOST, Playground, free_ports
 from distlab.grade.solution import Solution, root
+from distlab.live import Pacing
 from grading.lab12_pipeline.playground.model import DATABASE
 from grading.lab12_pipeline.playground.status_table import table
 
@@ -43,5 +44,6 @@ def playground(solution: Solution) -> Playground:
         cluster=Cluster(nodes | members.output_members(run_folder())),
         gateways=members.client_members(ports),
         table=table,
+        pacing=Pacing(heartbeats=("Alive",)),
         has_status_page=True,
     )

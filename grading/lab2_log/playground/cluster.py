@@ -19,7 +19,7 @@ from distlab.core.errors import headline
 from distlab.grade.playground import Playground, free_ports
 from distlab.grade.runs.earlier_labs import load_beside
 from distlab.grade.solution import Solution, lab_names
-from distlab.live import Copies
+from distlab.live import Copies, Pacing
 from grading.lab2_log.playground.broker_copies import BrokerCopies
 from grading.lab2_log.playground.consumer_proxy import ConsumerProxy
 from grading.lab2_log.playground.fetch_router import FetchRouter
@@ -131,6 +131,7 @@ def playground(solution: Solution, data: Path | None = None, is_remote: bool = F
         ports=ports,
         table=_table,
         data=data,
+        pacing=Pacing(heartbeats=("Alive",), detectors=COORDINATORS),
         copies=[
             Copies.of_raft(CONTROLLERS),
             BrokerCopies(BROKERS, derived=(".index",)),

@@ -63,12 +63,14 @@ class TopicBroker(Broker):
     partition_timers: dict[Timer, int]
     """The deadline of each timer that refers to a partition, on the monotonic clock."""
     may_have_lost_logs: bool
+    broker_awake_at: int
 
     def on_start(self) -> None:
         self.topic_ids = {one.topic: one.id for one in self.disk.recover(IDS, StoredTopic)}
         self.cleanings, self.partition_timers = {}, {}
         self.may_have_lost_logs = bool(self.logs_being_copied()) or not self.topic_ids
         self.end_copying_log(WHOLE)
+        self.broker_awake_at = self.monotonic()
         super().on_start()
         self.set_timer(Clean(), CLEAN_EVERY)
 
@@ -77,7 +79,7 @@ class TopicBroker(Broker):
             self.partition_timers[timer] = self.monotonic() + after
         super().set_timer(timer, after)
 
-    # -- lost logs (last_replica.py) ----------------------------------------------------------------------------------
+    # -- lost logs (last_replica.py) and pauses -----------------------------------------------------------------------
 
     def logs_being_copied(self) -> set[str]:
         inventory = inventory_of(self)
@@ -88,9 +90,20 @@ class TopicBroker(Broker):
             inventory.end_rebuilding(name)
 
     def send(self, to: Address, message: Message) -> None:
-        if isinstance(message, Alive) and self.may_have_lost_logs:
-            message = structs.replace(message, previous=LOST_FILES)
+        if isinstance(message, Alive):
+            self.excuse_followers_after_pause()
+            if self.may_have_lost_logs:
+                message = structs.replace(message, previous=LOST_FILES)
         super().send(to, message)
+
+    def excuse_followers_after_pause(self) -> None:
+        """Keep the ISR, whose members could not fetch while this broker was paused."""
+        before, self.broker_awake_at = self.broker_awake_at, self.monotonic()
+        if self.broker_awake_at - before > self.config.lag_time // 2:
+            for partition in self.partitions.values():
+                for follower, progress in partition.progress.items():
+                    if follower in partition.isr:
+                        progress.caught_up = self.broker_awake_at
 
     def on_query_log_ends(self, query: QueryLogEnds, controller: Address) -> None:
         ends, incomplete = {}, self.logs_being_copied()

@@ -17,7 +17,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import NotFit
 from distlab.grade.playground import Playground
 from distlab.grade.solution import Solution, unwritten, withholding
-from distlab.live import Copies
+from distlab.live import Copies, Pacing
 from grading.lab3_scheduler import LAB
 from grading.lab3_scheduler.playground.dispatcher import Dispatcher
 from grading.lab3_scheduler.playground.extension import MANAGER, NODE_LEASE
@@ -58,7 +58,13 @@ def playground(
         Copies([MANAGER, MASTER, *settings.node_names], needed=0, restarts=[MANAGER]),
     ]
     return Playground(
-        about=about, cluster=cluster, table=_table, data=data, parts=parts, copies=copies
+        about=about,
+        cluster=cluster,
+        table=_table,
+        data=data,
+        parts=parts,
+        copies=copies,
+        pacing=Pacing(heartbeats=("NodeHeartbeat",), detectors=(MANAGER, MASTER)),
     )
 
 

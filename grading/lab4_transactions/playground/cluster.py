@@ -16,7 +16,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import NotFit
 from distlab.grade.playground import Playground, install_command
 from distlab.grade.solution import Solution
-from distlab.live import INVENTORIES, Copies, FolderStore, Inventory
+from distlab.live import INVENTORIES, Copies, FolderStore, Inventory, Pacing
 from distlab.sql import Aborted
 from distlab.sql.errors import transient
 from distlab.sql.protocol import COORDINATOR, TELLER, DatabaseInfo
@@ -62,6 +62,7 @@ def playground(solution: Solution, data: Path, settings: Settings | None = None)
         cluster=_cluster(settings, data, log),
         table=_table,
         data=data,
+        pacing=Pacing(detectors=(COORDINATOR,)),
         parts=("A",),
         risk=risk if users_own else "",
         epilogue=partial(_remaining, settings, data, log, current),

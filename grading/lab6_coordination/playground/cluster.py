@@ -17,7 +17,7 @@ from distlab.core import MS, SECOND, Address
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.playground import HOST, Playground, free_ports
 from distlab.grade.solution import Solution
-from distlab.live import Copies
+from distlab.live import Copies, Pacing
 from grading.lab6_coordination.playground.gateway import Gateway, GatewayConfig, GatewayStatus
 from grading.lab6_coordination.playground.kept_server import KeptServer
 from grading.lab6_coordination.playground.operations import OperationClient
@@ -57,6 +57,7 @@ def playground(solution: Solution, data: Path | None = None) -> Playground:
         ports={server: [port] for server, port in ports.items()},
         table=table,
         data=data,
+        pacing=Pacing(),
         # The log releases what a majority has archived, so the archives need a majority too.
         copies=[members, replace(members, nodes=SERVERS, is_never_empty=False)],
     )

@@ -111,9 +111,11 @@ class RaftLog(Log, RecordLog):
     """The time at which this node last published entries to each server."""
     unpublished_after: dict[Address, int]
     """For each server whose entries are being held back, the zxid after which they start."""
+    log_awake_at: int
 
     def on_start(self) -> None:
         Log.on_start(self)
+        self.log_awake_at = self.monotonic()
         self.released_summary, self.batch_ends, self.archived_zxids = Summary(), deque(), {}
         self.named_server, self.published_zxid = None, 0
         RecordLog.on_start(self)
@@ -143,6 +145,7 @@ class RaftLog(Log, RecordLog):
 
     def submit(self, server: Address, propose: Propose) -> None:
         """Queue a proposal for Raft, if this node has appointed a server and the proposal is its sender's next one."""
+        self._renew_epoch_after_pause()
         life = server, propose.life
         known = max(self.counts.get(life, 0), self.taken.get(life, 0))
         end = propose.first + len(propose.changes)
@@ -152,6 +155,16 @@ class RaftLog(Log, RecordLog):
             self.taken[life] = end
         new = Propose(propose.life, known, propose.changes[known - propose.first :])
         self.queue_records(*_encoded(server, new))
+
+    def follow_raft(self) -> None:
+        super().follow_raft()
+        self._renew_epoch_after_pause()
+
+    def _renew_epoch_after_pause(self) -> None:
+        """The servers' leader shares this process, so it has missed pings, and must not expire sessions for that."""
+        before, self.log_awake_at = self.log_awake_at, self.monotonic()
+        if self.log_awake_at - before > self.config.patience and self.appointed is not None:
+            self.name_leader(self.appointed)
 
     def publish(self, after: int) -> None:
         """Send the entries after zxid ``after``. Under load, a server that is not waiting for them gets them later."""

@@ -14,6 +14,7 @@ from typing import Final
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.playground import Playground, free_ports
 from distlab.grade.solution import Solution, load_definition, root
+from distlab.live import Pacing
 from grading.lab9_store.playground.machine_copies import MachineCopies
 from grading.lab9_store.playground.members import GROUPS, MACHINES, load_raft
 from grading.lab9_store.playground.session import GATEWAY
@@ -68,5 +69,6 @@ def playground(
         table=table,
         copies=[MachineCopies.of_raft(MACHINES)],
         checked_in=data,
+        pacing=Pacing(),
         ports={each: list(ports[each].values()) for each in MACHINES},
     )

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
     from distlab.live.system.machine import usable_cores
     from distlab.live.system.parent_death import tie_to_parent
     from distlab.live.system.rlimits import allow_many_files
+    from distlab.live.wire.child_protocol import Pacing
 
 __all__ = [
     "INVENTORIES",
@@ -50,6 +51,7 @@ __all__ = [
     "Live",
     "Mailbox",
     "NotRunning",
+    "Pacing",
     "ProgramError",
     "Syncer",
     "allow_many_files",
@@ -85,6 +87,7 @@ _HOMES = {
     "lockable_folder": "system.file_locks",
     "tie_to_parent": "system.parent_death",
     "usable_cores": "system.machine",
+    "Pacing": "wire.child_protocol",
     "Call": "supervision.run",
     "Failure": "supervision.slot",
     "Live": "supervision.run",

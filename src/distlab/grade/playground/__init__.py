@@ -29,7 +29,7 @@ from distlab.grade.live import STRIKING, Moment
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands as adapt_commands
 from distlab.grade.project.commands import install_command as install_command
-from distlab.live import Live, ProgramError
+from distlab.live import Live, Pacing, ProgramError
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
 from distlab.live.hosts.reservation import Reservation
@@ -76,6 +76,7 @@ class Playground(Struct, kw_only=True):
     """The nodes whose disks are checked before they start, grouped by the data that they replicate."""
     checked_in: Path | None = None
     """The directory for the records of those checks, if the disks outlast the run but are not in ``data``."""
+    pacing: Pacing | None = None
 
     @property
     def live_cluster(self) -> Cluster:
@@ -149,6 +150,7 @@ def serve(
         restart_killed=True,
         observations=page.observations if page else None,
         disk_checks=checks,
+        pacing=playground.pacing,
     )
     with live, ExitStack() as stack:
         _wait_for_nodes(live, {*playground.gateways, *playground.ports}, tell)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from random import Random
 from typing import Any, Final
@@ -39,7 +40,7 @@ from distlab.live.process.jobs import Jobs, Running
 from distlab.live.process.mailbox import Mailbox
 from distlab.live.process.observer import Observer
 from distlab.live.process.self_faults import SelfFaults
-from distlab.live.process.timers import Timers
+from distlab.live.process.timers import DetectorTimers, Timers
 from distlab.live.records.portable import class_path, to_json
 from distlab.live.records.recorder import Recorder
 from distlab.live.records.run_folder import log_to, stream
@@ -49,7 +50,8 @@ from distlab.live.storage.outbox import Outbox
 from distlab.live.storage.store import FolderStore
 from distlab.live.storage.syncer import Completed, Syncer
 from distlab.live.wire.child_protocol import AboutTo, Channel, Ended, Proceed, Returned, StartNode
-from distlab.live.wire.envelope import DATAGRAM, STREAM, Blob, Envelope
+from distlab.live.wire.envelope import DATAGRAM, MARK, STREAM, Blob, Envelope
+from distlab.live.wire.repeats import Repeats
 from distlab.live.wire.sessions import Session, Sessions
 from distlab.live.wire.transport import Transport
 from distlab.trace import Kind
@@ -76,7 +78,9 @@ class LiveContext:
         self.channel = channel
         self.transport = Transport(spec.transport, self.address, spec.incarnation, self._dropped)
         self.sessions = Sessions(self.address, self._reply, self._tell)
-        self.timers = Timers()
+        is_detector = spec.pacing and spec.address in spec.pacing.detectors
+        self.timers = DetectorTimers() if is_detector else Timers()
+        self.repeats: dict[str, Repeats] = {}
         self.mailbox = Mailbox()
         self.syncer = Syncer()
         self.outbox = Outbox()
@@ -141,7 +145,20 @@ class LiveContext:
         sent = self.recorder.note_message(Kind.SEND, path, blob, cause, to)
         if path in self.spec.observed_sends:
             self.observer.note(Kind.SEND, to, path, blob)
-        self.transport.send(DATAGRAM, to, blob, name, sent)
+        if repeats := self.repeats.get(to):
+            repeats.send(blob, name, sent, self.recorder.now())
+        else:
+            self.transport.send(DATAGRAM, to, blob, name, sent)
+
+    def peer_up(self, peer: Address, incarnation: int, endpoint: str) -> None:
+        transport = self.transport
+        transport.peer_up(peer, incarnation, endpoint)
+        if self.spec.pacing and peer not in transport.local_inboxes:
+            self.repeats[peer] = Repeats(
+                {tag.encode() for tag in self.spec.pacing.heartbeats},
+                partial(transport.send, DATAGRAM, peer),
+                partial(self._reply, MARK, peer, 0),
+            )
 
     def _stream(self, session: Session, number: int, cls: type, blob: bytes, cause: int) -> None:
         if self.watched:

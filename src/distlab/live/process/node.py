@@ -58,7 +58,9 @@ from distlab.live.wire.envelope import (
     CONNECT,
     CREDIT,
     DATAGRAM,
+    ECHO,
     FLIPPED,
+    MARK,
     STREAM,
     Blob,
     Envelope,
@@ -292,6 +294,10 @@ class NodeLoop:
                     self._catch_up(sender, envelope.source_incarnation)
                 if envelope.kind == DATAGRAM:
                     self._deliver(sender, envelope, blob)
+                elif envelope.kind == MARK:
+                    transport.send(ECHO, sender, b"", sequence=envelope.sequence)
+                elif envelope.kind == ECHO and sender in context.repeats:
+                    context.repeats[sender].echoed(envelope.sequence, recorder.now())
                 else:
                     self._take_session_frame(sender, envelope, blob)
                 if context.pending:
@@ -437,7 +443,7 @@ class NodeLoop:
         context = self._context
         match message:
             case protocol.PeerUp(address, incarnation, endpoint):
-                context.transport.peer_up(Address(address), incarnation, endpoint)
+                context.peer_up(Address(address), incarnation, endpoint)
             case protocol.PeerDown(address, incarnation):
                 context.transport.peer_down(Address(address), incarnation)
                 # Otherwise, the proxy closes the sessions (Network.lost).

@@ -3,8 +3,13 @@
 from __future__ import annotations
 
 from heapq import heappop, heappush
+from typing import Final
 
-from distlab.core.values import Timer
+from distlab.core.values import SECOND, Timer
+
+_PAUSE: Final = SECOND
+_AWAKE_EVERY: Final = SECOND // 4
+_LISTENING: Final = 2 * SECOND
 
 
 class Timers:
@@ -44,3 +49,27 @@ class Timers:
                 del self._set[timer]
                 return timer, cause
         return None
+
+
+class DetectorTimers(Timers):
+    """The timers of a node that gives up on silent peers. After the node's own pause, none fires for a while.
+
+    Reading the queued messages first would not be enough, because the peers may have been paused too. The clock still
+    shows the pause, so leases expire on time.
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._awake_at: int | None = None
+        self._held_until = 0
+
+    def next_due(self) -> int | None:
+        """Also wake the node regularly, so that it can tell a pause from idleness."""
+        soon, due = (self._awake_at or 0) + _AWAKE_EVERY, super().next_due()
+        return soon if due is None else min(soon, max(due, self._held_until))
+
+    def may_be_due(self, now: int) -> bool:
+        if self._awake_at is not None and now - self._awake_at > _PAUSE:
+            self._held_until = now + _LISTENING
+        self._awake_at = now
+        return now >= self._held_until and super().may_be_due(now)

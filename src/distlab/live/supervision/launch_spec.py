@@ -27,6 +27,7 @@ class Settings(Protocol):
     noise: Noise
     record: frozenset[str]
     observations: Observations | None
+    pacing: protocol.Pacing | None
 
     @property
     def folder(self) -> Path: ...
@@ -79,6 +80,7 @@ class LaunchSpec:
             observed_sends=self.observations.sent if self.observations else frozenset(),
             observed_deliveries=self.observations.received if self.observations else frozenset(),
             inventories="" if slot.host else str(live.folder / INVENTORIES),
+            pacing=live.pacing,
         )
 
     def proxy(self, process: int) -> protocol.StartProxy:

@@ -86,6 +86,7 @@ class Live:
     - With ``restart_killed``, a node that another program kills is restarted. Otherwise, that counts as an error.
     - ``observations`` collects what the status page draws.
     - ``disk_checks`` examines the disk of each node that restarts. The caller checks all disks before the run.
+    - ``pacing`` protects a run without the fault proxy against stalls and overload.
 
     Each process imports its program by name, using this process's overlays and search path.
     """
@@ -108,6 +109,7 @@ class Live:
         restart_killed: bool = False,
         observations: Observations | None = None,
         disk_checks: DiskChecks | None = None,
+        pacing: protocol.Pacing | None = None,
     ) -> None:
         self.cluster = cluster
         self.plan = plan or Plan()
@@ -122,6 +124,7 @@ class Live:
         self._mounts = {at: Path(path).resolve() for at, path in (mounts or {}).items()}
         self._bind = bind
         self._proxied = needs_proxy(self.plan, noise) if proxied is None else proxied
+        self.pacing = None if self._proxied else pacing
         self.fleet = fleet
         if fleet and (self._proxied or mounts):
             raise ScenarioError("network faults and mounts need a run on one machine")

@@ -69,6 +69,18 @@ class TransportConfig(ControlMessage, frozen=True):
     """The first and last port to choose from, if ``bind`` has no port."""
 
 
+class Pacing(Struct, frozen=True):
+    """How a cluster copes with stalls and overload. Its nodes hold back repeats (:mod:`distlab.live.wire.repeats`)."""
+
+    heartbeats: tuple[str, ...] = ()
+    """The tags of the messages of which each one makes the earlier ones unnecessary."""
+    detectors: tuple[str, ...] = ()
+    """The nodes that give up on silent peers, and so must listen after a pause before any timer fires.
+
+    A node that relies on a timer to end its own lease must not be listed.
+    """
+
+
 class StartNode(ControlMessage, frozen=True, metaclass=WithOldFields):
     """First message to a child that is a node."""
 
@@ -99,6 +111,7 @@ class StartNode(ControlMessage, frozen=True, metaclass=WithOldFields):
     observed_deliveries: frozenset[str] = frozenset()
     inventories: str = ""
     """The run's folder of inventories, which need not exist."""
+    pacing: Pacing | None = None
 
 
 class StartProxy(ControlMessage, frozen=True, metaclass=WithOldFields):

@@ -34,6 +34,9 @@ CREDIT: Final = 4
 """Acknowledges that ``sequence`` messages of the session have been handled."""
 CLOSE: Final = 5
 """The session is closed or unknown. Session 0 means that the sender's incarnation and all its sessions have ended."""
+MARK: Final = 6
+"""Asks for an ``ECHO`` of ``sequence``, which shows that all earlier frames have been handled. Both may be lost."""
+ECHO: Final = 7
 
 FLIPPED: Final = 1
 """Flag: a fault plan has changed a bit of the blob."""
@@ -54,7 +57,7 @@ class Hostile(Exception):
     """A packet is damaged or does not come from this run. The message is the reason under which the drop is counted."""
 
 
-Kind = Annotated[int, Meta(ge=DATAGRAM, le=CLOSE)]
+Kind = Annotated[int, Meta(ge=DATAGRAM, le=ECHO)]
 Number = Annotated[int, Meta(ge=0)]
 Blob = bytes | memoryview
 

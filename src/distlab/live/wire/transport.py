@@ -31,6 +31,8 @@ from distlab.live.wire.envelope import (
     ANY_INCARNATION,
     APART,
     DATAGRAM,
+    ECHO,
+    MARK,
     Blob,
     Envelope,
     Frame,
@@ -65,6 +67,7 @@ Socket = zmq.Socket[bytes]
 Dropped = Callable[[Envelope, Blob, str], None]
 """Called with each datagram that is dropped before it was sent, and the reason."""
 
+_BATCHED: Final = (DATAGRAM, MARK, ECHO)
 _DOWN: Final = (-1, "")
 """The incarnation and endpoint that represent a peer that is down."""
 
@@ -251,7 +254,7 @@ class Transport:
         if link is None:
             link = self._links[to] = _PeerLink(self._socket(zmq.PUSH), self._key)
             link.socket.connect(endpoint)
-        if kind == DATAGRAM and len(blob) < APART and not self._through_proxy:
+        if kind in _BATCHED and len(blob) < APART and not self._through_proxy:
             link.batch.append(frame)
             link.batch_size += len(blob)
             if link.batch_size >= APART:

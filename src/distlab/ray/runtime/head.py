@@ -66,13 +66,19 @@ class HeadProcess:
         )
         self._unhandled = UnhandledErrors(self._loop)
         self._head = self._unhandled.watching(self._program.assembly.Head)()
-        self._host = Host(self._loop, self._head, HEAD, config, self._remove)
+        self._host = Host(self._loop, self._head, HEAD, config, self._remove, self._excuse_nodes)
         decoder = msgspec.msgpack.Decoder(list[m.AddNode | m.RemoveNode | m.ListNodes])
         control = socket.socket(fileno=settings.control)
         self._control = Channel(self._loop, control, decoder, self._on_command, lambda: None)
 
     def run(self) -> NoReturn:
         self._loop.run()
+
+    def _excuse_nodes(self, pause: int) -> None:
+        """The time for which the head did not run is no evidence against the nodes."""
+        now = self._host.monotonic()
+        for entry in self._head.nodes.values():
+            entry.last_heard = min(now, entry.last_heard + pause)
 
     def _on_command(self, command: m.AddNode | m.RemoveNode | m.ListNodes) -> None:
         if isinstance(command, m.AddNode):

@@ -30,7 +30,10 @@ class Host:
         address: str,
         config: object,
         on_disconnect: Callable[[str], None] | None = None,
+        on_late: Callable[[int], None] = lambda delay: None,
     ) -> None:
+        self._on_late = on_late
+        """Called before each timer, with the microseconds by which it is late."""
         self.address, self.config = Address(address), config
         self.log, self.random = Log(self._print), Random()
         self._loop, self._node, self._on_disconnect = loop, node, on_disconnect or self.close
@@ -60,6 +63,10 @@ class Host:
         handler, arity = found
         handler(*(value, sender)[:arity])
 
+    def _fire(self, timer: Timer, due: int) -> None:
+        self._on_late(self.monotonic() - due)
+        self.deliver(None, timer)
+
     def _check_progress(self, *_: object) -> None:
         if self._events == self._events_at_check:
             raise StudentError(f"a handler has not returned after {HANDLER_LIMIT} s of CPU time")
@@ -82,7 +89,9 @@ class Host:
         self._loop.set_timer(("disconnect", peer), 0, partial(self._on_disconnect, peer))
 
     def set_timer(self, timer: Timer, after: int) -> None:
-        self._loop.set_timer(timer, after / SECOND, partial(self.deliver, None, timer))
+        self._loop.set_timer(
+            timer, after / SECOND, partial(self._fire, timer, self.monotonic() + after)
+        )
 
     def cancel_timer(self, timer: Timer) -> None:
         self._loop.cancel_timer(timer)
