@@ -1,7 +1,6 @@
 """When a running broker's files are corrupted, clients get a named error and no acknowledged record is lost."""
 
 import os
-import shutil
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -80,7 +79,7 @@ def test_a_missing_index_is_rebuilt_and_a_torn_tail_is_truncated(damaged: Projec
 
 @pytest.mark.repetitive
 @pytest.mark.parametrize("damage", ["flipped", "truncated"])
-def test_a_broker_with_a_corrupt_segment_stops_and_restarts_without_it(
+def test_a_broker_with_a_corrupt_segment_copies_the_partition_again(
     damaged: Project, damage: str
 ) -> None:
     topic = f"rotten-{damage}"
@@ -92,11 +91,8 @@ def test_a_broker_with_a_corrupt_segment_stops_and_restarts_without_it(
     else:
         os.truncate(segment, segment.stat().st_size - 40)
     damaged.restart("b1")
-    wait(lambda: damaged.nodes()["b1"].pid is None and not is_in_sync(damaged, topic))
-    assert "1 record" in damaged.log("produce", topic, given="more\n")
-    assert read(damaged, topic) == VALUES
-    shutil.rmtree(segment.parent)
-    damaged.log("crash", "b1", "--for", "0")
+    sound = folder(damaged, "b2", topic) / SEGMENT
+    wait(lambda: segment.exists() and segment.read_bytes() == sound.read_bytes())
     wait(lambda: is_in_sync(damaged, topic))
     assert read(damaged, topic) == VALUES
 

@@ -81,6 +81,8 @@ def test_a_log_without_its_last_commit_or_a_new_log_decides_nothing(tmp_path, se
     stop_in_doubt(project)
     log = project.data / "coordinator/disk/decisions"
     log.write_bytes(log.read_bytes()[:-1])
+    assert "coordinator has lost data" in project.refusal(SETUP)
+    shutil.rmtree(project.data / "_inventory")  # as in the data of an earlier release
     with project.running():
         assert "coordinator: failed" in project.sql("\\status")
     assert "has forgotten a commit" in project.shown

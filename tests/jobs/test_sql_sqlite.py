@@ -143,3 +143,35 @@ def test_recovery_does_not_repeat_a_commit_whose_image_remains(database, tmp_pat
     run_directly(database, "INSERT INTO item VALUES (2)")
     database.resolve(NAME, commit=True)
     assert (items(database), database.prepared()) == ([1, 2], [])
+
+
+@pytest.mark.parametrize("is_missing", [False, True])
+def test_a_database_without_its_last_commit_is_refused_until_that_is_accepted(database, is_missing):
+    older = database.file.read_bytes()
+    leave_in_doubt(database)
+    database.resolve(NAME, commit=True)
+    database.file.write_bytes(older)
+    if is_missing:
+        database.file.unlink()
+    for use in (database.check, lambda: database.begin(refuse_to_wait)):
+        with pytest.raises(Aborted, match="is missing" if is_missing else "lacks its last commit"):
+            use()
+    database.last_commit.file.unlink()
+    database.check()
+
+
+def test_a_damaged_or_missing_redo_file_is_refused(database):
+    leave_in_doubt(database)
+    (image,) = database.file.parent.glob("db1/redo/*")
+    image.write_bytes(image.read_bytes()[:-1] + b"?")
+    with pytest.raises(Aborted, match="redo file"):
+        database.resolve(NAME, commit=True)
+    image.unlink()
+    with pytest.raises(Aborted, match="redo file"):
+        database.check()
+
+
+def test_a_database_with_a_damaged_page_is_refused(database):
+    database.file.write_bytes(database.file.read_bytes()[:-4096] + bytes(4096))
+    with pytest.raises(Aborted, match="restore its file"):
+        database.check()

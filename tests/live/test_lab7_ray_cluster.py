@@ -179,3 +179,19 @@ def test_the_tool_for_rays_tests_runs_every_parameter_and_reports_a_failure(tmp_
     )
     assert not ray_examples.check("test_wait", tmp_path, "reference")
     assert "AssertionError: got 2" in capsys.readouterr().out
+
+
+def test_a_cluster_that_was_frozen_keeps_its_nodes():
+    with Cluster(True, True, {"num_cpus": 0}, solution="reference", node_timeout=9) as cluster:
+        cluster.add_node(num_cpus=1)
+        driver, worker = (node["Pid"] for node in ray.nodes())
+        os.killpg(os.getpgid(driver), signal.SIGSTOP)
+        time.sleep(10)
+        for row in listing():  # the head wakes before the worker's node
+            if row.group == os.getpgid(driver) and row.pid != worker:
+                os.kill(row.pid, signal.SIGCONT)
+        time.sleep(0.5)
+        os.killpg(os.getpgid(driver), signal.SIGCONT)
+        alive = [node["Alive"] for node in ray.nodes()]
+    ray.shutdown()
+    assert alive == [True, True]

@@ -75,6 +75,7 @@ def test_every_listed_pattern_matches_a_file():
 
 PROTECTING = {
     "cli/test_live_data": ["lab_9_keeps_every_write", "lab_2_keeps_its_records"],
+    "cli/test_lost_disks": ["no_acknowledged_write_is_lost_silently[2-broker-removed-kill]"],
     "cli/test_reuse": ["an_edit_regrades", "a_file_that_would_now", "options_graders"],
     "cli/test_stored_jobs": [""],
     "cli/test_wheel": ["a_course_has_no_source", "neither_a_course", "the_solutions_are_not"],

@@ -68,7 +68,6 @@ def claimed(out: Path, identity: Identity | None) -> Iterator[Path]:
             stack.enter_context(exclusive(state / _LOCK))
             if identity:
                 _match_or_reset(out, identity)
-                _check_store(out)
             else:
                 _reset(out, "this job never replaces output")
                 stack.callback(_keep_only_logs, cluster_folder(out))
@@ -115,7 +114,7 @@ def _match_or_reset(out: Path, identity: Identity) -> None:
         _write(file, [msgspec.json.encode(identity)])
 
 
-def _check_store(out: Path) -> None:
+def check_store(out: Path) -> None:
     """Refuse lost checkpoints. A task could take a missing snapshot for an empty state, and write wrong results."""
     folder = cluster_folder(out)
     inventory = Inventory(folder / INVENTORIES, STORE, folder / "store")

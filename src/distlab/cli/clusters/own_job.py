@@ -43,7 +43,7 @@ from distlab.jobs import (
 )
 from distlab.jobs.inputs import find_files, input_lines
 from distlab.jobs.job_file import digest_of
-from distlab.jobs.output import SUCCESS, Identity, claimed
+from distlab.jobs.output import SUCCESS, Identity, check_store, claimed
 from distlab.live import Failure, FolderStore, Live, ProgramError, as_event
 from distlab.live.records.follow import Follower
 from distlab.live.storage.inventory import INVENTORIES, STORE, Inventory
@@ -113,6 +113,8 @@ def _run(screen: Screen, lab: Lab, package: ModuleType, solution: str, command: 
     digests = {name: digest_of(text_of(Path(file)).encode()) for name, file in stored_by.items()}
     identity = Identity(lab.name, sorted(job.digests.values()), _relative_names(files), digests)
     with claimed(command.out, identity if package.RESUMES else None) as folder:
+        if package.RESUMES:
+            check_store(command.out)
         screen.show(Head(f"{lab.name}: {command.job}", solution, about))
         was_complete = (command.out / SUCCESS).exists()
         began = time.monotonic()

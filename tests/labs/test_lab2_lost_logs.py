@@ -1,0 +1,127 @@
+"""Lab 2's kept cluster after brokers or controllers have lost files, in the simulator or without any cluster."""
+
+from importlib import import_module
+from unittest import mock
+
+import pytest
+
+from distlab.core import MS, SECOND
+from distlab.faults import QUIET, At, Crash, Fault, Plan
+from distlab.live import WHOLE
+from distlab.live.storage.disk_checks import LostData
+from tests.labs.lab2 import lab as lab  # a fixture
+from tests.labs.lab2 import reference as reference  # a fixture
+from tests.labs.test_kept_directories import values
+from tests.labs.test_lab2_playground import Use
+from tests.live.test_disk_checks import Disks
+
+BROKERS = ("b1", "b2", "b3")
+SEGMENT = "t-0/0.log"
+
+
+def erased_at_five_seconds(lab, crashes, victim):
+    faults = (
+        Fault(At(at * MS), Crash(node, restart_after=down * MS)) for node, at, down in crashes
+    )
+    use = Use(lab, Plan(tuple(faults)), QUIET)
+    use.say(use.requests.NewTopic("t", 1, 3))
+    use.put("t-0", "precious")
+    use.simulation.run(5001 * MS)
+    files = use.simulation.devices[victim].files
+    for path in files.files():
+        files.delete(path)
+    return use
+
+
+def test_the_longest_log_wins_although_an_empty_broker_returns_last(lab):
+    use = erased_at_five_seconds(lab, [("b1", 5000, 10), ("b2", 5000, 10), ("b3", 5000, 500)], "b3")
+    use.run_for(2 * SECOND)
+    assert values(use, "t-0") == [b"precious"]
+
+
+def test_an_emptied_follower_is_in_sync_only_once_it_has_the_records(lab):
+    use = erased_at_five_seconds(lab, [("b3", 5000, 10)], "b3")
+    use.run_for(10 * MS)
+    nodes = {name: use.simulation.up[name] for name in BROKERS}
+    (leader,) = (b for b in ("b1", "b2") if nodes[b].node.partitions["t-0"].leads)
+    broker = type(nodes["b3"].node)
+    send = broker.send
+
+    def send_unless_fetching(node, to, message):
+        if (node.address, to) != ("b3", leader):
+            send(node, to, message)
+
+    with mock.patch.object(broker, "send", send_unless_fetching):
+        use.run_for(500 * MS)
+        assert "b3" not in nodes[leader].node.partitions["t-0"].isr
+    use.run_for(2 * SECOND)
+    assert "b3" in nodes[leader].node.partitions["t-0"].isr
+
+
+@pytest.mark.parametrize(
+    ("ends", "fenced", "winner"),
+    [
+        ([(1, 9, True), (2, 5, True), (2, 4, True)], "", "b2"),
+        ([(1, 9, True), (1, 5, True)], "", None),
+        ([(1, 9, True), (1, 5, True)], "b3", "b1"),
+        ([(1, 9, True), (1, 5, False)], "b3", None),
+    ],
+)
+def test_an_election_waits_for_every_log_that_may_have_more(reference, ends, fenced, winner):
+    m = import_module("grading.lab2_log.shared.last_replica")
+    broker = import_module("labs.lab2_log.metadata").BrokerState
+    cluster = m.Cluster({name: broker(7, name == fenced) for name in BROKERS})
+    replies = {f"b{n}": m.LogEnds(7, {"t-0": m.LogEnd(4, *end)}) for n, end in enumerate(ends, 1)}
+    for version, expected in ((4, winner), (5, None)):
+        state = m.PartitionState("t-0", BROKERS, "", 3, (), version)
+        change = m.recovery_of(state, cluster, replies, m.Rules())
+        assert (change and change.broker) == expected
+
+
+def test_an_emptied_controller_elects_nobody_until_it_has_caught_up(lab, tmp_path):
+    use = Use(lab, Plan((Fault(At(0), Crash("c3", restart_after=3 * SECOND)),)), QUIET)
+    inventory = Disks(tmp_path).inventory("c1")
+    inventory.begin_rebuilding(WHOLE)
+    module = import_module("grading.lab2_log.shared.lost_votes")
+    with mock.patch.object(module, "inventory_of", lambda node: node.address == "c1" and inventory):
+        use.run_for(2900 * MS)
+        assert not any(use.simulation.probes()[name].is_active for name in ("c1", "c2"))
+        assert inventory.rebuilding
+        use.run_for(3 * SECOND)
+    assert not inventory.rebuilding
+
+
+@pytest.fixture
+def disks(reference, tmp_path):
+    copies = import_module("grading.lab2_log.playground.broker_copies").BrokerCopies
+    disks = Disks(tmp_path, copies(BROKERS, derived=(".index",)))
+    for path in (SEGMENT, "u-0/0.log", "topic.ids"):
+        disks.write(BROKERS, path)
+    return disks
+
+
+def test_two_brokers_copy_a_partition_from_a_third_that_had_everything(disks):
+    for broker in BROKERS[:2]:
+        disks.file(broker, SEGMENT).unlink()
+    disks.checks.check_all()
+    assert disks.inventory("b1").rebuilding == {"t-0"}
+    assert disks.inventory("b1").files() == ["topic.ids", "u-0/0.log"]
+
+
+def test_two_brokers_do_not_copy_from_a_third_that_was_behind(disks):
+    disks.write(BROKERS[:2], SEGMENT)
+    for broker in BROKERS[:2]:
+        disks.file(broker, SEGMENT).unlink()
+    with pytest.raises(LostData, match="complete copy of t-0"):
+        disks.checks.check_all()
+
+
+@pytest.mark.parametrize("lost", ["only-0/0.log", "topic.ids"])
+def test_the_only_copy_of_a_partition_may_lose_nothing_but_its_index(disks, lost):
+    for path in ("only-0/0.log", "only-0/0.index"):
+        disks.write(["b1"], path)
+    disks.file("b1", "only-0/0.index").unlink()
+    disks.checks.check_all()
+    disks.file("b1", lost).unlink()
+    with pytest.raises(LostData, match="complete copy of only-0"):
+        disks.checks.check_all()
