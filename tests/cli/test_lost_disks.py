@@ -128,8 +128,11 @@ def test_no_acknowledged_write_is_lost_silently(tmp_path, history, node, damage,
         assert len(paths) >= len(patterns.split())
         for path in paths:
             damage(path, earlier.folder / "older" / path.relative_to(system.top))
-        if refusal := refusal_of(system):
-            assert named, refusal
+        if (node, damage) == ("4-coordinator", removed):  # the manual's way to start a new log
+            named = RECOVERS
+        refusal = refusal_of(system)
+        assert bool(refusal) == bool(named), refusal
+        if refusal:
             assert named in refusal
             for path in paths:  # the first remedy: put the files back
                 path.touch()

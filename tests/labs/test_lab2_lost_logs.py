@@ -6,7 +6,7 @@ from unittest import mock
 import pytest
 
 from distlab.core import MS, SECOND
-from distlab.faults import QUIET, At, Crash, Fault, Plan
+from distlab.faults import QUIET, At, Crash, Fault, Plan, Survival
 from distlab.live import WHOLE
 from distlab.live.storage.disk_checks import LostData
 from tests.labs.lab2 import lab as lab  # a fixture
@@ -16,7 +16,7 @@ from tests.labs.test_lab2_playground import Use
 from tests.live.test_disk_checks import Disks
 
 BROKERS = ("b1", "b2", "b3")
-SEGMENT = "t-0/0.log"
+SEGMENT = "t-0/000001"
 
 
 def erased_at_five_seconds(lab, crashes, victim):
@@ -33,10 +33,43 @@ def erased_at_five_seconds(lab, crashes, victim):
     return use
 
 
+def without_messages(use, sender, receivers):
+    broker = type(use.simulation.up[sender].node)
+    send = broker.send
+
+    def send_others(node, to, message):
+        if node.address != sender or to not in receivers:
+            send(node, to, message)
+
+    return mock.patch.object(broker, "send", send_others)
+
+
 def test_the_longest_log_wins_although_an_empty_broker_returns_last(lab):
     use = erased_at_five_seconds(lab, [("b1", 5000, 10), ("b2", 5000, 10), ("b3", 5000, 500)], "b3")
     use.run_for(2 * SECOND)
     assert values(use, "t-0") == [b"precious"]
+
+
+def test_a_longer_log_of_an_earlier_epoch_loses(lab):
+    use = Use(lab, noise=QUIET)
+    use.say(use.requests.NewTopic("t", 1, 3))
+    use.put("t-0", "first")
+    simulation = use.simulation
+    old = simulation.up["b1"].node.partitions["t-0"].leader
+    others = [broker for broker in BROKERS if broker != old]
+    writer = use.producer("t-0", acks=1)
+    with without_messages(use, old, others):
+        writer.write(*["stale"] * 5)
+    simulation.crash(old, "killed", Survival.NOTHING)
+    writer.close()
+    use.run_for(2 * SECOND)
+    use.put("t-0", "acknowledged")
+    for broker in others:
+        simulation.crash(broker, "killed", Survival.NOTHING)
+    for broker in (old, *others):
+        simulation.start(broker)
+    use.run_for(2 * SECOND)
+    assert values(use, "t-0") == [b"first", b"acknowledged"]
 
 
 def test_an_emptied_follower_is_in_sync_only_once_it_has_the_records(lab):
@@ -44,14 +77,7 @@ def test_an_emptied_follower_is_in_sync_only_once_it_has_the_records(lab):
     use.run_for(10 * MS)
     nodes = {name: use.simulation.up[name] for name in BROKERS}
     (leader,) = (b for b in ("b1", "b2") if nodes[b].node.partitions["t-0"].leads)
-    broker = type(nodes["b3"].node)
-    send = broker.send
-
-    def send_unless_fetching(node, to, message):
-        if (node.address, to) != ("b3", leader):
-            send(node, to, message)
-
-    with mock.patch.object(broker, "send", send_unless_fetching):
+    with without_messages(use, "b3", [leader]):
         use.run_for(500 * MS)
         assert "b3" not in nodes[leader].node.partitions["t-0"].isr
     use.run_for(2 * SECOND)

@@ -137,11 +137,11 @@ def test_a_member_that_is_still_copying_is_not_a_good_copy(disks):
     disks.write("a")
     disks.file("b").write_bytes(b"1")
     assert disks.checks.check("b", running="ac") is None
-    assert "b stays down." in disks.checks.lines()
+    assert "b stays down" in str(disks.checks.lines())
     assert disks.file("b").read_bytes() == b"1"
     disks.inventory("a").end_rebuilding(WHOLE)
     assert disks.checks.check("b", running="ac")
-    assert "b stays down." not in disks.checks.lines()
+    assert "b stays down" not in str(disks.checks.lines())
 
 
 def test_a_refusal_moves_no_file_of_another_group(tmp_path):
@@ -161,3 +161,20 @@ def test_existing_files_are_listed_at_the_first_start(disks):
     disks.checks.check_all()
     shutil.rmtree(disks.file("a", ""))
     assert disks.inventory("a").faults() == {"wal": "is missing"}
+
+
+def test_an_interrupted_first_listing_is_completed(disks):
+    shutil.rmtree(disks.folder / INVENTORIES)
+    with (
+        mock.patch.object(Inventory, "add", side_effect=KeyboardInterrupt),
+        suppress(KeyboardInterrupt),
+    ):
+        disks.checks.check_all()
+    disks.checks.check_all()
+    assert disks.inventory("a").entries()
+
+
+def test_a_truncation_does_not_hide_earlier_damage(disks):
+    disks.file("a").write_bytes(b"?2345")
+    disks.disk("a").truncate("wal", 3)
+    assert disks.inventory("a").faults()

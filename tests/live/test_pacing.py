@@ -31,6 +31,14 @@ def test_a_stalled_peer_gets_few_repeats_and_then_the_latest_heartbeat():
     assert sent == [b"retry", b"999"]
 
 
+def test_a_held_report_never_follows_a_newer_one():
+    repeats, sent, marks = link()
+    for blob in [b"idle"] * 20 + [b"running"]:
+        repeats.send(blob, b"Report", 0, SECOND)
+    repeats.echoed(marks[-1], SECOND)
+    assert sent[-1] == b"running"
+
+
 def test_distinct_messages_are_never_held():
     repeats, sent, _ = link()
     blobs = [b"%d" % n for n in range(5000)]
@@ -62,5 +70,6 @@ def fired_at(pauses):
 def test_a_detector_listens_after_each_pause_but_not_after_being_idle():
     assert fired_at({}) == 5
     assert fired_at({1: 9}) == 11
-    assert fired_at({1: 4.75}) == 6.75
+    assert fired_at({1: 4.5}) == 5.75
     assert fired_at({1: 9, 10: 20}) == 22
+    assert fired_at({at / 4: at / 4 + 1.25 for at in range(4, 400, 12)}) < 8

@@ -20,11 +20,15 @@ class BrokerCopies(Copies):
             return True
         if len(lost) < MIN_INSYNC:
             return bool(good)
-        # The lost copies may have committed records by themselves, unless a good copy ends as one of them did.
-        ends = {_last_segment(one, part) for one in lost if part not in one.rebuilding}
-        return any(_last_segment(one, part) in ends for one in good)
+        # The lost copies may have committed records by themselves, unless a good copy has all that one of them had.
+        complete = [_contents(one, part) for one in lost if part not in one.rebuilding]
+        return any(had <= _contents(one, part) for had in complete for one in good)
 
 
-def _last_segment(inventory: Inventory, part: str) -> tuple[str, int, int] | None:
-    segments = (entry for entry in inventory.entries() if entry.path.endswith(".log"))
-    return max((entry for entry in segments if entry.path.startswith(f"{part}/")), default=None)
+def _contents(inventory: Inventory, part: str) -> set[tuple[int, int]]:
+    """Return the size and checksum of each file that may hold records. The files' layout is the solution's choice."""
+    return {
+        (size, checksum)
+        for path, size, checksum in inventory.entries()
+        if path.startswith(f"{part}/") and not path.endswith((".index", "/recovery-point"))
+    }

@@ -29,7 +29,7 @@ from grading.lab2_log.shared.last_replica import (
     recovery_of,
     with_last_replica,
 )
-from grading.lab2_log.shared.lost_votes import must_withhold
+from grading.lab2_log.shared.lost_votes import filter_votes
 from grading.lab2_log.shared.topics import (
     INVALID_PARTITIONS,
     INVALID_REPLICATION,
@@ -214,7 +214,7 @@ class Topics(Controller):
             if topic is None or message.state.version < topic.first_epoch:
                 return  # The state does not belong to a committed topic.
             message = Announcement(message, topic)
-        if not must_withhold(self, message):
+        if filter_votes(self, message) is not None:
             super().send(to, message)
 
     def on_recover_partitions(self, timer: RecoverPartitions) -> None:

@@ -26,11 +26,11 @@ def has_caught_up(status: Status) -> bool:
     return status.last_term == status.term > 0
 
 
-def must_withhold(node: Raft, message: Message) -> bool:
-    """Return whether a node that extends the solution's Raft must not send this message."""
+def filter_votes(node: Raft, message: Message) -> Message | None:
+    """Return the message, or None if the node must not send it. This also ends a rebuilding that is complete."""
     inventory = inventory_of(node)
     if not (inventory and inventory.rebuilding):
-        return False
+        return message
     if has_caught_up(Raft.probe(node)):
         inventory.end_rebuilding(WHOLE)
-    return is_vote(message)
+    return None if is_vote(message) else message

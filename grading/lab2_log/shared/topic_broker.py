@@ -109,11 +109,16 @@ class TopicBroker(Broker):
         ends, incomplete = {}, self.logs_being_copied()
         for name in query.partitions:
             if partition := self.partitions.get(name):
-                end = partition.log.end
-                epochs = (epoch for epoch, start in partition.epochs if start < end)
-                epoch = max(epochs, default=NO_EPOCH)
+                epoch, end = self.epoch_of_last_batch(partition), partition.log.end
                 ends[name] = LogEnd(partition.version, epoch, end, name not in incomplete)
         self.send(controller, LogEnds(self.life, ends))
+
+    def epoch_of_last_batch(self, partition: Partition) -> int:
+        """Read the log, because a solution need not keep ``partition.epochs``."""
+        log = partition.log
+        last = log.read(self.disk, log.end - 1, 1) if log.start < log.end else b""
+        batches = batches_in(last) if last else log.batches(self.disk)  # compaction may leave a gap
+        return max((head.epoch for head, _ in batches), default=NO_EPOCH)
 
     # -- creating and deleting topics ---------------------------------------------------------------------------------
 
@@ -122,7 +127,10 @@ class TopicBroker(Broker):
         stored = self.topic_ids.get(topic_of(name), -1)
         if topic.id < stored:
             return  # The announcement was delayed, and its topic has been deleted.
-        if topic.id > stored:
+        if stored < 0 and not topic.first_epoch:
+            # No topic was deleted before this one, so any logs are its own, even if their ID was lost.
+            self.store_topic_id(topic_of(name), topic.id)
+        elif topic.id > stored:
             self.replace_topic(topic_of(name), topic.id)
         self.on_leader_and_isr(announcement.news, sender)
         if name in self.partitions and self.address in self.partitions[name].isr:
@@ -148,6 +156,9 @@ class TopicBroker(Broker):
             new_id
         ):  # A topic from release 0.1.0 has the ID 0, and owns the logs that have no stored ID.
             self.remove_logs(topic)
+        self.store_topic_id(topic, new_id)
+
+    def store_topic_id(self, topic: str, new_id: int) -> None:
         self.topic_ids[topic] = new_id
         self.disk.append(IDS, StoredTopic(topic, new_id))
         self.disk.sync(IDS, "/")

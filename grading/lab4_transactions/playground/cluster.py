@@ -56,7 +56,7 @@ def playground(solution: Solution, data: Path, settings: Settings | None = None)
     _store_unsettled(data, unsettled | current)
     about.append("in another terminal: .venv/bin/distlab sql")
     risk = f"a bug in the coordinator could commit half of a transaction in {', '.join(users_own)}"
-    remedy = f"To start a new log, delete {os.path.relpath(data / COORDINATOR)}"
+    remedy = _new_log(data / COORDINATOR)
     return Playground(
         about=about,
         cluster=_cluster(settings, data, log),
@@ -75,15 +75,17 @@ def _log_identity(folder: Path) -> str:
     inventory = Inventory(folder.parent / INVENTORIES, folder.name, folder / "disk")
     if not (folder / IDENTITY).exists():
         if inventory.files():
-            raise NotFit(
-                f"{folder / IDENTITY} is missing: restore it. To start a new log, delete {folder}"
-            )
+            raise NotFit(f"{folder / IDENTITY} is missing: restore it. {_new_log(folder)}")
         shutil.rmtree(inventory.folder, ignore_errors=True)
     FolderStore(folder).put_if_absent(IDENTITY, os.urandom(8).hex().encode())
     identity = (folder / IDENTITY).read_bytes().strip()
     if not identity.isalnum():
         raise NotFit(f"{folder / IDENTITY} is damaged: restore it")
     return identity.decode()
+
+
+def _new_log(folder: Path) -> str:
+    return f"To start a new log, and end any transactions in doubt by hand, delete {os.path.relpath(folder)}"
 
 
 def _checked(settings: Settings, name: str, data: Path, log: str) -> Iterator[str]:

@@ -44,16 +44,18 @@ class LastCommit:
                 pass
             case [before, _, checksum] if marker == before:
                 if all(zlib.crc32(image.read_bytes()) != checksum for image in images):
+                    redo = os.path.relpath(self._database.with_suffix("") / "redo")
                     raise self._lost(
-                        "the redo file of a transaction in doubt is missing or damaged"
+                        "the redo file of a transaction in doubt is missing or damaged",
+                        f"To roll it back here, even if another database commits it, delete {redo} and",
                     )
             case _:
                 raise self._lost(f"{self._database.name} lacks its last commit")
 
-    def _lost(self, what: str) -> Aborted:
+    def _lost(self, what: str, remedy: str = "To accept the database as it is, delete") -> Aborted:
         return Aborted(
             f"{what}. Put the files back, or restore the whole data directory from one backup. "
-            f"To accept the database as it is, delete {os.path.relpath(self.file)}"
+            f"{remedy} {os.path.relpath(self.file)}"
         )
 
     def _read(self) -> list[int]:

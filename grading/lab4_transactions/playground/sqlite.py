@@ -49,7 +49,7 @@ _READING: Final = (
 _DENIED: Final = (sqlite3.SQLITE_TRANSACTION, sqlite3.SQLITE_SAVEPOINT, sqlite3.SQLITE_ATTACH)
 # Full-text search uses the last two, and the page size of a database in WAL mode cannot change.
 _READING_PRAGMAS: Final = ("table_", "index_", "foreign_key_", "data_version", "page_size")
-_RESTORE: Final = "; restore its file from a backup, or move it away"
+_RESTORE: Final = "; restore its file from a backup"
 _ADVICE: Final = {
     sqlite3.SQLITE_AUTH: "; ATTACH and most PRAGMAs cannot be part of a transaction",
     sqlite3.SQLITE_FULL: "; a database may have 64 MiB",

@@ -22,7 +22,7 @@ import msgspec
 from msgspec import Struct
 
 from distlab.core import MS, Address, Message, Node, StudentError, Timer
-from grading.lab2_log.shared.lost_votes import must_withhold
+from grading.lab2_log.shared.lost_votes import filter_votes
 from grading.lab2_log.shared.record_log import BATCH_BYTES, RecordLog
 from grading.lab6_coordination.playground.archive import Archived, Released
 from grading.lab6_coordination.playground.sizes import count_until_full
@@ -129,7 +129,7 @@ class RaftLog(Log, RecordLog):
         return LogStatus(status.role, status.term, self.last_zxid, self.named_server)
 
     def send(self, to: Address, message: Message) -> None:
-        if not must_withhold(self, message):
+        if filter_votes(self, message) is not None:
             super().send(to, message)
 
     # -- servers ----------------------------------------------------------------------------------------

@@ -69,7 +69,9 @@ class DetectorTimers(Timers):
         return soon if due is None else min(soon, max(due, self._held_until))
 
     def may_be_due(self, now: int) -> bool:
-        if self._awake_at is not None and now - self._awake_at > _PAUSE:
-            self._held_until = now + _LISTENING
+        if self._awake_at is not None and (pause := now - self._awake_at) > _PAUSE:
+            # In proportion to the pause, so that a throttled node still gets to its timers.
+            remaining = self._held_until - self._awake_at
+            self._held_until = now + max(remaining, min(pause // 3, _LISTENING))
         self._awake_at = now
         return now >= self._held_until and super().may_be_due(now)

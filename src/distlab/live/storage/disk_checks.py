@@ -93,7 +93,7 @@ class DiskChecks:
                     restarts += group.restarts
         except (LostData, OSError) as error:
             reason = _unusable(error) if isinstance(error, OSError) else str(error)
-            self._refusals[node] = f"{node} stays down.\n{reason}"
+            self._refusals[node] = f"{node} stays down until its files are repaired.\n{reason}"
             return None
         return restarts
 
@@ -148,7 +148,7 @@ class DiskChecks:
                     good.append(inventory)
             is_new = any(part not in inventories[node].rebuilding for node in victims)
             if is_new and not group.can_rebuild(part, good, lost):
-                faults = {node: plan[node][part] for node in victims}
+                faults = {node: "; ".join(sorted({*plan[node].values()})) for node in victims}
                 raise LostData(_refusal(group, part, faults, inventories))
         return plan
 
@@ -222,7 +222,7 @@ def _refusal(
     lines.append(f"No other node is sure to have a complete copy{of_part}.")
     lines.append("Put the files back, or restore the whole data directory from one backup.")
     folders = " and ".join(os.path.relpath(inventories[node].folder) for node in faults)
-    lines.append(group.remedy or f"To accept the loss, delete any damaged files and {folders}")
+    lines.append(group.remedy or f"To accept the loss, delete the damaged files and {folders}")
     return "\n".join(lines)
 
 

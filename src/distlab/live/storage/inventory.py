@@ -5,8 +5,8 @@ with the length and the checksum of the synced prefix. Files only grow, unless t
 file is intact if it still starts with that prefix. Separate entries let several processes write without a lock.
 
 An entry is written after its data, and removed before it, so a kill can only leave the inventory knowing too little.
-Entries are not synced. After a power failure they may be older, and we rely on the file system's journal to keep
-removals in order. If it does not, an intact file counts as damaged.
+Entries are not synced, so after a power failure they may be older. An intact file then counts as damaged only if its
+entry reached the device during the file's own sync, or if the file system did not keep removals in order.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ INVENTORIES: Final = "_inventory"
 STORE: Final = "_store"
 """The name of the shared store's inventory."""
 _REBUILDING: Final = ".rebuilding"
+_UNFINISHED: Final = "unfinished"
 _HEADER: Final = struct.Struct("<QI")
 _BLOCK: Final = 1 << 20
 
@@ -55,15 +56,16 @@ class Inventory:
         return inventory if inventories and inventory.exists() else None
 
     def exists(self) -> bool:
-        return self.folder.is_dir()
+        return self.folder.is_dir() and not (self.folder / _UNFINISHED).exists()
 
     def create(self, unlisted: Sequence[str] = ()) -> None:
         """List the files as they are, except for drafts, hidden files and those that match ``unlisted``."""
-        self.folder.mkdir(parents=True, exist_ok=True)
+        (self.folder / _UNFINISHED).mkdir(parents=True, exist_ok=True)
         for path in self.files():
             name = path.rpartition("/")[2]
             if not any(fnmatch(name, pattern) for pattern in ("~*", ".*", *unlisted)):
                 self.add(path)
+        (self.folder / _UNFINISHED).rmdir()
 
     def files(self) -> list[str]:
         """Return the files that the directory has now."""
@@ -98,9 +100,9 @@ class Inventory:
         self.forget(path)  # its creator, in another process, may have listed it in between
 
     def shorten(self, path: str, size: int) -> None:
-        """Call this before truncating the file."""
+        """Call this before truncating the file. A damaged file keeps its entry, so that the next check finds it."""
         listed = _read(self._place(path))
-        if listed and size < listed.size:
+        if listed and size < listed.size and not self._fault(listed):
             self.forget(path)
             self._write(Entry(path))
             self.add(path, size)
@@ -185,10 +187,9 @@ def inventory_of(node: Node) -> Inventory | None:
 
 
 def summary(faults: dict[str, str]) -> str:
-    """Describe the first fault, and count the others."""
-    path, fault = next(iter(faults.items()))
-    others = f" (files affected: {len(faults):,})" if len(faults) > 1 else ""
-    return f"{path} {fault}{others}"
+    """Describe the first three faults, and count the others."""
+    text = ", ".join(f"{path} {fault}" for path, fault in list(faults.items())[:3])
+    return text if len(faults) <= 3 else f"{text} ({len(faults):,} files in all)"
 
 
 def _read(place: str) -> Entry | None:

@@ -45,6 +45,7 @@ from distlab.trace import Kind
 
 _RESTART_DELAY: Final = SECOND
 """The time for which a killed node stays down, so that one that is killed at every start does not occupy a core."""
+_RECHECK_DELAY: Final = 5 * SECOND
 
 
 class Supervisor(Controls):
@@ -212,6 +213,7 @@ class Supervisor(Controls):
         for one in slot.hosted:
             restarts = self._disk_checks.check(one.address, running)
             if restarts is None:
+                self.after(_RECHECK_DELAY, partial(self.restart, slot, slot.incarnation))
                 return False
             reason = f"it restarts, because {one.address} has lost files"
             for other in self.slots.values():

@@ -69,6 +69,8 @@ class Repeats:
         if key not in self._queued:
             if len(self._queued) < _MAX_DISTINCT:
                 self._queued.add(key)
+            # An older report must not follow this one. Each of those that are dropped has a copy in the queue.
+            self._held = {other: held for other, held in self._held.items() if held[1] != name}
             self._send(blob, name, cause)
         elif len(blob) < APART:
             self._held.pop(key, None)  # so that they leave in the order of their last copies
