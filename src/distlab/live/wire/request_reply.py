@@ -113,6 +113,7 @@ class Requester:
         context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
         self._socket = context.socket(zmq.REQ)
         self._socket.reconnect_ivl = -1
+        self._socket.handshake_ivl = 0  # a paused cluster has not ended
         # After Ctrl-C, a command may send another request, and must not get the reply to the interrupted one.
         self._socket.req_relaxed = True
         self._socket.req_correlate = True
