@@ -1,4 +1,4 @@
-"""Each system that keeps data is frozen as a whole for 40 s, and runs beside eight busy processes."""
+"""Each system that keeps data is frozen as a whole for 40 s, and runs next to eight busy processes."""
 
 import contextlib
 import subprocess
