@@ -101,9 +101,9 @@ def with_last_replica(apply: Apply) -> Apply:
         if known is None or known.life == cluster.brokers[command.broker].life:
             return cluster
         partitions = dict(cluster.partitions)
-        for name, state in cluster.partitions.items():
+        for name, old in before.partitions.items():
+            state = partitions[name]
             if state.leader and command.broker in state.replicas:
-                old = before.partitions[name]
                 partitions[name] = structs.replace(
                     state, leader_epoch=old.leader_epoch + 1, version=old.version + 1
                 )
