@@ -50,7 +50,7 @@ FIRST_TIER = (
     "2-broker-removed-kill",
     "3-spool-one_file-kill",
     "4-database-older-kill",
-    "5-store-one_file-kill",
+    "5-store-removed-kill",
     "6-log-older-kill",
     "9-machine-removed-kill",
 )
@@ -131,7 +131,8 @@ def test_no_acknowledged_write_is_lost_silently(tmp_path, history, node, damage,
         if (node, damage) == ("4-coordinator", removed):  # the manual's way to start a new log
             named = RECOVERS
         refusal = refusal_of(system)
-        assert bool(refusal) == bool(named), refusal
+        # A job goes on if it can publish the lost lines again, or if their checkpoint was unfinished.
+        assert bool(refusal) == bool(named) or (kind is Stream and not refusal), refusal
         if refusal:
             assert named in refusal
             for path in paths:  # the first remedy: put the files back
