@@ -35,7 +35,7 @@ class LogEnd(Struct, frozen=True):
     epoch: int
     offset: int
     is_complete: bool
-    """False if the broker has lost this log, and has not been in sync since."""
+    """False from the loss of this log until the broker is in sync again."""
 
 
 class LogEnds(Message, frozen=True):
