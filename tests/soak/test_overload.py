@@ -1,6 +1,7 @@
 """Each system that keeps data is frozen as a whole for 40 s, and runs next to eight busy processes."""
 
 import contextlib
+import os
 import subprocess
 import sys
 import time
@@ -17,9 +18,11 @@ WRITES = {Log: 20_000, Scheduler: 400, Databases: 100, Stream: 20_000, Znodes: 1
 
 @contextlib.contextmanager
 def busy_processes():
+    """Each has its own session, because Linux may divide the CPU equally between sessions."""
+    command = [sys.executable, "-c", f"import os\nwhile os.getppid() == {os.getpid()}: pass"]
     with contextlib.ExitStack() as stack:
         for _ in range(8):
-            process = stack.enter_context(subprocess.Popen([sys.executable, "-c", "while 1: pass"]))
+            process = stack.enter_context(subprocess.Popen(command, start_new_session=True))
             stack.callback(process.kill)
         yield
 

@@ -88,12 +88,20 @@ class JobFiles:
         if not FolderStore(file.parent).put_if_absent(file.name, msgspec.json.encode(record)):
             return False
         spool = self.directory.parent
-        Inventory(spool.parent / INVENTORIES, spool.name, spool).add(str(file.relative_to(spool)))
+        _inventory(spool).add(str(file.relative_to(spool)))
         return True
+
+
+def _inventory(spool: Path) -> Inventory:
+    return Inventory(spool.parent / INVENTORIES, spool.name, spool)
 
 
 def _read(file: Path, kind: type[_Record]) -> _Record:
     try:
         return msgspec.json.decode(file.read_bytes(), type=kind)
     except ValueError as error:
-        raise DamagedFile(f"{file} is damaged ({error}): restore or delete it") from None
+        spool = file.parents[1] if file.parent.name.isdecimal() else file.parent
+        inventory = _inventory(spool).folder
+        raise DamagedFile(
+            f"{file} is damaged ({error}): restore it, or delete it and {inventory}"
+        ) from None

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import os
 from collections import deque
 from collections.abc import Mapping
 from pathlib import Path
 
 from distlab.core import Store
 from distlab.jobs import JobFailed
+from distlab.live import sync_path
 from grading.lab5_streaming.own_job.sink import COMMITTED, PUBLISHED, Chunk, committed_chunks
 
 _MARKERS = 1000
@@ -34,9 +34,9 @@ class Publisher:
                 return
             self._append(chunk, store.get(chunk.key, chunk.start, chunk.size))
         for name in {chunk.file for chunk in chunks}:
-            _sync(self._out / name)
+            sync_path(self._out / name)
         if chunks:
-            _sync(self._out)
+            sync_path(self._out)
         for key in keys:
             self._markers.append(PUBLISHED + key.removeprefix(COMMITTED))
             store.put_if_absent(self._markers[-1], b"")
@@ -66,11 +66,3 @@ class Publisher:
             f"{self._out / name} {what}. Either the file was changed, or the sink or the checkpoints have a bug, "
             "which make grade LAB=5 may find. Start again with a new output directory"
         )
-
-
-def _sync(path: Path) -> None:
-    file = os.open(path, os.O_RDONLY)
-    try:
-        os.fsync(file)
-    finally:
-        os.close(file)

@@ -1,8 +1,8 @@
 """Compares a node's disk with its inventory before the node starts, and decides what to do about a loss.
 
 No program is asked to cope with half of its files. A part with any fault is moved away whole, and marked as being
-rebuilt, which the node ends once it has caught up. If too few good copies remain, nothing is touched, and the node
-does not start.
+rebuilt, which the node ends once it has caught up. If too few good copies remain, the node does not start, and
+keeps all files but those that it can recreate.
 """
 
 from __future__ import annotations

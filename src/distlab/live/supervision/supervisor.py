@@ -210,10 +210,13 @@ class Supervisor(Controls):
         if self._disk_checks is None or not self.has_begun:
             return True
         running = [one.address for one in self.slots.values() if one.child is not None]
+        began = self._recorder.now()
         for one in slot.hosted:
             restarts = self._disk_checks.check(one.address, running)
             if restarts is None:
-                self.after(_RECHECK_DELAY, partial(self.restart, slot, slot.incarnation))
+                # A check blocks this thread, so a large disk is read again less often.
+                delay = max(_RECHECK_DELAY, 20 * (self._recorder.now() - began))
+                self.after(delay, partial(self.restart, slot, slot.incarnation))
                 return False
             reason = f"it restarts, because {one.address} has lost files"
             for other in self.slots.values():
