@@ -141,6 +141,14 @@ def test_no_acknowledged_write_is_lost_silently(tmp_path, history, node, damage,
             assert refusal_of(system) is None
 
 
+def test_a_streaming_job_does_not_resume_without_its_store(tmp_path, history):
+    with system_in(Stream, tmp_path) as system:
+        restore(system, history(Stream, "kill"))
+        shutil.rmtree(system.data / CLUSTER / "store")
+        with pytest.raises(Refused, match="store has lost data"):
+            system.start()
+
+
 @pytest.mark.nightly
 @pytest.mark.parametrize("node", ["2-kafka", "3-spool", "4-coordinator", "4-database"])
 def test_a_system_works_again_once_its_loss_is_accepted(tmp_path, history, node):
