@@ -151,3 +151,45 @@ def test_the_only_copy_of_a_partition_may_lose_nothing_but_its_index(disks, lost
     disks.file("b1", lost).unlink()
     with pytest.raises(LostData, match="complete copy of only-0"):
         disks.checks.check_all()
+
+
+def test_accepting_a_loss_leaves_no_partition_with_a_gap(disks):
+    disks.write(["b1"], "only-0/0.log")
+    for path in ("only-0/0.log", SEGMENT):
+        disks.file("b1", path).unlink()
+    with pytest.raises(LostData, match=r"move \S+/only-0 and \S+/b1/disk/t-0 away, and delete"):
+        disks.checks.check_all()
+
+
+@pytest.mark.parametrize("is_recreated", [False, True])
+def test_a_log_without_its_topics_id_is_kept_unless_it_is_of_a_deleted_topic(lab, is_recreated):
+    use = Use(lab, noise=QUIET)
+    simulation = use.simulation
+    delete = import_module("grading.lab2_log.shared.topics").DeleteTopic
+
+    def create_again():
+        active = next(c for c in ("c1", "c2", "c3") if simulation.probes()[c].is_active)
+        simulation.up["gateway"].send(
+            active, delete(0, "t", simulation.up["b2"].node.topic_ids["t"])
+        )
+        use.run_for(SECOND)
+        use.say(use.requests.NewTopic("t", 1, 3))
+
+    use.say(use.requests.NewTopic("t", 1, 3))
+    use.put("t-0", "deleted")
+    create_again()
+    use.put("t-0", "old")
+    files = {broker: simulation.devices[broker].files for broker in BROKERS}
+    old = {path: files["b1"].read(path) for path in files["b1"].files() if path.startswith("t-0/")}
+    if is_recreated:
+        create_again()
+        use.run_for(SECOND)
+    for broker in BROKERS:
+        simulation.crash(broker, "killed", Survival.ALL)
+        files[broker].delete("topic.ids")
+    for path, data in old.items() if is_recreated else ():
+        files["b1"].append(path, data)  # as if b1 had missed the deletion
+    for broker in BROKERS:
+        simulation.start(broker)
+    use.run_for(2 * SECOND)
+    assert values(use, "t-0") == ([] if is_recreated else [b"old"])

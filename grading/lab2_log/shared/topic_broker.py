@@ -127,8 +127,7 @@ class TopicBroker(Broker):
         stored = self.topic_ids.get(topic_of(name), -1)
         if topic.id < stored:
             return  # The announcement was delayed, and its topic has been deleted.
-        if stored < 0 and not topic.first_epoch:
-            # No topic was deleted before this one, so any logs are its own, even if their ID was lost.
+        if stored < 0 and not self.has_log_of_deleted_topic(announcement, sender):
             self.store_topic_id(topic_of(name), topic.id)
         elif topic.id > stored:
             self.replace_topic(topic_of(name), topic.id)
@@ -141,6 +140,17 @@ class TopicBroker(Broker):
             self.partitions[name].log.config = structs.replace(
                 config, retention_bytes=None, retention_time=None, compact=False
             )
+
+    def has_log_of_deleted_topic(self, announcement: Announcement, sender: Address) -> bool:
+        """Decide by the log's epochs, because its topic's ID was lost, or has never been stored."""
+        name, first_epoch = announcement.news.state.partition, announcement.topic.first_epoch
+        if not first_epoch or not self.disk.files(f"{name}/"):
+            return False
+        self.on_leader_and_isr(announcement.news, sender)  # this opens the log
+        partition = self.partitions.get(name)
+        return (
+            partition is not None and NO_EPOCH < self.epoch_of_last_batch(partition) < first_epoch
+        )
 
     def on_live_topics(self, live: LiveTopics) -> None:
         for topic, stored in list(self.topic_ids.items()):

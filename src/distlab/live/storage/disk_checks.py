@@ -10,6 +10,7 @@ from __future__ import annotations
 import os
 import shutil
 import tempfile
+from collections import ChainMap
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -93,6 +94,7 @@ class DiskChecks:
                     restarts += group.restarts
         except (LostData, OSError) as error:
             reason = _unusable(error) if isinstance(error, OSError) else str(error)
+            self._losses.pop(node, None)
             self._refusals[node] = f"{node} stays down until its files are repaired.\n{reason}"
             return None
         return restarts
@@ -206,7 +208,9 @@ def _lost_parts(
             by_part.setdefault(group.part_of(path), {})[path] = fault
     lost = {part: summary(faults) for part, faults in by_part.items()}
     if WHOLE in lost:
-        return dict.fromkeys(sorted(held[node]), lost[WHOLE]) | lost
+        return dict.fromkeys(
+            sorted({*held[node], *lost}), summary(dict(ChainMap(*by_part.values())))
+        )
     return lost
 
 
@@ -222,7 +226,16 @@ def _refusal(
     lines.append(f"No other node is sure to have a complete copy{of_part}.")
     lines.append("Put the files back, or restore the whole data directory from one backup.")
     folders = " and ".join(os.path.relpath(inventories[node].folder) for node in faults)
-    lines.append(group.remedy or f"To accept the loss, delete the damaged files and {folders}")
+    # Without its inventory, the rest of a damaged part would pass for a complete copy.
+    remains = set()
+    for node in faults:
+        for damaged in set(map(group.part_of, inventories[node].faults())) - {WHOLE}:
+            if (path := inventories[node].root / damaged).exists():
+                remains.add(os.path.relpath(path))
+    moves = f"move {' and '.join(sorted(remains))} away, and " if remains else ""
+    lines.append(
+        group.remedy or f"To accept the loss, {moves}delete the damaged files and {folders}"
+    )
     return "\n".join(lines)
 
 
