@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import os
 import sqlite3
+import sys
 from unittest import mock
 
 import psycopg
@@ -22,6 +23,8 @@ PASSWORD = "hunter2"
 
 
 class Server:
+    program = staticmethod(postgres._program)
+
     def __init__(self):
         try:
             self.home = postgres.make()
@@ -63,18 +66,18 @@ def prepared(place):
 
 
 class Databases(Project):
-    """``db1`` is SQLite, and ``db2`` is at the URL."""
+    """``db1`` is SQLite or at ``first``, and ``db2`` is at the URL."""
 
     lab = "lab4_transactions"
 
-    def __init__(self, folder, url="sqlite", solution="reference", timeouts=""):
+    def __init__(self, folder, url="sqlite", solution="reference", timeouts="", first="sqlite"):
         super().__init__(folder)
-        (folder / "db.toml").write_text(f'{timeouts}\n[databases]\ndb1 = "sqlite"\ndb2 = "{url}"')
+        (folder / "db.toml").write_text(f'{timeouts}\n[databases]\ndb1 = "{first}"\ndb2 = "{url}"')
         self.options = ["--config=db.toml"]
         self.solution = solution
         self.data = folder / "sql-data/distlab-data" / self.lab / solution
         self.places = {
-            "db1": self.data / "db1.sqlite",
+            "db1": self.data / "db1.sqlite" if first == "sqlite" else first,
             "db2": self.data / "db2.sqlite" if url == "sqlite" else url,
         }
 
@@ -92,9 +95,14 @@ class Databases(Project):
             self.folder, "live", "--lab=4", f"--solution={self.solution}", *self.options, code=code
         )
 
-    def connect(self):
+    def connect(self, has_psycopg=True):
         with mock.patch.dict(os.environ, DISTLAB_ROOT=str(self.folder)):
-            return sql.connect()
+            connection = sql.connect()
+        if not has_psycopg:
+            with mock.patch.dict(sys.modules, {"distlab.sql.postgres": None}):
+                for name in connection.databases:
+                    connection._route(name)
+        return connection
 
     def sql(self, text, code=0):
         return output_of(self.folder, "sql", "-c", text, code=code)

@@ -110,11 +110,11 @@ def test_a_commit_is_visible_in_both_databases_when_it_returns(cluster, connecti
 def test_no_error_and_no_transaction_control_commits_any_part(cluster, connection, name):
     for statement, *parameters in [
         ["COMMIT"], [";; end"], ["ROLLBACK AND CHAIN"], ["--\rCOMMIT -- \nEND"], ["/* /* */ */ COMMIT"],
-        ["/* /* */ COMMIT"], ["PREPARE/**/TRANSACTION 'a'"], ["SELECT 1; COMMIT"], ["SAVEPOINT a"],
+        ["/* /* */ COMMIT"], ["PREPARE/**/TRANSACTION 'a'"], ["SELECT 1; COMMIT"], ["ROLLBACK TO a"],
         ["DO $$ BEGIN COMMIT; END $$"], ["INSERT OR ROLLBACK INTO account VALUES (1)"], [INSERT],
         ["ATTACH ':memory:' AS a"], ["PRAGMA application_id = 1"], ["COPY account FROM STDIN"],
         ["DELETE FROM account\0 WHERE id = 2"], ["SELECT ?", object()], ["SELECT ?", 1, 2], ["SELECT ?", "\udcff"],
-        ["SET client_encoding = LATIN1"], ["SELECT length(?)", "x" * 2**22],
+        ["SELECT length(?)", "x" * 2**22],
         ["WITH RECURSIVE r(a) AS (SELECT ? UNION ALL SELECT a FROM r) SELECT * FROM r", "x" * 10**5],
     ]:  # fmt: skip
         everywhere(connection, INSERT)
@@ -138,17 +138,6 @@ def test_a_client_cannot_commit_after_a_failed_or_missing_statement(cluster, nam
         cluster.call("teller", "Commit", branch=branch, statements={name: 2})["outcome"] == "Fail"
     )
     assert cluster.in_both(SELECT) == [[], []]
-
-
-def test_postgres_does_not_prepare_a_failed_transaction(cluster):
-    from grading.lab4_transactions.playground.postgres import Postgres
-
-    session = Postgres(cluster.places["db2"]).begin(lambda is_waiting: None)
-    with pytest.raises(Aborted, match="division by zero"):
-        session.execute("SELECT 1 / 0", [])
-    with pytest.raises(Aborted):
-        session.prepare("name")
-    session._connection.close()
 
 
 @BOTH
@@ -184,8 +173,6 @@ def test_a_dump_loads_and_a_comment_ends_with_its_line(cluster):
     )
     output_of(cluster.folder, "sql", "dump.sql")
     assert directly(cluster.places["db1"], "SELECT * FROM c") == [(1,)]
-    assert "second /*" in cluster.sql(f"/* /* */ {INSERT}; -- */\nCOMMIT", USAGE)
-    assert "drop it first" in cluster.sql("CREATE TEMP TABLE c (a); COMMIT", FAILED)
 
 
 @BOTH

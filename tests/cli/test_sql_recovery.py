@@ -88,8 +88,9 @@ def test_a_log_without_its_last_commit_or_a_new_log_decides_nothing(tmp_path, se
     assert "has forgotten a commit" in project.shown
     shutil.rmtree(project.data / "coordinator")
     assert "To commit by hand" in project.refusal(SETUP)
-    (image,) = prepared(project.places["db1"])
-    image.replace(project.places["db1"])
+    (project.data / "db1/if-committed.sqlite").replace(project.places["db1"])
+    shutil.rmtree(project.data / "db1/redo")
+    (project.data / "_inventory/db1.commit").unlink()
     with project.running():
         project.sql("SELECT * FROM t; \\use db2\nSELECT pg_sleep(1); COMMIT")
     ((name,),) = prepared(project.places["db2"])
@@ -100,8 +101,8 @@ def test_recovery_does_not_overwrite_an_outside_writer(tmp_path):
     project = Databases(tmp_path)
     stop_in_doubt(project)
     directly(project.places["db1"], "CREATE TABLE theirs (a)")
-    # As if db2 had committed, and had crashed before deleting its image.
-    shutil.copy(*prepared(project.places["db2"]), project.places["db2"])
+    # As if db2 had committed, and had crashed before deleting its redo file.
+    shutil.copy(project.data / "db2/if-committed.sqlite", project.places["db2"])
     directly(project.places["db2"], "CREATE TABLE theirs (a)")
     with project.running():
         until(lambda: "another program has changed" in project.states("db1")[0])

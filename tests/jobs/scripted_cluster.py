@@ -2,15 +2,16 @@
 
 import gc
 import tempfile
+from functools import partial
 from pathlib import Path
 from threading import Thread
+from unittest import mock
 
 import msgspec
 import pytest
 import zmq
 
 from distlab.core import Ok
-from distlab.core.codec import decoder
 from distlab.live.process.mailbox import Mailbox
 from distlab.live.supervision.control_socket import (
     Ask,
@@ -22,7 +23,9 @@ from distlab.live.supervision.control_socket import (
     Refused,
 )
 from distlab.live.wire.request_reply import Router
-from distlab.sql.protocol import Rows, RunSql
+from distlab.sql.link import Hello, Listener, Run
+from distlab.sql.protocol import Location
+from distlab.sql.session import Result
 
 STOP = object()
 """In place of a reply, this closes the socket."""
@@ -31,13 +34,19 @@ STOP = object()
 class ScriptedCluster:
     def __init__(self, socket, nodes):
         self.states = dict.fromkeys(nodes, "up")
-        self.replies = {"RunSql": [Ok(Rows([], [], 1))]}
+        self.replies = {"Run": [Ok(Result(count=1))]}
         """The successive replies to each operation. The last one repeats, and the default is ``Ok(())``."""
         self.requests = []
-        """The name and the node of each request, except probes."""
+        """The name and the node of each request, except those that only connect."""
         self.statements = []
         self._router = Router(f"ipc://{socket}")
         self._closing = Mailbox()
+        self._listeners = {}
+        for name in nodes:
+            node = mock.Mock()
+            node._context.mailbox = self._closing
+            node._context.transport.endpoint = f"ipc://{socket}-{name}"
+            self._listeners[name] = Listener(node, partial(self._reply_on_link, name))
         self._thread = Thread(target=self._serve, daemon=True)
         self._thread.start()
 
@@ -51,9 +60,13 @@ class ScriptedCluster:
         self._closing.close()
 
     def _serve(self):
-        sources = [self._router.socket, self._closing.fileno()]
+        links = dict(self._closing.watched)
+        sources = [self._router.socket, self._closing.fileno(), *links]
         try:
-            while self._closing.fileno() not in zmq.select(sources, [], [])[0]:
+            while self._closing.fileno() not in (ready := zmq.select(sources, [], [])[0]):
+                if ready[0] in links:
+                    links[ready[0]]()
+                    continue
                 envelope, body = self._router.receive()
                 reply = self._reply(msgspec.msgpack.decode(body[-1], type=Asked))
                 if reply is STOP:
@@ -63,15 +76,31 @@ class ScriptedCluster:
                 self._router.try_to_reply(envelope, msgspec.msgpack.encode(reply))
         finally:
             self._router.close()
+            for listener in self._listeners.values():
+                for key in listener._selector.get_map().values():
+                    key.fileobj.close()
+                listener._selector.close()
+
+    def _reply_on_link(self, node, peer, request, reply):
+        if isinstance(request, Run):
+            self.statements.append(request.statement.sql)
+        outcome = Ok() if isinstance(request, Hello) else self._next(type(request).__name__, node)
+        if outcome is STOP:
+            self._closing.post(lambda: None)
+        else:
+            reply(outcome)
 
     def _reply(self, request):
         if isinstance(request, Probe):
             nodes = [NodeStatus(name, state, None, 1) for name, state in self.states.items()]
             return Probed(nodes, dict.fromkeys(self.states))
         name = request.operation if isinstance(request, Ask) else "Crash"
-        self.requests.append((name, request.node))
-        if name == "RunSql":
-            self.statements.append(decoder(RunSql).decode(request.fields).sql)
+        if name == "Locate" and name not in self.replies:
+            return Ok(Location(self._listeners[request.node].path))
+        return self._next(name, request.node)
+
+    def _next(self, name, node):
+        self.requests.append((name, node))
         replies = self.replies.get(name, [Ok(())])
         return replies.pop(0) if len(replies) > 1 else replies[0]
 

@@ -1,12 +1,14 @@
 """An SQLite database of lab 4's kept cluster, with the empty table ``item``."""
 
 import sqlite3
-from contextlib import closing
+from contextlib import closing, contextmanager
 
 import pytest
 
 from distlab.sql import Aborted
+from distlab.sql.packing import pack, unpack
 from distlab.sql.protocol import COORDINATOR
+from distlab.sql.session import Statement
 from tests.jobs.kept_labs import load_reference
 
 load_reference("4")
@@ -22,12 +24,10 @@ INSERT = "INSERT INTO item VALUES (1)"
 
 @pytest.fixture
 def database(tmp_path):
-    converters = dict(sqlite3.converters)  # Sqlite registers its own for the whole process
     created = Sqlite(tmp_path, "db1")
     run_directly(created, "CREATE TABLE item (id PRIMARY KEY); PRAGMA journal_mode = WAL")
     yield created
-    sqlite3.converters.clear()
-    sqlite3.converters.update(converters)
+    lose_sessions(created)
 
 
 def run_directly(database, script):
@@ -40,13 +40,40 @@ def items(database):
         return [item for (item,) in connection.execute("SELECT id FROM item")]
 
 
-def refuse_to_wait(is_waiting):
-    if is_waiting:
-        raise Aborted("it would have to wait")
+def refuse_to_wait():
+    raise Aborted("it would have to wait")
+
+
+def begin(session):
+    session.begin(lambda: None, refuse_to_wait)
+
+
+@contextmanager
+def transaction_in(database):
+    with closing(database.open_session()) as session:
+        try:
+            begin(session)
+            yield session
+        finally:
+            session.roll_back()
+
+
+def run(session, sql, *parameters):
+    result = session.execute(Statement(sql, pack([parameters])))
+    return result.error or unpack(result.rows)
+
+
+def lose_sessions(database):
+    """Close the connections as the end of their process would."""
+    for session in database._sessions:
+        session.prepared_name = ""
+    database.close()
 
 
 def leave_in_doubt(database, name=NAME):
     """Prepare the insertion of item 1, and lose its session, as in a crash."""
-    with closing(database.begin(refuse_to_wait)) as session:
-        session.execute(INSERT, [])
-        session.prepare(name)
+    crashing = Sqlite(database.file.parent, "db1")
+    with transaction_in(crashing) as session:
+        run(session, INSERT)
+        session.prepare(str(name))
+    lose_sessions(crashing)

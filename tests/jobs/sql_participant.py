@@ -12,14 +12,14 @@ from distlab.core.solo import Solo
 from distlab.live.process.mailbox import Mailbox
 from distlab.sql.protocol import COORDINATOR, RunSql
 from tests.jobs.kept_labs import load_reference
-from tests.jobs.sql_databases import INSERT, NAME, TXN
+from tests.jobs.sql_databases import INSERT, NAME, TXN, lose_sessions
 from tests.labs.solutions import sent
 
 load_reference("4")
 
+from grading.lab4_transactions.playground.front import SqlParticipant
 from grading.lab4_transactions.playground.participant import (
     Scan,
-    SqlParticipant,
     SqlParticipantConfig,
 )
 from grading.lab4_transactions.playground.settings import Settings
@@ -90,15 +90,14 @@ class Participant(Solo):
 
     def close(self):
         self.node.threads.shutdown()
-        for branch in self.node.branches.values():
-            branch.close()
+        lose_sessions(self.node.database)
         self.mailbox.close()
 
 
 @pytest.fixture
 def start(database, tmp_path, request):
     def start_participant(settings=Settings, **options):
-        participant = Participant(tmp_path, settings(lock_timeout=0.01, **options))
+        participant = Participant(tmp_path, settings(**options))
         request.addfinalizer(participant.close)
         return participant
 

@@ -8,6 +8,7 @@ import pytest
 
 from distlab.core import Fail, Ok
 from distlab.sql.protocol import COORDINATOR, TELLER, Rollback, RunSql
+from tests.cli.kept_log import until
 from tests.jobs.kept_labs import load_reference
 from tests.jobs.sql_databases import INSERT, TXN, items
 from tests.jobs.sql_databases import database as database  # a fixture
@@ -17,6 +18,8 @@ from tests.labs.solutions import sent
 
 load_reference("4")
 
+from grading.lab4_transactions.playground.branch import HostedBranch
+from grading.lab4_transactions.playground.client import Client
 from grading.lab4_transactions.playground.participant import MAX_BRANCHES, Tick
 from grading.lab4_transactions.playground.teller import QueryBranch, steps_for
 from labs.lab4_transactions.twophase import Ack, Decision, Inquiry, Refused, Txn, Vote, Work
@@ -47,7 +50,7 @@ def test_a_branch_that_has_ended_cannot_begin_again(start):
 def test_the_number_of_open_branches_is_limited(start):
     participant = start()
     for number in range(MAX_BRANCHES - 1):
-        participant.node.new_branch(f"other-{number}")
+        participant.node.open_branch(HostedBranch, f"other-{number}", Client())
     participant.reach("IDLE")
     assert "at most 64 transactions" in participant.outcome(RunSql("b2", 1, INSERT)).reason
 
@@ -130,7 +133,7 @@ def test_work_must_name_all_statements_of_an_idle_branch(start, stage, work):
 
 def test_a_transaction_cannot_have_two_branches_in_one_database(start):
     participant = start().reach("SEALED")
-    participant.node.new_branch("b2")
+    participant.node.open_branch(HostedBranch, "b2", Client())
     (reply,) = participant.replies(Work(TXN, steps_for("db1", "b2", 0)))
     assert isinstance(reply, Refused)
 
@@ -171,3 +174,47 @@ def test_a_commit_without_a_vote_aborts_the_branch(start, database):
 def test_an_abort_that_arrives_during_the_prepare_is_requested_again(start):
     replies = start().reach("PREPARING").replies(Decision(TXN, False))
     assert replies == [Vote(TXN, "yes"), Inquiry(TXN)]
+
+
+@pytest.mark.parametrize(
+    ("holder", "timeout", "gives_up"),
+    [("IDLE", 1e-9, True), ("IDLE", 60, False), ("IN_DOUBT", 1e-9, False)],
+)
+def test_a_wait_for_a_lock_times_out_unless_a_transaction_is_in_doubt(
+    start, holder, timeout, gives_up
+):
+    participant = start(lock_timeout=timeout).reach(holder)
+    participant.call(RunSql("b2", 1, INSERT))
+    first, second = participant.node.branches.values()
+    until(lambda: second.info().state == "waits for a lock")
+    first.entered -= 1
+    participant.fire(Tick())
+    reason = second.abort_reason
+    assert participant.outcome(Rollback("b2")) == Ok()
+    assert ("too long for a lock" in reason) == gives_up
+
+
+@pytest.mark.parametrize(("is_undone", "vote"), [(True, "yes"), (False, "no")])
+def test_a_branch_can_commit_after_an_error_only_if_a_savepoint_has_undone_it(
+    start, is_undone, vote
+):
+    participant = start().reach("IDLE")
+    participant.outcome(RunSql("b1", 2, "SAVEPOINT a"))
+    assert "UNIQUE constraint" in participant.outcome(RunSql("b1", 3, INSERT)).reason
+    if is_undone:
+        participant.outcome(RunSql("b1", 4, "ROLLBACK TO a"))
+    participant.replies(Work(TXN, steps_for("db1", "b1", 3 + is_undone)))
+    assert participant.replies(PREPARE) == [Vote(TXN, vote)]
+
+
+def test_an_invalid_parameter_ends_the_branch(start):
+    participant = start().reach("IDLE")
+    assert (
+        "exactly one of the keys" in participant.outcome(RunSql("b1", 2, "SELECT ?", ({},))).reason
+    )
+    assert participant.stages == []
+
+
+def test_a_session_has_one_unprepared_branch_at_a_time(start):
+    node = start().reach("PREPARING").node
+    assert "still ending" in node.open_branch(HostedBranch, "b2", node.branches["b1"].client)

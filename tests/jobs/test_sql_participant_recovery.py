@@ -99,9 +99,8 @@ def test_scans_do_not_replace_a_branch_that_has_its_session(start):
 def test_a_transaction_that_an_administrator_has_ended_is_not_reported_as_committed(
     start, database
 ):
-    leave_in_doubt(database)
-    participant = start()
-    # Only a PostgreSQL session returns False.
+    participant = start().reach("IN_DOUBT")
+    # Only PostgreSQL returns False.
     participant.node.finished(participant.node.branches["b1"], COMMIT, False)
     reason = "another program has ended the prepared transaction"
-    assert sent(participant.effects, to=TELLER) == [BranchEnded("b1", None, reason)]
+    assert sent(participant.effects, to=TELLER) == [BranchEnded("b1", None, reason, TXN)]

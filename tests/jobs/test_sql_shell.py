@@ -9,8 +9,9 @@ import pytest
 
 from distlab.cli.program import FAILED, PASSED, SETUP, USAGE
 from distlab.cli.sql_tool.sql import OUTCOME_UNKNOWN, sql
-from distlab.core import Fail, Info
+from distlab.core import Fail, Info, Ok
 from distlab.sql.protocol import LAB
+from distlab.sql.session import Result
 from tests.jobs.scripted_cluster import cluster_fixture
 
 cluster = cluster_fixture(LAB, ["coordinator", "teller", "db1", "db2"])
@@ -30,19 +31,20 @@ def run(*arguments):
     [
         ("\\use db3", "the databases are db1, db2"),
         ("\\connect db2", "unknown command"),
-        ("DELETE FROM item /* a /* b */ WHERE id = 1 */;", "a comment contains a second /*"),
+        ("COPY item FROM stdin;\n1", "the data of COPY must start on the next line"),
+        ("BEGIN READ ONLY;", "db1 is SQLite, which has no BEGIN READ ONLY"),
         ("DELETE FROM item \\use db2", "a semicolon is missing"),
     ],
 )
 def test_an_invalid_line_ends_a_script_and_rolls_back(cluster, capsys, line, message):
     assert run("-c", f"DELETE FROM sale;\n{line}\nCOMMIT;") == USAGE
     assert f"line 2: {message}" in capsys.readouterr().err
-    assert cluster.operations == ["RunSql", "Rollback"]
+    assert cluster.operations == ["Run", "Undo"]
 
 
 def test_quoted_backslashes_and_plain_comments_are_accepted(cluster):
     assert run("-c", "\\use db2\nSELECT '\\', '/* /*' /* a */; COMMIT;") == PASSED
-    assert cluster.requests == [("RunSql", "db2"), ("Commit", "teller")]
+    assert cluster.requests == [("Run", "db2"), ("FirstCommit", "teller")]
 
 
 @pytest.mark.parametrize("mistake", ["\\connect db2", "\\use db3\nROLLBACK;"])
@@ -57,17 +59,18 @@ def test_lines_pasted_after_a_mistake_do_not_reach_the_previous_database(
     assert cluster.requests == []
 
 
-@pytest.mark.parametrize(("script", "code"), [("DELETE FROM item;", FAILED), ("SELECT 1;", PASSED)])
-def test_a_script_without_a_commit_fails_if_it_may_have_written(cluster, script, code):
-    assert run("-c", script) == code
-    assert cluster.operations == ["RunSql", "Rollback"]
+@pytest.mark.parametrize(("may_have_written", "code"), [(True, FAILED), (False, PASSED)])
+def test_a_script_without_a_commit_fails_if_it_may_have_written(cluster, may_have_written, code):
+    cluster.replies["Run"] = [Ok(Result(may_have_written=may_have_written))]
+    assert run("-c", "PRAGMA optimize") == code
+    assert cluster.operations == ["Run", "Undo"]
 
 
 @pytest.mark.parametrize(
     ("reply", "code"), [(Fail("no"), FAILED), (Info("timeout"), OUTCOME_UNKNOWN)]
 )
 def test_the_exit_code_distinguishes_an_abort_from_an_unknown_outcome(cluster, reply, code):
-    cluster.replies["Commit"] = [reply]
+    cluster.replies["FirstCommit"] = [reply]
     assert run("-c", "DELETE FROM item; COMMIT;") == code
 
 

@@ -15,7 +15,7 @@ from tests.jobs.sql_databases import database as database  # a fixture
 SOLUTION = load_reference("4")
 
 from grading.lab4_transactions.playground.cluster import playground
-from grading.lab4_transactions.playground.coordinator import IDENTITY
+from grading.lab4_transactions.playground.log_folder import IDENTITY, LogFolder
 from grading.lab4_transactions.playground.settings import Settings
 
 
@@ -89,3 +89,18 @@ def test_a_transaction_that_remains_in_doubt_is_reported_even_without_its_databa
     assert "db1: b1 remains in doubt" in playground(SOLUTION, data).epilogue()[0]
     about = playground(SOLUTION, data, Settings({"db2": "sqlite"})).about
     assert "may have left transactions in doubt in db1" in "\n".join(about)
+
+
+def test_the_log_is_replaced_only_once_no_database_can_need_it(data, database):
+    folder = LogFolder(data)
+    leave_in_doubt(database)
+    folder.replacement_request.touch()
+    for settings in (Settings(), Settings({"db2": "sqlite"})):
+        assert "keeps its log" in "\n".join(playground(SOLUTION, data, settings).about)
+        assert folder.identity() == NAME.log
+    database.resolve(NAME, commit=True)
+    playground(SOLUTION, data)
+    new = folder.identity()
+    playground(SOLUTION, data)
+    assert folder.identity() == new != NAME.log
+    assert folder.retired() == {NAME.log}

@@ -4,12 +4,8 @@ import pytest
 
 from distlab.sql import Aborted
 from distlab.sql.lexer import is_transaction_control, with_numbered_parameters
+from distlab.sql.session import limited
 from distlab.sql.values import from_wire, to_wire
-from tests.jobs.kept_labs import load_reference
-
-load_reference("4")
-
-from grading.lab4_transactions.playground import database  # noqa: E402
 
 
 @pytest.mark.parametrize(
@@ -50,8 +46,8 @@ def test_the_nesting_of_lists_is_limited():
         to_wire([value])
 
 
-def test_a_value_without_an_sql_type_becomes_text_only_in_a_result():
-    assert database.limited([[1j]]) == [["1j"]]
+def test_a_value_without_an_sql_type_becomes_text_only_on_request():
+    assert to_wire(1j, others_as_text=True) == "1j"
     with pytest.raises(TypeError, match="a complex cannot be a parameter"):
         to_wire(1j)
 
@@ -71,5 +67,5 @@ def test_an_object_needs_exactly_one_known_tag(value):
 def test_reading_stops_at_the_first_row_that_makes_a_result_too_large(value, columns, allowed):
     rows = iter([[value] * columns] * (allowed + 2))
     with pytest.raises(Aborted, match="add a LIMIT"):
-        database.limited(rows)
+        limited(rows)
     assert len(list(rows)) == 1

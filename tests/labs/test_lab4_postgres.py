@@ -14,6 +14,7 @@ import pytest
 from distlab.core import Address
 from distlab.grade.solution import load_lab, load_solution
 from distlab.sql import Aborted
+from distlab.sql.session import Backend, History, Statement
 
 LAB = load_lab("4")
 SOLUTION = load_solution(LAB, LAB.part("B"), "reference")
@@ -177,40 +178,66 @@ def database(bank):
 def session(bank, database):
     """A transaction that has emptied both accounts."""
     bank.fresh()
-    with closing(database.begin(lambda is_waiting: None)) as begun:
-        begun.execute("UPDATE account SET balance = 0", [])
-        yield begun
+    with closing(database.open_session()) as opened:
+        opened.execute(Statement("UPDATE account SET balance = 0"))
+        yield opened
 
 
 def test_a_second_statement_cannot_commit_a_session(bank, session):
     with pytest.raises(Aborted, match="cannot insert multiple commands"):
-        session.execute("SELECT 1; COMMIT", [])
+        session.execute(Statement("SELECT 1; COMMIT"))
     assert bank.balances == [100, 100]
 
 
 def test_a_session_cannot_prepare_after_an_error(database, session):
     with pytest.raises(Aborted, match="division by zero"):
-        session.execute("SELECT 1 / 0", [])
-    with pytest.raises(Aborted, match="current transaction is aborted"):
+        session.execute(Statement("SELECT 1 / 0"))
+    with pytest.raises(Aborted, match="an earlier error"):
         session.prepare(NAME)
     assert database.prepared() == []
 
 
-def test_a_prepared_session_commits(bank, session):
+def test_a_prepared_transaction_commits_once(bank, database, session):
     session.prepare(NAME)
-    assert session.finish(NAME, commit=True)
+    assert database.resolve(NAME, commit=True)
     assert bank.balances == [0, 0]
+    assert not database.resolve(NAME, commit=True)
 
 
-def test_a_session_notices_that_an_administrator_has_ended_its_transaction(database, session):
+def test_no_other_error_of_a_commit_is_attributed_to_an_administrator(bank, session):
     session.prepare(NAME)
-    database.resolve(NAME, commit=False)
-    assert not session.finish(NAME, commit=True)
+    with (
+        closing(Postgres(bank.url.replace("/postgres?", "/template1?"))) as other,
+        pytest.raises(Aborted, match="belongs to another database"),
+    ):
+        other.resolve(NAME, commit=True)
 
 
-def test_no_other_error_of_a_commit_is_attributed_to_an_administrator(session):
-    with pytest.raises(Aborted, match="cannot run inside a transaction block"):
-        session.finish(NAME, commit=True)
+def test_a_later_session_with_the_same_process_id_is_not_terminated(database, session):
+    database.terminate(Backend(session.backend.pid, session.backend.started - 1))
+    assert session.execute(Statement("SELECT pg_sleep(0.05)")).count == 1
+    database.terminate(session.backend)
+    with pytest.raises(Aborted, match="a retry may succeed"):
+        session.execute(Statement("SELECT pg_sleep(60)"))
+
+
+@pytest.mark.parametrize(
+    ("body", "may_hide"),
+    [
+        ("UPDATE account\nSET balance = 1", False),
+        ("SET LOCAL ROLE NONE", False),
+        ("SET ROLE NONE", True),
+        ("EXECUTE 'set search_path = a'", True),
+        ("PERFORM set_config('app.user', '1', false)", True),
+    ],
+)
+def test_code_that_may_configure_a_session_is_recognized(session, body, may_hide):
+    session.execute(Statement(f"DO $$ BEGIN {body}; END $$"))
+    assert (session.history is History.CONFIGURED) == may_hide
+    session.execute(
+        Statement(f"CREATE PROCEDURE public.f() LANGUAGE plpgsql AS $$ BEGIN {body}; END $$")
+    )
+    assert session.may_hide_settings() == may_hide
 
 
 def test_a_transaction_of_another_log_causes_only_a_warning_at_the_start(bank, session, tmp_path):

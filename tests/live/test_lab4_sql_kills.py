@@ -19,7 +19,7 @@ from tests.cli.kept_log import until
 from tests.cli.kept_sql import Server, directly, everywhere, postgres, prepared
 
 PHASES = {
-    "statements": Doing("db2", "finish", "Ok", 3),
+    "statements": Doing("teller", "send", "Begin", 3),
     "work": Doing("db2", "send", "Worked", 3),
     "one prepare is sent": Doing("coordinator", "send", "Prepare", 6),
     "db1 has prepared": Doing("db1", "send", "Vote", 3),

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import os
-import shutil
-from collections.abc import Iterator, Mapping
-from contextlib import closing, suppress
+from collections.abc import Mapping
+from contextlib import closing
 from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
@@ -16,20 +14,21 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import NotFit
 from distlab.grade.playground import Playground, install_command
 from distlab.grade.solution import Solution
-from distlab.live import INVENTORIES, Copies, FolderStore, Inventory, Pacing
+from distlab.live import Copies, Pacing
 from distlab.sql import Aborted
 from distlab.sql.errors import transient
 from distlab.sql.protocol import COORDINATOR, TELLER, DatabaseInfo
 from grading.lab4_transactions.playground.coordinator import (
-    IDENTITY,
     KeptCoordinator,
     KeptCoordinatorConfig,
 )
-from grading.lab4_transactions.playground.participant import SqlParticipant, SqlParticipantConfig
+from grading.lab4_transactions.playground.database import Database, PreparedName
+from grading.lab4_transactions.playground.front import SqlParticipant
+from grading.lab4_transactions.playground.log_folder import LogFolder
+from grading.lab4_transactions.playground.participant import SqlParticipantConfig
 from grading.lab4_transactions.playground.settings import SQLITE, Settings
 from grading.lab4_transactions.playground.teller import SqlTeller, SqlTellerConfig
 
-_UNSETTLED: Final = "unsettled-databases"
 _RETRY: Final = 200 * MS
 
 
@@ -41,22 +40,40 @@ def playground(solution: Solution, data: Path, settings: Settings | None = None)
             f"PostgreSQL needs the [postgres] extra. Run: {install_command('psycopg[binary]>=3.2')}"
         )
     data.chmod(0o700)
-    log = _log_identity(data / COORDINATOR)
+    folder = LogFolder(data)
+    log = folder.identity()
     about = ["two-phase commit for your SQL, until Ctrl-C"]
+    retired = folder.retired() - {log}
     current = set()
+    is_log_needed = False
     for name in settings.databases:
         try:
-            description, *warnings = _checked(settings, name, data, log)
-            about += [description, *warnings]
-            current.add(description)
+            with closing(settings.open(name, data)) as database:
+                description = f"{name}: {database.check()}"
+                found = [one for one in database.prepared() if one.log not in retired]
+                foreign = [p for p in found if p.log != log or p.database not in settings.databases]
+                about += [
+                    description,
+                    *(_foreign(settings, name, database, one) for one in foreign),
+                ]
         except Aborted as error:
             raise NotFit(f"database {name} cannot be used: {_cause(error)}") from None
-    unsettled = _unsettled(data)
-    about += _warnings(unsettled - current)
-    _store_unsettled(data, unsettled | current)
+        current.add(description)
+        is_log_needed |= any(one.log == log for one in found)
+    absent = folder.unsettled() - current
+    about += _warnings(absent)
+    if folder.replacement_request.exists():
+        if is_log_needed or absent:
+            about.append(
+                "the coordinator keeps its log for now, because a transaction may be in doubt"
+            )
+        else:
+            folder.replace()
+            log = folder.identity()
+            about.append("the coordinator has a new log")
+    folder.store_unsettled(absent | current)
     about.append("in another terminal: .venv/bin/distlab sql")
     risk = f"a bug in the coordinator could commit half of a transaction in {', '.join(users_own)}"
-    remedy = _new_log(data / COORDINATOR)
     return Playground(
         about=about,
         cluster=_cluster(settings, data, log),
@@ -66,52 +83,18 @@ def playground(solution: Solution, data: Path, settings: Settings | None = None)
         parts=("A",),
         risk=risk if users_own else "",
         epilogue=partial(_remaining, settings, data, log, current),
-        copies=[Copies([COORDINATOR], remedy=remedy)],
+        copies=[Copies([COORDINATOR], remedy=folder.remedy)],
     )
 
 
-def _log_identity(folder: Path) -> str:
-    """Return the identity of the log in this folder. Deleting the folder gives the next log a new one."""
-    inventory = Inventory(folder.parent / INVENTORIES, folder.name, folder / "disk")
-    if not (folder / IDENTITY).exists():
-        if inventory.files():
-            raise NotFit(f"{folder / IDENTITY} is missing: restore it. {_new_log(folder)}")
-        shutil.rmtree(inventory.folder, ignore_errors=True)
-    FolderStore(folder).put_if_absent(IDENTITY, os.urandom(8).hex().encode())
-    identity = (folder / IDENTITY).read_bytes().strip()
-    if not identity.isalnum():
-        raise NotFit(f"{folder / IDENTITY} is damaged: restore it")
-    return identity.decode()
-
-
-def _new_log(folder: Path) -> str:
-    return f"To start a new log, and end any transactions in doubt by hand, delete {os.path.relpath(folder)}"
-
-
-def _checked(settings: Settings, name: str, data: Path, log: str) -> Iterator[str]:
-    with closing(settings.open(name, data)) as database:
-        yield f"{name}: {database.check()}"
-        found = database.prepared()
-    for prepared in found:
-        if prepared.log != log or prepared.database not in settings.databases:
-            text = (
-                f"transaction {prepared.branch[:6]} is in doubt, but only the solution, data and configuration that "
-                f"prepared it can resolve it. {database.manual_steps(prepared)}"
-            )
-            if settings.databases[name] == SQLITE:  # it locks the whole database
-                raise Aborted(text)
-            yield f"{name}: {text}"
-
-
-def _unsettled(data: Path) -> set[str]:
-    """Return the descriptions of the databases that have not been seen without doubts since their last use."""
-    file = data / COORDINATOR / _UNSETTLED
-    return set(file.read_text("utf-8", "replace").splitlines()) if file.exists() else set()
-
-
-def _store_unsettled(data: Path, databases: set[str]) -> None:
-    with suppress(OSError):  # the file only serves a warning
-        (data / COORDINATOR / _UNSETTLED).write_text("\n".join(sorted(databases)), "utf-8")
+def _foreign(settings: Settings, name: str, database: Database, prepared: PreparedName) -> str:
+    text = (
+        f"transaction {prepared.branch[:6]} is in doubt, but only the solution, data and configuration that "
+        f"prepared it can resolve it. {database.manual_steps(prepared)}"
+    )
+    if settings.databases[name] == SQLITE:  # it locks the whole database
+        raise Aborted(text)
+    return f"{name}: {text}"
 
 
 def _warnings(absent: set[str]) -> list[str]:
@@ -123,7 +106,7 @@ def _warnings(absent: set[str]) -> list[str]:
 
 def _remaining(settings: Settings, data: Path, log: str, current: set[str]) -> list[str]:
     lines = []
-    unsettled = _unsettled(data)
+    unsettled = LogFolder(data).unsettled()
     for name in settings.databases:
         try:
             with closing(settings.open(name, data)) as database:
@@ -143,7 +126,7 @@ def _remaining(settings: Settings, data: Path, log: str, current: set[str]) -> l
         ]
         if not ours:
             unsettled.discard(description)
-    _store_unsettled(data, unsettled)
+    LogFolder(data).store_unsettled(unsettled)
     lines += _warnings(unsettled - current)
     if not lines:
         return ["no transaction is in doubt"]
@@ -167,14 +150,15 @@ def _cluster(settings: Settings, data: Path, log: str) -> Cluster:
     coordinator = KeptCoordinatorConfig(
         participants, _RETRY, patience // 3, folder=str(data / COORDINATOR), running=names
     )
-    teller = SqlTellerConfig((COORDINATOR,), _RETRY, patience, databases=names)
+    teller = SqlTellerConfig((COORDINATOR,), _RETRY, patience, databases=names, data=str(data))
+    retired = tuple(LogFolder(data).retired() - {log})
     members: dict[str, Member] = {
         COORDINATOR: Member(KeptCoordinator, coordinator, "coordinator"),
         TELLER: Member(SqlTeller, teller, "application"),
     }
     for name in names:
         members[name] = Member(
-            SqlParticipant, SqlParticipantConfig(settings, str(data), log), "participant"
+            SqlParticipant, SqlParticipantConfig(settings, str(data), log, retired), "participant"
         )
     return Cluster(members)
 

@@ -3,22 +3,25 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
-from typing import Any, Final, NamedTuple, Protocol
+from enum import Enum, auto
+from typing import NamedTuple, Protocol
 
-import msgspec
-
-from distlab.sql import Aborted
-from distlab.sql.protocol import COORDINATOR, Rows
-from distlab.sql.values import to_wire
+from distlab.sql.protocol import COORDINATOR
+from distlab.sql.session import Backend, Session
 from labs.lab4_transactions.twophase import Txn
 
-MAX_RESULT_BYTES: Final = 8 << 20
-MAX_RESULT_VALUES: Final = 500_000
-CHECK_SECONDS: Final = 0.1
 
-Check = Callable[[bool], None]
-"""A session calls this periodically while it is busy, with whether it waits for a lock. It raises to interrupt it."""
+class Doing(Enum):
+    IDLE = auto()
+    """The database waits for the client, perhaps in the middle of a statement."""
+    BUSY = auto()
+    WAITING = auto()
+
+
+class Activity(NamedTuple):
+    doing: Doing
+    stamp: str = ""
+    """It changes with each statement."""
 
 
 class PreparedName(NamedTuple):
@@ -43,47 +46,27 @@ class PreparedName(NamedTuple):
         return cls(found[1], found[2], Txn(COORDINATOR, int(found[3]), int(found[4])), found[5])
 
 
-class Session(Protocol):
-    """One local transaction."""
-
-    def execute(self, sql: str, parameters: list[Any]) -> Rows: ...
-
-    def prepare(self, name: PreparedName) -> None:
-        """Make sure that the transaction can commit, even after a crash."""
-
-    def finish(self, name: PreparedName, commit: bool) -> bool:
-        """End the prepared transaction. Return False if an administrator has already done so."""
-
-    def close(self) -> None:
-        """Roll back, unless the transaction is prepared. This never raises."""
-
-
 class Database(Protocol):
+    client_options: dict[str, str] | None
+    """See ``Location.postgres``."""
+
     def check(self) -> str:
         """Make sure that the database is usable, and return a description that has no password."""
 
     def close(self) -> None: ...
 
-    def begin(self, check: Check) -> Session: ...
+    def open_session(self) -> Session: ...
+
+    def activities(self) -> dict[Backend, Activity]:
+        """Return what the server's sessions are doing, as far as they have our user and our database."""
+
+    def terminate(self, backend: Backend) -> None: ...
 
     def prepared(self) -> list[PreparedName]:
         """Return the transactions that any distlab cluster has prepared here."""
 
-    def resolve(self, name: PreparedName, commit: bool) -> None:
-        """End a prepared transaction whose session is lost, unless it has ended."""
+    def resolve(self, name: PreparedName, commit: bool) -> bool:
+        """End a prepared transaction. Return False if it had ended already."""
 
     def manual_steps(self, name: PreparedName) -> str:
         """Say how an administrator can end the transaction."""
-
-
-def limited(rows: Iterable[Iterable[Any]]) -> list[list[Any]]:
-    """Return the rows in the form for a reply. Reading stops as soon as they are too large."""
-    found = []
-    size = 0
-    for row in rows:
-        values = [to_wire(value, others_as_text=True) for value in row]
-        found.append(values)
-        size += len(msgspec.msgpack.encode(values))
-        if size > MAX_RESULT_BYTES or len(found) * len(values) > MAX_RESULT_VALUES:
-            raise Aborted("a result may have 8 MiB and 500,000 values: add a LIMIT")
-    return found

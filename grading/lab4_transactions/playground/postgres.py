@@ -1,68 +1,30 @@
-"""A user's PostgreSQL database. It gets no table of ours, because a prepared transaction's name says enough.
-
-Statements use psycopg's low-level interface, for three reasons. It can always use the extended protocol, in which the
-server refuses a second statement such as ``COMMIT``. It reads rows one at a time, so a huge result is refused early.
-And it lets us wait with a timeout, to notice lock waits and aborts.
-"""
+"""A user's PostgreSQL database. It gets no table of ours, because a prepared transaction's name says enough."""
 
 from __future__ import annotations
 
 import contextlib
-import json
-import select
 import threading
+import time
 from collections.abc import Iterator
 from typing import Any, Final
 
 import psycopg
-from psycopg.adapt import PyFormat, Transformer
 from psycopg.conninfo import conninfo_to_dict
-from psycopg.pq import DiagnosticField, ExecStatus, TransactionStatus
-from psycopg.pq.abc import PGresult
 
 from distlab.sql import Aborted
-from distlab.sql.errors import transient
-from distlab.sql.lexer import with_numbered_parameters
-from distlab.sql.protocol import Rows
-from grading.lab4_transactions.playground.database import (
-    CHECK_SECONDS,
-    Check,
-    PreparedName,
-    limited,
-)
+from distlab.sql.postgres import BACKEND_COLUMNS, PostgresConnection, PostgresSession, ServerError
+from distlab.sql.session import Backend
+from grading.lab4_transactions.playground.database import Activity, Doing, PreparedName
 
-_Connection = psycopg.Connection[tuple[Any, ...]]
 _DEFAULTS: Final = {"connect_timeout": 5, "application_name": "distlab"}
-_RESET: Final = (
-    "RESET ALL; DEALLOCATE ALL; DISCARD SEQUENCES; SELECT pg_catalog.pg_advisory_unlock_all()"
-)
-"""Keeps a transaction's settings from reaching the next user of its connection."""
 _UNDEFINED_OBJECT: Final = "42704"
-_TRANSIENT_STATES: Final = ("08006", "40", "55P03", "57P")
-_MESSAGE_FIELDS: Final = (
-    DiagnosticField.MESSAGE_PRIMARY,
-    DiagnosticField.MESSAGE_DETAIL,
-    DiagnosticField.MESSAGE_HINT,
+_OUR_BACKENDS: Final = (
+    "FROM pg_catalog.pg_stat_activity WHERE datname = current_database() AND usename = session_user"
 )
-
-
-class _ServerError(Aborted):
-    def __init__(self, result: PGresult) -> None:
-        self.state = (result.error_field(DiagnosticField.SQLSTATE) or b"08006").decode()
-        message = b". ".join(filter(None, map(result.error_field, _MESSAGE_FIELDS)))
-        text = (message or b"the connection was lost").decode(errors="replace")[:1000]
-        super().__init__(transient(text) if self.state.startswith(_TRANSIENT_STATES) else text)
-
-
-@contextlib.contextmanager
-def _translated() -> Iterator[None]:
-    try:
-        yield
-    except psycopg.Error as error:
-        text = str(error).partition("\n")[0]
-        raise Aborted(
-            transient(text) if isinstance(error, psycopg.OperationalError) else text
-        ) from None
+_WAITS: Final = {"Lock": Doing.WAITING, "Client": Doing.IDLE}
+_MAX_CONNECTIONS: Final = 4
+"""Commits on several connections can share one sync."""
+_SPARE_SECONDS: Final = 2
 
 
 def _options(url: str) -> dict[str, Any]:
@@ -81,159 +43,108 @@ def _options(url: str) -> dict[str, Any]:
 class Postgres:
     def __init__(self, url: str) -> None:
         self._options = _options(url)
-        self.idle: list[_Connection] = []
-        self._own: _Connection | None = None
-        """The connection for recovery, which must work even if waiting sessions have taken all others."""
-        self._own_lock = threading.Lock()
+        self.client_options: dict[str, str] | None = {}
+        self._idle: list[PostgresConnection] = []
+        """The participant's own connections. One stays open, because clients may take all others of the server."""
+        self._busy = 0
+        self._contended_at = 0.0
+        self._changed = threading.Condition()
 
-    def _connect(self) -> _Connection:
-        return psycopg.connect(autocommit=True, prepare_threshold=None, **self._options)
+    def open_session(self) -> PostgresSession:
+        return PostgresSession(self._options)
 
     def close(self) -> None:
-        for connection in filter(None, (self._own, *self.idle)):
-            connection.close()
+        while self._idle:
+            self._idle.pop().close()
 
-    def _query(self, sql: str) -> list[tuple[Any, ...]]:
-        with self._own_lock:
-            if self._own is None or self._own.closed:
-                self._own = self._connect()
-            cursor = self._own.execute(sql.encode())
-            return cursor.fetchall() if cursor.description else []
-
-    @_translated()
     def check(self) -> str:
-        with self._connect() as connection:
-            if connection.execute("SHOW max_prepared_transactions").fetchone() == ("0",):
+        with self._connection() as connection:
+            if connection.query("SHOW max_prepared_transactions") == [["0"]]:
                 raise Aborted(
                     "its server cannot prepare transactions. "
                     "Run ALTER SYSTEM SET max_prepared_transactions = 100, and restart the server"
                 )
-            return f"PostgreSQL, database {connection.info.dbname} at {connection.info.host}"
+            info = connection.driver.info
+            return f"PostgreSQL, database {info.dbname} at {info.host}"
 
-    @_translated()
-    def begin(self, check: Check) -> _Session:
-        while self.idle:
-            # Another thread may take the last connection, and the server may have closed any.
-            with contextlib.suppress(IndexError, psycopg.OperationalError, _ServerError):
-                return _Session(self, self.idle.pop(), check)
-        return _Session(self, self._connect(), check)
+    def activities(self) -> dict[Backend, Activity]:
+        rows = self._query(
+            f"SELECT {BACKEND_COLUMNS}, wait_event_type, state_change {_OUR_BACKENDS}"
+        )
+        return {
+            Backend(int(pid), int(started or 0)): Activity(_WAITS.get(wait, Doing.BUSY), changed)
+            for pid, started, wait, changed in rows
+        }
 
-    def is_blocked(self, backend: int) -> bool:
-        return bool(self._query(f"SELECT pg_catalog.pg_blocking_pids({backend})")[0][0])
+    def terminate(self, backend: Backend) -> None:
+        self._query(
+            f"SELECT pg_catalog.pg_terminate_backend(pid) {_OUR_BACKENDS} "
+            f"AND ({BACKEND_COLUMNS}) = ({backend.pid}, {backend.started})"
+        )
 
-    @_translated()
     def prepared(self) -> list[PreparedName]:
         rows = self._query(
             "SELECT gid FROM pg_catalog.pg_prepared_xacts WHERE database = current_database()"
         )
         return list(filter(None, (PreparedName.parse(gid) for (gid,) in rows)))
 
-    @_translated()
-    def resolve(self, name: PreparedName, commit: bool) -> None:
-        with contextlib.suppress(psycopg.errors.UndefinedObject):
-            self._query(_ending(name, commit))
-
-    def manual_steps(self, name: PreparedName) -> str:
-        return f"By hand, run COMMIT PREPARED or ROLLBACK PREPARED with '{name}'"
-
-
-def _ending(name: PreparedName, commit: bool) -> str:
-    return f"{'COMMIT' if commit else 'ROLLBACK'} PREPARED '{name}'"
-
-
-class _Session:
-    def __init__(self, database: Postgres, connection: _Connection, check: Check) -> None:
-        self._database = database
-        self._connection = connection
-        self._pq = connection.pgconn
-        self._check = check
-        self._is_reset = False
-        self._run("BEGIN")
-
-    @_translated()
-    def execute(self, sql: str, parameters: list[Any]) -> Rows:
-        adapter = Transformer(self._connection)
-        parameters = [json.dumps(one) if isinstance(one, dict) else one for one in parameters]
-        values = adapter.dump_sequence(parameters, [PyFormat.AUTO] * len(parameters))
-        text = with_numbered_parameters(sql, len(parameters)) if parameters else sql
-        self._pq.send_query_params(text.encode(), values, adapter.types, adapter.formats)
-        self._pq.set_single_row_mode()
-        summaries: list[PGresult] = []
-        rows = limited(self._rows(adapter, summaries))
-        if self._pq.parameter_status(b"client_encoding") != b"UTF8":
-            raise Aborted(
-                "statements are always sent as UTF-8: remove the change of client_encoding"
-            )
-        (summary,) = summaries
-        columns = [(summary.fname(n) or b"").decode() for n in range(summary.nfields)]
-        return Rows(columns, rows, -1 if summary.command_tuples is None else summary.command_tuples)
-
-    def _rows(
-        self, adapter: psycopg.abc.Transformer, summaries: list[PGresult]
-    ) -> Iterator[tuple[Any, ...]]:
-        for number, result in enumerate(self._results()):
-            if result.status == ExecStatus.SINGLE_TUPLE:
-                adapter.set_pgresult(result, set_loaders=not number)
-                yield from adapter.load_rows(0, 1, tuple)
-            else:
-                summaries.append(result)
-
-    @_translated()
-    def prepare(self, name: PreparedName) -> None:
-        # Only its owner may end a prepared transaction, so any SET ROLE is undone, after the deferred triggers.
-        # In a failed transaction, the first statement raises an error; PREPARE alone would silently roll back.
-        self._run(
-            "SET CONSTRAINTS ALL IMMEDIATE; RESET SESSION AUTHORIZATION; RESET ROLE; "
-            f"PREPARE TRANSACTION '{name}'; {_RESET}"
-        )
-        self._is_reset = True
-
-    @_translated()
-    def finish(self, name: PreparedName, commit: bool) -> bool:
-        self._check = lambda is_waiting: None  # a decision must be carried out
+    def resolve(self, name: PreparedName, commit: bool) -> bool:
         try:
-            self._run(_ending(name, commit))
-        except _ServerError as error:
+            self._query(f"{'COMMIT' if commit else 'ROLLBACK'} PREPARED '{name}'")
+        except ServerError as error:
             if error.state != _UNDEFINED_OBJECT:
                 raise
             return False
         return True
 
-    def close(self) -> None:
-        with contextlib.suppress(psycopg.Error, Aborted):
-            if self._pq.transaction_status == TransactionStatus.ACTIVE:
-                self._connection.cancel_safe(
-                    timeout=2
-                )  # a busy server would not notice the closing
-            else:
-                if not self._is_reset:
-                    self._run(f"ROLLBACK; {_RESET}")
-                self._database.idle.append(self._connection)
-                return
-        self._connection.close()
+    def manual_steps(self, name: PreparedName) -> str:
+        return f"By hand, run COMMIT PREPARED or ROLLBACK PREPARED with '{name}'"
 
-    def _run(self, sql: str) -> None:
-        self._pq.send_query(sql.encode())
-        list(self._results())
+    def _query(self, sql: str) -> list[list[str]]:
+        with self._connection() as connection:
+            return connection.query(sql)
 
-    def _results(self) -> Iterator[PGresult]:
-        error = None
-        while result := self._next_result():
-            if result.status in (ExecStatus.COPY_IN, ExecStatus.COPY_OUT):
-                raise Aborted("COPY cannot reach the client: use INSERT or SELECT")
-            if result.status == ExecStatus.FATAL_ERROR:
-                error = error or _ServerError(result)
-            else:
-                yield result
-        if error:
-            raise error
+    @contextlib.contextmanager
+    def _connection(self) -> Iterator[PostgresConnection]:
+        with self._changed:
+            connection = self._take()
+            self._busy += 1
+        try:
+            yield connection
+        finally:
+            with self._changed:
+                self._busy -= 1
+                if self._busy:
+                    self._contended_at = time.monotonic()
+                elif time.monotonic() - self._contended_at > _SPARE_SECONDS:
+                    self.close()
+                self._idle.append(connection)
+                self._changed.notify_all()
 
-    def _next_result(self) -> PGresult | None:
-        while (has_output := self._pq.flush()) or self._pq.is_busy():
-            socket = [self._pq.socket]
-            if any(select.select(socket, socket if has_output else [], [], CHECK_SECONDS)):
-                self._pq.consume_input()
-                self._check(False)
-            else:
-                self._check(self._database.is_blocked(self._pq.backend_pid))
-        return self._pq.get_result()
+    def _take(self) -> PostgresConnection:
+        while True:
+            while self._idle:
+                if not (connection := self._idle.pop()).is_lost():
+                    return connection
+                connection.close()
+            if not self._busy:
+                return self._connect()
+            if self._busy < _MAX_CONNECTIONS:
+                with contextlib.suppress(Aborted):  # the server is full
+                    return self._connect()
+            self._changed.wait()
+
+    def _connect(self) -> PostgresConnection:
+        connection = PostgresConnection(self._options)
+        info = connection.driver.info
+        secrets = {option.keyword.decode() for option in connection.pq.info if option.dispchar}
+        options = {key: value for key, value in info.get_parameters().items() if key not in secrets}
+        # Without these, the client's environment would choose them.
+        place = {
+            "host": info.host,
+            "port": str(info.port),
+            "dbname": info.dbname,
+            "user": info.user,
+        }
+        self.client_options = options | place
+        return connection

@@ -20,8 +20,18 @@ _TOKEN: Final = re.compile(
       | (?P<other> \?\? | . )""",
     re.VERBOSE | re.DOTALL,
 )
+_SQLITE_TOKEN: Final = re.compile(
+    r"""(?P<space> \s+ | --[^\n]* | /\* .*? \*/ )
+      | (?P<quoted> '[^']*+' | "[^"]*+" | `[^`]*+` | \[[^]]*+] )
+      | (?P<unclosed> (?: ['"`\[] | /\* ) .* )
+      | (?P<parameter> \?\d* | [:@$]\w+ )
+      | (?P<word> \w[\w$]* )
+      | (?P<other> . )""",
+    re.VERBOSE | re.DOTALL,
+)
 _COMMENT_MARK: Final = re.compile(r"/\*|\*/")
-_CONTROL: Final = ("ABORT", "BEGIN", "COMMIT", "END", "RELEASE", "ROLLBACK", "SAVEPOINT", "START")
+ENDING_VERBS: Final = ("COMMIT", "ROLLBACK", "PREPARE TRANSACTION")
+_SYNONYMS: Final = {"ABORT": "ROLLBACK", "END": "COMMIT", "START": "BEGIN"}
 
 
 class Token(NamedTuple):
@@ -30,9 +40,10 @@ class Token(NamedTuple):
     start: int
 
 
-def tokens(sql: str, start: int = 0) -> Iterator[Token]:
+def tokens(sql: str, start: int = 0, is_sqlite: bool = False) -> Iterator[Token]:
     """Yield all but spaces and plain comments. An unclosed quote or comment extends to the end."""
-    while found := _TOKEN.match(sql, start):
+    pattern = _SQLITE_TOKEN if is_sqlite else _TOKEN
+    while found := pattern.match(sql, start):
         start = found.end()
         if found.lastgroup == "comment":
             start = _end_of_comment(sql, start)
@@ -56,17 +67,35 @@ def _end_of_comment(sql: str, start: int) -> int:
     return 0
 
 
-def first_words(sql: str, most: int) -> list[str]:
+def first_words(sql: str, most: int, is_sqlite: bool = False) -> list[str]:
     # Both databases skip empty statements, so ";COMMIT" is a single one.
     words = (
-        text.upper() for kind, text, _ in tokens(sql) if text != ";" and kind != NESTED_COMMENT
+        text.upper()
+        for kind, text, _ in tokens(sql, 0, is_sqlite)
+        if text != ";" and kind != NESTED_COMMENT
     )
     return list(islice(words, most))
 
 
+def verb_of(sql: str, is_sqlite: bool = False) -> str:
+    """Return the statement's first word in its usual spelling, with a second one where that changes the meaning."""
+    word = "".join(first_words(sql, 1, is_sqlite))
+    if word == "ROLLBACK" and "TO" in first_words(sql, 3, is_sqlite):
+        return "ROLLBACK TO"
+    if word == "PREPARE" and "TRANSACTION" in first_words(sql, 2):
+        return "PREPARE TRANSACTION"
+    return _SYNONYMS.get(word, word)
+
+
 def is_transaction_control(sql: str) -> bool:
-    words = first_words(sql, 2)
-    return bool(words) and (words[0] in _CONTROL or words == ["PREPARE", "TRANSACTION"])
+    return verb_of(sql) in (*ENDING_VERBS, "BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK TO")
+
+
+def is_session_setting(sql: str) -> bool:
+    match first_words(sql, 2):
+        case ["SET" | "RESET", scope]:
+            return scope not in ("LOCAL", "TRANSACTION", "CONSTRAINTS")
+    return False
 
 
 def with_numbered_parameters(sql: str, given: int) -> str:

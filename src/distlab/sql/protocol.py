@@ -5,22 +5,28 @@ As in XA, a *branch* is a transaction's work in one database. The client names a
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Final, Literal
+from typing import Annotated, Any, ClassVar, Final, Literal
 
 from msgspec import Meta, Struct
 
 from distlab.core.values import Address, Operation
+from distlab.sql.errors import transient
 
 LAB: Final = "lab4_transactions"
 COORDINATOR: Final = Address("coordinator")
 TELLER: Final = Address("teller")
+LOST_STATEMENTS: Final = transient("the transaction's earlier statements were lost in a restart")
+ROLLED_BACK: Final = "the transaction was rolled back"
 
 BranchId = Annotated[str, Meta(pattern=r"^[0-9a-zA-Z-]{1,36}\Z")]
 HaltPoint = Literal["before", "after"]
 
 
 class RunSql(Operation, frozen=True):
-    """Run a statement at a database's node. The result is :class:`Rows`, and a failure aborts the branch."""
+    """Run a statement at a database's node, in a session that lasts for the branch. The result is :class:`Rows`.
+
+    A failure aborts the branch, unless the next statement is ``ROLLBACK TO`` a savepoint.
+    """
 
     branch: BranchId
     number: int
@@ -31,11 +37,12 @@ class RunSql(Operation, frozen=True):
     """The ID of a process whose end aborts the branch."""
 
 
-class Rows(Struct, frozen=True):
+class Rows(Struct, frozen=True, omit_defaults=True):
     columns: list[str]
     rows: list[list[Any]]
     count: int
     """The number of rows that the statement has returned or changed, or -1."""
+    notices: list[str] = []
 
 
 class Rollback(Operation, frozen=True):
@@ -50,6 +57,23 @@ class Commit(Operation, frozen=True):
     branch: BranchId
     statements: Annotated[dict[str, int], Meta(min_length=1, max_length=64)]
     """The number of statements in each database."""
+
+    is_repeatable: ClassVar[bool] = True
+
+
+class Locate(Operation, frozen=True):
+    """Ask the teller or a database's node for its :class:`Location`, as the Python client does."""
+
+
+class Location(Struct, frozen=True):
+    socket: str
+    postgres: dict[str, str] | None = None
+    """The options for connecting to the server, without any secret. They are empty until it has been reached."""
+    idle_timeout: float = 0
+
+
+class RequestNewLog(Operation, frozen=True):
+    """Ask the teller to replace the coordinator's log at the next start at which nothing is in doubt."""
 
 
 class HaltAtDecision(Operation, frozen=True):

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import base64
-import json
 from collections.abc import Callable
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from typing import Any, Final, NamedTuple
 from uuid import UUID
+
+from distlab.sql import sourced
 
 _MICROSECOND: Final = timedelta(microseconds=1)
 _MAX_DIMENSIONS: Final = 16
@@ -37,12 +38,19 @@ _TAGS: Final = {
         timedelta, lambda span: str(span // _MICROSECOND), lambda text: int(text) * _MICROSECOND
     ),
     "uuid": _Tag(UUID, str, UUID),
-    "json": _Tag(dict, json.dumps, json.loads),
+    "json": _Tag(dict, sourced.to_json, sourced.from_json),
 }
 
 
 def to_wire(value: Any, *, others_as_text: bool = False, depth: int = 0) -> Any:
     """Raises ``TypeError`` for a value that has no SQL type."""
+    if isinstance(value, sourced.Sourced):
+        source = sourced.source_of(value)
+        if source and source.type == sourced.JSON:
+            return {"json": source.text}
+        if source and source.type == sourced.SQLITE_NUMBER:
+            return float(source.text)
+        value = sourced.without_source(value)
     if value is None or isinstance(value, str) or (isinstance(value, int) and abs(value) < 1 << 63):
         return value
     if isinstance(value, float):

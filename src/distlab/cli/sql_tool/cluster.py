@@ -14,7 +14,15 @@ from distlab.core.errors import DistlabError
 from distlab.core.values import Ok
 from distlab.grade.project.kept_cluster import connect_to
 from distlab.sql.errors import Unavailable
-from distlab.sql.protocol import COORDINATOR, LAB, TELLER, DatabaseInfo, HaltAtDecision, HaltPoint
+from distlab.sql.protocol import (
+    COORDINATOR,
+    LAB,
+    TELLER,
+    DatabaseInfo,
+    HaltAtDecision,
+    HaltPoint,
+    RequestNewLog,
+)
 
 _PATIENCE_SECONDS = 2
 
@@ -52,6 +60,14 @@ def recover() -> str:
         while COORDINATOR not in control.probe().probes and time.monotonic() < deadline:
             time.sleep(0.05)
     return "the coordinator restarts"
+
+
+def request_new_log() -> str:
+    with connect_to(LAB) as control:
+        outcome = control.ask(TELLER, RequestNewLog())
+    if not isinstance(outcome, Ok):
+        raise Unavailable(outcome.reason)
+    return "restart the cluster: it will replace the coordinator's log, unless a transaction is in doubt"
 
 
 @contextlib.contextmanager

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-import json
+import re
+import sys
 
 import click
 
 from distlab.cli.sql_tool import cluster
-from distlab.sql import Connection, OutcomeUnknown
-from distlab.sql.lexer import NESTED_COMMENT, first_words, tokens
+from distlab.cli.sql_tool.script import Statement, reads_stdin
+from distlab.sql import Aborted, Connection, OutcomeUnknown
+from distlab.sql.lexer import first_words, is_session_setting, tokens
 from distlab.trace.labels import printable
 
 HELP = r"""\use NAME     send the next statements to this database
@@ -16,8 +18,16 @@ HELP = r"""\use NAME     send the next statements to this database
 \halt         stop the coordinator after it logs the next commit
 \halt before  stop it before it logs the next commit
 \recover      restart the coordinator
+\newlog       start a new log when the cluster next starts
 \quit"""
-_NOISE_WORDS = ("TRANSACTION", "WORK", "IMMEDIATE", "DEFERRED")
+_NOISE_WORDS = ("TRANSACTION", "WORK", "IMMEDIATE", "DEFERRED", "EXCLUSIVE")
+_MAX_BEGIN_WORDS = 16
+_SQLITE_MODES = {
+    *("ISOLATION", "LEVEL", "SERIALIZABLE", "REPEATABLE", "COMMITTED", "UNCOMMITTED"),
+    *("READ", "WRITE", "NOT", "DEFERRABLE", ","),
+}
+"""The words of the modes that SQLite satisfies, because it runs one transaction at a time."""
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
 class BadCommand(Exception):
@@ -29,14 +39,24 @@ class Shell:
         self.connection = connection
         self.database = connection.databases[0]
         self.may_have_written = False
+        self._has_only_settings = True
+        self._modes: list[str] | None = None
+        """The words after ``BEGIN``, if the transaction has one."""
+        connection._on_notice = lambda notice: click.echo(printable(notice), err=True)
 
-    def run(self, text: str) -> None:
+    def is_sqlite(self) -> bool:
+        try:
+            return self.connection._route(self.database).is_sqlite
+        except Aborted:
+            return False  # the next statement reports the problem
+
+    def run(self, statement: Statement) -> None:
         """Raises the client's errors, ``BadCommand``, and ``EOFError`` for the command that quits."""
-        if text.startswith("\\"):
-            self._command(text[1:].partition("--")[0].split())
+        if statement.text.startswith("\\"):
+            self._command(statement.text[1:].partition("--")[0].split())
         else:
             with cluster.explaining_delay():
-                self._statement(text)
+                self._statement(statement.text, statement.copy_data)
 
     def abort(self, reason: str) -> None:
         self.connection._abort(reason)
@@ -57,6 +77,8 @@ class Shell:
                 click.echo(cluster.halt("before"))
             case ["recover"]:
                 click.echo(cluster.recover())
+            case ["newlog"]:
+                click.echo(cluster.request_new_log())
             case ["restrict" | "unrestrict", _]:
                 pass  # pg_dump writes these for psql
             case ["quit" | "q"]:
@@ -66,42 +88,93 @@ class Shell:
             case _:
                 raise BadCommand("unknown command; \\help lists the commands")
 
-    def _statement(self, sql: str) -> None:
-        for token in tokens(sql):
-            if token.kind == NESTED_COMMENT:  # the databases disagree about where it ends
-                raise BadCommand("a comment contains a second /*: remove that")
-            if token.text == "\\":
-                raise BadCommand("a semicolon is missing before the backslash command")
-        self.may_have_written &= self.connection.in_transaction
-        match [word for word in first_words(sql, 4) if word not in _NOISE_WORDS]:
-            case ["BEGIN" | "START"]:
-                pass  # the next statement begins a transaction anyway
+    def _statement(self, sql: str, copy_data: str | None) -> None:
+        is_sqlite = self.is_sqlite()
+        if copy_data is None and reads_stdin(sql):
+            raise BadCommand(
+                "the data of COPY must start on the next line, and end with the line \\."
+            )
+        if "\\" in sql and any(token.text == "\\" for token in tokens(sql, 0, is_sqlite)):
+            raise BadCommand("a semicolon is missing before the backslash command")
+        words = first_words(sql, _MAX_BEGIN_WORDS, is_sqlite)
+        match [word for word in words if word not in _NOISE_WORDS]:
+            case ["BEGIN" | "START", *modes]:
+                self._begin(modes)
             case ["COMMIT" | "END"]:
-                try:
-                    self.connection.commit()
-                except KeyboardInterrupt:
-                    raise OutcomeUnknown("the commit was interrupted") from None
+                self._commit()
                 click.echo("committed", err=True)
             case ["ROLLBACK" | "ABORT"]:
+                self._forget_transaction()
                 self.connection.rollback()
                 click.echo("rolled back", err=True)
-            case words:
-                self.may_have_written |= words[:1] != ["SELECT"]
-                self._query(sql)
+            case _:
+                self._has_only_settings &= is_session_setting(sql)
+                if self.database not in self.connection._enlisted:
+                    self._apply_modes(self.database)
+                self._query(sql, copy_data or "")
 
-    def _query(self, sql: str) -> None:
-        cursor = self.connection.cursor(self.database).execute(sql)
+    def _begin(self, modes: list[str]) -> None:
+        """Note the modes for every database. The next statement begins a transaction anyway."""
+        if self._modes is None and self._has_only_settings and self.connection._enlisted:
+            self._commit()  # as in psql, they apply to this transaction, and outlast its rollback
+        elif any(not route.is_sqlite for route in self.connection._enlisted.values()):
+            click.echo("WARNING: there is already a transaction in progress", err=True)
+        self._modes = modes or self._modes or []
+        if modes:
+            for database in list(self.connection._enlisted):
+                self._apply_modes(database)
+
+    def _apply_modes(self, database: str) -> None:
+        if not self._modes:
+            return
+        try:
+            is_sqlite = self.connection._route(database).is_sqlite
+        except Aborted as error:
+            self.abort(str(error))
+            raise
+        if not is_sqlite:
+            self.connection.cursor(database).execute(f"SET TRANSACTION {' '.join(self._modes)}")
+        elif not _SQLITE_MODES.issuperset(self._modes):
+            raise BadCommand(f"{database} is SQLite, which has no BEGIN {' '.join(self._modes)}")
+
+    def _commit(self) -> None:
+        self._forget_transaction()
+        try:
+            self.connection.commit()
+        except KeyboardInterrupt:
+            raise OutcomeUnknown("the commit was interrupted") from None
+
+    def _forget_transaction(self) -> None:
+        self.may_have_written = False
+        self._has_only_settings = True
+        self._modes = None
+
+    def _query(self, sql: str, copy_data: str) -> None:
+        cursor = self.connection.cursor(self.database)
+        had_written, self.may_have_written = self.may_have_written, True
+        result = cursor._run(sql, [()], copy_data, as_text=True)
+        self.may_have_written = had_written or result.may_have_written
+        if result.copy_data:
+            _write_copied(result.copy_data)
         if cursor.description:
-            for row in ([column[0] for column in cursor.description], *cursor):
-                click.echo("\t".join(printable(_text(value)) for value in row))
+            for row in (result.columns, *cursor):
+                click.echo("\t".join(map(_text, row)))
         elif cursor.rowcount >= 0:
             rows = "1 row" if cursor.rowcount == 1 else f"{cursor.rowcount} rows"
             click.echo(f"{self.database}: {rows}", err=True)
 
 
+def _write_copied(data: bytes) -> None:
+    if not sys.stdout.isatty():
+        click.echo(data, nl=False)
+        return
+    for line in data.decode(errors="replace").splitlines():
+        click.echo("\t".join(map(_text, line.split("\t"))))
+
+
 def _text(value: object) -> str:
     if isinstance(value, bytes):
         return f"\\x{value.hex()}"
-    if isinstance(value, list | dict):
-        return json.dumps(value, default=_text, ensure_ascii=False)
-    return "NULL" if value is None else str(value)
+    if value is None:
+        return "NULL"
+    return _CONTROL.sub(lambda found: printable(found[0]), str(value))

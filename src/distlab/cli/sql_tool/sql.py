@@ -65,9 +65,9 @@ def _read(file: BinaryIO) -> str:
 
 
 def _run_script(shell: Shell, script: str) -> int:
-    for statement in statements(script):
+    for statement in statements(script, shell.is_sqlite):
         try:
-            shell.run(statement.text)
+            shell.run(statement)
         except _ERRORS as error:
             return _report(error, f"distlab: line {statement.line}: ")
         except KeyboardInterrupt:
@@ -107,11 +107,11 @@ def _prompt(shell: Shell) -> None:
 
 def _run_complete(shell: Shell, text: str) -> str:
     """Run the complete statements, and return the rest."""
-    for statement in statements(text):
+    for statement in statements(text, shell.is_sqlite):
         if not statement.is_complete:
             return statement.text
         try:
-            shell.run(statement.text)
+            shell.run(statement)
         except _ERRORS as error:
             _report(error, "")
             if isinstance(error, BadCommand):  # the pasted lines after it may depend on it

@@ -11,6 +11,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from distlab.core.errors import ScenarioError
 from distlab.core.node import Node
 
 
@@ -54,3 +55,11 @@ def mailbox_of(node: Node) -> Mailbox:
     context: Any = node._context
     mailbox: Mailbox = context.mailbox
     return mailbox
+
+
+def socket_path_of(node: Node) -> str:
+    """Return a path for a Unix socket of this incarnation, in a private folder that the run removes."""
+    context: Any = node._context
+    if not context.transport.endpoint.startswith("ipc://"):
+        raise ScenarioError("this node needs a run on one machine, without network faults")
+    return f"{context.transport.endpoint.removeprefix('ipc://')}s"

@@ -32,6 +32,7 @@ from distlab.core.errors import DistlabError, headline
 from distlab.core.values import SECOND, Address, Fail, Info, Ok, Operation, Outcome
 from distlab.live.process.mailbox import Mailbox
 from distlab.live.supervision import json_requests
+from distlab.live.supervision.down import down, was_down
 from distlab.live.supervision.json_requests import BadRequest, JsonRequest, RequestId
 from distlab.live.supervision.pending_requests import PendingRequest, PendingRequests
 from distlab.live.system.sockets import socket_folder
@@ -260,8 +261,15 @@ class ControlSocket:
             operation
         )  # JSON allows values that would crash a node that sends them, such as 2**70
         finish = self._await(pending)
+
+        def finish_call(outcome: Outcome) -> None:
+            # Fail would deny the effect of an earlier attempt too.
+            if getattr(operation, "is_repeatable", False) and was_down(outcome, pending.node):
+                outcome = Info(down(pending.node).reason)
+            finish(outcome)
+
         try:
-            self._live.call_then(pending.node, operation, finish)
+            self._live.call_then(pending.node, operation, finish_call)
         except Exception as error:
             finish(_refusal(error))
 

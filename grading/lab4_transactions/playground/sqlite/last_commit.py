@@ -1,7 +1,7 @@
-"""Remembers the marker of an SQLite database's last commit (``sqlite.py``), to notice a missing or older file.
+"""Remembers the marker of an SQLite database's last commit, to notice a missing or older file.
 
 While a transaction is prepared, the database may have the marker from before or after it. In the first case, the redo
-image must be intact. That record is synced, and remains true after a commit even if the next one is lost.
+file must be intact. That record is synced, and remains true after a commit even if the next one is lost.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ class LastCommit:
         self._database = database
         self.file = database.parent / INVENTORIES / f"{database.stem}.commit"
 
-    def note_prepared(self, before: int, after: int, image: bytes) -> None:
-        self._write(before, after, zlib.crc32(image))
+    def note_prepared(self, before: int, after: int, redo: bytes) -> None:
+        self._write(before, after, zlib.crc32(redo))
         sync_path(self.file)
 
     def note_settled(self, marker: int) -> None:
         known = self._read()
         self._write(marker)
-        if known[:1] == [marker] and len(known) > 1:  # a rollback, which deletes the image next
+        if known[:1] == [marker] and len(known) > 1:  # a rollback, which deletes the redo file next
             sync_path(self.file)
 
     def require_file(self) -> None:
@@ -35,7 +35,7 @@ class LastCommit:
         if not self._database.exists() and any(self._read()):
             raise self._lost(f"{self._database.name} is missing")
 
-    def require(self, marker: int, images: Iterable[Path]) -> None:
+    def require(self, marker: int, redo_files: Iterable[Path]) -> None:
         """Raise ``Aborted`` unless the files have all that was committed or prepared."""
         match self._read():
             case [] | [0]:
@@ -43,7 +43,7 @@ class LastCommit:
             case [last] | [_, last, _] if marker == last:
                 pass
             case [before, _, checksum] if marker == before:
-                if all(zlib.crc32(image.read_bytes()) != checksum for image in images):
+                if all(zlib.crc32(file.read_bytes()) != checksum for file in redo_files):
                     redo = os.path.relpath(self._database.with_suffix("") / "redo")
                     raise self._lost(
                         "the redo file of a transaction in doubt is missing or damaged",
