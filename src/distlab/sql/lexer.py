@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 from itertools import count, islice
 from typing import Final, NamedTuple
 
@@ -31,6 +32,8 @@ _SQLITE_TOKEN: Final = re.compile(
 )
 _COMMENT_MARK: Final = re.compile(r"/\*|\*/")
 ENDING_VERBS: Final = ("COMMIT", "ROLLBACK", "PREPARE TRANSACTION")
+_REMEMBERED: Final = 16
+"""Programs repeat their statements, but each may have several megabytes."""
 _SYNONYMS: Final = {"ABORT": "ROLLBACK", "END": "COMMIT", "START": "BEGIN"}
 
 
@@ -77,6 +80,7 @@ def first_words(sql: str, most: int, is_sqlite: bool = False) -> list[str]:
     return list(islice(words, most))
 
 
+@lru_cache(_REMEMBERED)
 def verb_of(sql: str, is_sqlite: bool = False) -> str:
     """Return the statement's first word in its usual spelling, with a second one where that changes the meaning."""
     word = "".join(first_words(sql, 1, is_sqlite))
@@ -98,6 +102,7 @@ def is_session_setting(sql: str) -> bool:
     return False
 
 
+@lru_cache(_REMEMBERED)
 def with_numbered_parameters(sql: str, given: int) -> str:
     """Replace each ``?`` with PostgreSQL's ``$1``, ``$2`` and so on, and ``??`` with its operator ``?``."""
     numbers = count(1)
