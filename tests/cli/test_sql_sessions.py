@@ -74,6 +74,27 @@ def test_only_a_client_that_has_the_password_owns_its_session(cluster, monkeypat
     assert PASSWORD not in str(cluster.call("db2", "Locate"))
 
 
+@ROUTES
+def test_a_clients_environment_does_not_change_its_settings(cursor, monkeypatch, has_psycopg):
+    monkeypatch.setenv("PGOPTIONS", "-c search_path=other")
+    assert value(cursor, "SHOW search_path") != "other"
+
+
+@ROUTES
+def test_a_warning_during_a_commit_is_no_exception(cursor, has_psycopg):
+    name = f"warn_{has_psycopg}"
+    cursor.execute(f"CREATE TABLE {name} (a int)")
+    cursor.execute(
+        f"CREATE FUNCTION {name}() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE WARNING ''a''; RETURN NEW; END'"
+    )
+    cursor.execute(
+        f"CREATE CONSTRAINT TRIGGER a AFTER INSERT ON {name} INITIALLY DEFERRED "
+        f"FOR EACH ROW EXECUTE FUNCTION {name}()"
+    )
+    value(cursor, f"INSERT INTO {name} VALUES (1) RETURNING a")
+    assert list(cursor.connection.notices) == ["db2: WARNING: a"]
+
+
 def test_a_session_on_another_server_is_not_accepted(cluster):
     with closing(Link("db2", cluster.call("db2", "Locate")["value"]["socket"], print)) as link:
         assert "cannot see" in link.ask(Hello(0, Backend(1, 1), History.UNUSED)).reason
@@ -153,6 +174,7 @@ def test_a_value_from_json_is_an_ordinary_parameter_elsewhere(cursor, has_psycop
     cursor.execute("SELECT ?::text, 2 = ANY(?), ?::jsonb::text", [text, numbers, numbers])
     assert cursor.fetchone() == ("a", True, "[1, 2]")
     assert value(cursor, "SELECT cardinality(?)", numbers) == 2
+    assert value(cursor, "SELECT ?::jsonb", value(cursor, "SELECT 'true'::jsonb")) is True
 
 
 @ALL_ROUTES
@@ -185,11 +207,12 @@ def test_the_shell_prints_sqlites_own_text(cluster):
     assert cluster.sql(script).startswith("a\tb\n1\t1.0e+100\n")
 
 
-def test_begin_applies_to_every_database_and_follows_the_settings_before_it(cluster):
+def test_begin_applies_to_every_database_and_a_setting_to_the_next_statement(cluster):
     said = cluster.sql(
         """BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1; \\use db2
         SHOW transaction_isolation; COMMIT;
-        SET default_transaction_isolation = serializable; BEGIN; SHOW transaction_isolation; ROLLBACK;
+        SET default_transaction_isolation = serializable; SHOW transaction_isolation; ROLLBACK;
+        SET TIME ZONE 3; COMMIT;
         \\use db1
         PRAGMA foreign_keys = OFF"""
     )

@@ -32,6 +32,7 @@ def run(*arguments):
         ("\\use db3", "the databases are db1, db2"),
         ("\\connect db2", "unknown command"),
         ("COPY item FROM stdin;\n1", "the data of COPY must start on the next line"),
+        ("BEGIN\nDELETE FROM item;", "BEGIN takes only modes"),
         ("BEGIN READ ONLY;", "db1 is SQLite, which has no BEGIN READ ONLY"),
         ("DELETE FROM item \\use db2", "a semicolon is missing"),
     ],
@@ -122,3 +123,9 @@ def test_carriage_returns_end_lines_only_in_a_file_without_newlines(
     (tmp_path / "script.sql").write_bytes(content)
     run(tmp_path / "script.sql")
     assert cluster.statements == [statement]
+
+
+def test_a_dump_may_declare_its_encoding(cluster, tmp_path):
+    (tmp_path / "dump.sql").write_bytes(b"SET client_encoding = 'WIN1252';\nSELECT '\x80';")
+    run(tmp_path / "dump.sql")
+    assert cluster.statements[-1] == "SELECT '€';"

@@ -75,6 +75,7 @@ def test_no_savepoint_saves_a_transaction_that_an_error_has_ended(session):
 )
 def test_foreign_keys_can_be_switched_off_after_a_query(database, session, off):
     run(session, "SELECT * FROM item, json_each('[1]')")
+    run(session, "EXPLAIN DELETE FROM item")
     run(session, f"PRAGMA {off}")
     commit(database, session)
     assert run(session, "PRAGMA foreign_keys") == [(0,)]

@@ -224,7 +224,7 @@ def test_a_later_session_with_the_same_process_id_is_not_terminated(database, se
 @pytest.mark.parametrize(
     ("body", "may_hide"),
     [
-        ("UPDATE account\nSET balance = 1", False),
+        ('UPDATE "account"\nSET balance = 1', False),
         ("SET LOCAL ROLE NONE", False),
         ("SET ROLE NONE", True),
         ("EXECUTE 'set search_path = a'", True),

@@ -9,7 +9,9 @@ WHOLE = [
     "SELECT ';', 'it''s;', \"a;\", `b;`, E'\\';', '\\' /* ; */ -- ;\n;",
     "\\use db2",
     "CREATE FUNCTION f() RETURNS int AS $a$ BEGIN RETURN $$;$$; END; $a$ LANGUAGE plpgsql;",
-    "CREATE TEMP TRIGGER t AFTER INSERT ON a BEGIN SELECT CASE 1 WHEN 1 THEN 2 END; SELECT 1; END;",
+    "CREATE PROCEDURE p() BEGIN ATOMIC SELECT CASE 1 WHEN 1 THEN 2 END; SELECT 1; END;",
+    "CREATE PROCEDURE p() BEGIN ATOMIC END;",
+    "CREATE TRIGGER t AFTER UPDATE OF begin ON a EXECUTE FUNCTION f();",
     "CREATE RULE r AS ON INSERT TO a DO (SELECT 1; SELECT 2);",
     "BEGIN;",
 ]
@@ -18,7 +20,7 @@ WHOLE = [
 def test_only_the_semicolon_at_its_end_divides_a_statement():
     found = list(statements("\n".join([*WHOLE, ";; -- it's\nSELECT 'open;"])))
     assert [each.text for each in found if each.is_complete] == WHOLE
-    assert found[-1] == (9, "SELECT 'open;", False, None)
+    assert found[-1] == (11, "SELECT 'open;", False, None)
 
 
 def test_any_text_is_divided_into_parts_of_itself():
@@ -44,7 +46,11 @@ def test_any_text_is_divided_into_parts_of_itself():
 
 
 def test_sqlite_has_its_own_quotes_and_comments():
-    whole = ["SELECT [it's;], $a$ /* /* */;", "SELECT 1 AS e'\\';"]
+    whole = [
+        "CREATE TEMP TRIGGER t AFTER INSERT ON a BEGIN SELECT CASE 1 WHEN 1 THEN 2 END; END;",
+        "SELECT [it's;], $a$ /* /* */;",
+        "SELECT 1 AS e'\\';",
+    ]
     assert [each.text for each in statements(" ".join(whole), lambda: True)] == whole
 
 

@@ -52,9 +52,8 @@ class Branch:
         self.problem = ""
         """Why the decision could not be applied."""
         self.rollbacks: list[Reply] = []
-        self._patience = random.uniform(
-            1, 1.5
-        )  # both sides of a deadlock should not give up together
+        # Both sides of a deadlock should not give up together.
+        self._patience = random.uniform(1, 1.5)
         self.enter(Stage.IDLE)
 
     def enter(self, stage: Stage) -> None:
@@ -85,7 +84,8 @@ class Branch:
             state = Stage.RUNNING.value  # in the client's own session
         return BranchInfo(self.id, state, int(self.seconds))
 
-    def why_overdue(self, settings: Settings, is_recovery_due: bool) -> str:
+    def check_timeouts(self, settings: Settings, is_recovery_due: bool) -> str:
+        """Return the reason to abort, if there is one."""
         if self.client.has_exited:
             return CLIENT_ENDED
         seconds = time.monotonic() - self._active_since
@@ -157,7 +157,7 @@ class HostedBranch(Branch):
 class ClientBranch(Branch):
     """A branch in the client's own session. If the client does not obey an abort, the server ends that session.
 
-    The client may have prepared just before, without telling us. The participant's scans find such a branch.
+    The client may have prepared just before, without reporting it. The participant's scans find such a branch.
     """
 
     def __init__(

@@ -18,6 +18,7 @@ from distlab.sql.protocol import (
     Rollback,
     Rows,
     RunSql,
+    session_environment,
 )
 from distlab.sql.session import Backend, Result, Statement
 from distlab.sql.values import from_wire, to_wire
@@ -73,7 +74,10 @@ class SqlParticipant(Participant):
     def on_locate(self, request: Locate, ticket: Ticket) -> None:
         self.listener = self.listener or Listener(self, self.requested, self.disconnected)
         timeout = self.config.settings.idle_timeout
-        self.finish(ticket, Ok(Location(self.listener.path, self.database.client_options, timeout)))
+        options = self.database.client_options
+        self.finish(
+            ticket, Ok(Location(self.listener.path, options, timeout, session_environment()))
+        )
 
     # -- links ------------------------------------------------------------------------------------------------------
 

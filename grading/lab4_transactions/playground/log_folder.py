@@ -1,4 +1,4 @@
-"""The folder of the coordinator's log: its identity, the databases that may still need it, and its replacement."""
+"""The directory of the coordinator's log: its identity, the databases that may still need it, and its replacement."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class LogFolder:
         return f"To start a new log, and end any transactions in doubt by hand, delete {os.path.relpath(self.path)}"
 
     def identity(self) -> str:
-        """Return the identity of the log. Deleting the folder gives the next log a new one."""
+        """Return the identity of the log. Deleting the directory gives the next log a new one."""
         file = self.path / IDENTITY
         inventory = Inventory(self.path.parent / INVENTORIES, COORDINATOR, self.path / "disk")
         if not file.exists():
@@ -41,12 +41,14 @@ class LogFolder:
         return identity.decode()
 
     def unsettled(self) -> set[str]:
-        """Return the descriptions of the databases that have not been seen without doubts since their last use."""
+        """Return the descriptions of the databases that may still have transactions in doubt."""
         return _lines(self._unsettled)
 
     def store_unsettled(self, databases: set[str]) -> None:
         draft = self._unsettled.with_suffix(".new")
-        with suppress(OSError):  # the folder has been deleted, or the log cannot be written either
+        with suppress(
+            OSError
+        ):  # the directory has been deleted, or the log cannot be written either
             draft.write_text("\n".join(sorted(databases)), "utf-8")
             draft.replace(self._unsettled)
 

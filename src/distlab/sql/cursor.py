@@ -57,26 +57,21 @@ class Cursor:
             try:
                 batch.extend(islice(remaining, length))
             finally:
-                if (
-                    batch
-                ):  # as in other drivers, the rows before a generator's exception take effect
+                # As in other drivers, the rows before a generator's exception take effect.
+                if batch:
                     yield batch
             if len(batch) < length:
                 return
-            if (
-                self._batch_bytes < MAX_STATEMENT_BYTES // 8
-            ):  # large rows must not pile up in memory
+            # Large rows must not pile up in memory.
+            if self._batch_bytes < MAX_STATEMENT_BYTES // 8:
                 length = min(4 * length, _MAX_BATCH_ROWS)
 
     def _run(
-        self,
-        sql: str,
-        rows: Sequence[Any],
-        copy_data: str | bytes | None = None,
-        as_text: bool = False,
+        self, sql: str, rows: Sequence[Any], copy_data: str | bytes | None = None, **options: bool
     ) -> Result:
+        """``options`` are further fields of ``Statement``."""
         self.close()
-        statements = self._statements(sql, rows, copy_data, as_text)
+        statements = self._statements(sql, rows, copy_data, options)
         result = self.connection._execute(self.database, sql, statements)
         self.description = [(name, *[None] * 6) for name in result.columns] or None
         self.rowcount = result.count
@@ -84,7 +79,7 @@ class Cursor:
         return result
 
     def _statements(
-        self, sql: str, rows: Sequence[Any], copy_data: str | bytes | None, as_text: bool
+        self, sql: str, rows: Sequence[Any], copy_data: str | bytes | None, options: dict[str, bool]
     ) -> Iterator[Statement]:
         if not isinstance(sql, str) or not isinstance(copy_data, str | bytes | None):
             raise Aborted("a statement must be text, and the data for COPY text or bytes")
@@ -96,7 +91,7 @@ class Cursor:
                 rows = list(map(_row, rows))
             for packed in _packed(rows, MAX_STATEMENT_BYTES - len(sql.encode())):
                 self._batch_bytes = len(packed)
-                yield Statement(sql, packed, data, isinstance(copy_data, str), as_text)
+                yield Statement(sql, packed, data, isinstance(copy_data, str), **options)
         except (TypeError, ValueError, RecursionError) as error:
             raise Aborted(str(error)) from None
 

@@ -1,6 +1,6 @@
 """The private connection between a Python client and a node of lab 4, which bypasses the control socket.
 
-It is a Unix stream, because each side must learn at once that the other has ended: a session lasts as long as its
+It is a Unix stream, because each side must learn immediately that the other has ended: a session lasts as long as its
 link. A participant also uses it to ask a client that owns its session to prepare or to roll back.
 """
 
@@ -108,9 +108,9 @@ def readable(descriptors: Iterable[int], seconds: float) -> list[int]:
 class Link:
     """The client's end. If the node has ended, so has the link, and its requests have the outcome ``Info``."""
 
-    def __init__(self, node: str, path: str, hear: Callable[[ToClient], None]) -> None:
+    def __init__(self, node: str, path: str, on_message: Callable[[ToClient], None]) -> None:
         self._node = node
-        self._hear = hear
+        self._on_message = on_message
         self._socket = socket.socket(socket.AF_UNIX)
         self._channel = Channel(self._socket, ToClient | _Reply)
         self._number = 0
@@ -168,7 +168,7 @@ class Link:
             self.close()
         for message in self._channel.messages():
             if not isinstance(message, _Reply):
-                self._hear(message)
+                self._on_message(message)
             elif message.number == self._number:
                 self._outcome = message.outcome
 

@@ -5,6 +5,8 @@ As in XA, a *branch* is a transaction's work in one database. The client names a
 
 from __future__ import annotations
 
+import hashlib
+import os
 from typing import Annotated, Any, ClassVar, Final, Literal
 
 from msgspec import Meta, Struct
@@ -70,6 +72,16 @@ class Location(Struct, frozen=True):
     postgres: dict[str, str] | None = None
     """The options for connecting to the server, without any secret. They are empty until it has been reached."""
     idle_timeout: float = 0
+    environment: str = ""
+    """The node's :func:`session_environment`."""
+
+
+def session_environment() -> str:
+    """Return a digest of the variables from which libpq takes a new session's settings."""
+    values = [
+        os.environ.get(name) for name in ("PGOPTIONS", "PGTZ", "PGDATESTYLE", "PGGEQO", "PGSERVICE")
+    ]
+    return hashlib.sha256(ascii(values).encode()).hexdigest()
 
 
 class RequestNewLog(Operation, frozen=True):

@@ -1,6 +1,6 @@
 """The two ways from a client to its session in one database. Their methods raise ``Aborted``.
 
-As in XA, a client that can reach PostgreSQL owns its session. It tells the participant when a branch begins, and
+As in XA, a client that can reach PostgreSQL owns its session. It notifies the participant when a branch begins, and
 prepares when the participant passes on the coordinator's request. The participant votes and applies the decision,
 so a prepared branch does not need its client. Every other session is in the participant's process.
 """
@@ -29,8 +29,9 @@ from distlab.sql.link import (
     ToClient,
     Undo,
 )
-from distlab.sql.protocol import LOST_STATEMENTS, ROLLED_BACK, Location
+from distlab.sql.protocol import LOST_STATEMENTS, ROLLED_BACK, Location, session_environment
 from distlab.sql.session import (
+    LOST_SETTINGS,
     MAX_SECONDS,
     TOO_SLOW,
     Backend,
@@ -46,7 +47,7 @@ if TYPE_CHECKING:
 
 def route_to(database: str, locate: Callable[[], Location]) -> Route:
     location = locate()
-    if location.postgres:
+    if location.postgres and location.environment == session_environment():
         # Psycopg or the password may be missing, or this process may reach another server under that name.
         with contextlib.suppress(ImportError, Aborted):
             return DirectRoute(database, locate, location)
@@ -102,14 +103,14 @@ class Route:
         self._greet(location, None)
 
     def _greet(self, location: Location, backend: Backend | None) -> None:
-        self._link = Link(self.database, location.socket, self._hear)
+        self._link = Link(self.database, location.socket, self._on_message)
         try:
             _value(self._link.ask(Hello(os.getpid(), backend, self._history)))
         except BaseException:
             self._link.close()
             raise
 
-    def _hear(self, message: ToClient) -> None:
+    def _on_message(self, message: ToClient) -> None:
         if isinstance(message, Notices):
             self.notices += message.texts
 
@@ -146,6 +147,8 @@ class DirectRoute(Route):
             return self._session.execute(statement)
         finally:
             self.notices += self._session.take_notices()
+            if self._session.history is History.CONFIGURED and self._session.is_lost():
+                raise Aborted(LOST_SETTINGS)  # no retry can succeed
             self._check()  # the participant's reason also explains why it has ended the session
 
     def awaited(self) -> int | None:
@@ -179,7 +182,7 @@ class DirectRoute(Route):
     def _connect(self, location: Location) -> None:
         self._greet(location, self._session.backend)
 
-    def _hear(self, message: ToClient) -> None:
+    def _on_message(self, message: ToClient) -> None:
         match message:
             case Abort(self._branch, reason):
                 self._abort_reason = reason

@@ -27,6 +27,9 @@ MAX_NOTICES: Final = 1000
 MAX_SECONDS: Final = 120
 CHECK_SECONDS: Final = 0.1
 TOO_SLOW: Final = f"a statement may run for {MAX_SECONDS} s"
+LOST_SETTINGS: Final = (
+    "the session was lost, with any settings and temporary objects: connect again, and repeat them"
+)
 
 Check = Callable[[], None]
 """A session calls this periodically while it is busy. It raises ``Aborted`` to interrupt the session."""
@@ -58,6 +61,8 @@ class Statement(Struct, frozen=True):
     """Whether ``copy_data`` is UTF-8, which must be converted to the session's encoding."""
     as_text: bool = False
     """Whether the database should print the results."""
+    settings_apply_now: bool = False
+    """Whether ``SET`` begins no transaction, as in psql. It can then choose the next one's isolation level."""
 
 
 class Result(Struct):
@@ -93,7 +98,7 @@ class Session(ABC):
         verb = verb_of(statement.sql, self.is_sqlite)
         if verb in ENDING_VERBS:
             raise Aborted(
-                "transaction control inside one database would break atomicity: commit or roll back the whole"
+                "transaction control inside one database would break atomicity: commit or roll back the connection"
             )
         if "\0" in statement.sql:  # the rest, such as a WHERE clause, would be cut off
             raise Aborted("a statement cannot contain a null character")
@@ -150,9 +155,7 @@ def require_no_lost_settings(lost: History, replacement: Session) -> None:
     """Close the replacement of a lost session and raise ``Aborted``, unless both behave alike."""
     try:
         if lost is History.CONFIGURED or (lost is History.USED and replacement.may_hide_settings()):
-            raise Aborted(
-                "the session was lost, with any settings and temporary objects: connect again, and repeat them"
-            )
+            raise Aborted(LOST_SETTINGS)
     except BaseException:
         replacement.close()
         raise

@@ -51,15 +51,7 @@ class _Interval(timedelta, Sourced):
         return repr(+self)
 
 
-class _Bool(int, Sourced):
-    """Python allows no subclass of ``bool``."""
-
-    def __repr__(self) -> str:
-        return repr(bool(self))
-
-
 _SUBCLASSES: Final[dict[type, type]] = {
-    bool: _Bool,
     int: _Int,
     float: _Float,
     str: _Str,
@@ -95,14 +87,16 @@ def without_source(value: Any) -> Any:
 
 def from_json(text: str) -> Any:
     value = json.loads(text)
-    if value is None or (isinstance(value, dict) and json.dumps(value) == text):
+    if value is None:
+        return text  # None is SQL's NULL
+    if isinstance(value, bool) or (isinstance(value, dict) and json.dumps(value) == text):
         return value
     return with_source(value, Source(JSON, text))
 
 
 def to_json(value: Any) -> str:
     source = source_of(value)
-    return source.text if source and source.type == JSON else json.dumps(without_source(value))
+    return source.text if source and source.type == JSON else json.dumps(value)
 
 
 def _copy_as(kind: type, value: Any) -> Any:

@@ -29,9 +29,8 @@ _TAGS: Final = {
         lambda data: base64.b64encode(data).decode(),
         base64.b64decode,
     ),
-    "datetime": _Tag(
-        datetime, datetime.isoformat, datetime.fromisoformat
-    ),  # a datetime is also a date
+    # A datetime is also a date.
+    "datetime": _Tag(datetime, datetime.isoformat, datetime.fromisoformat),
     "date": _Tag(date, date.isoformat, date.fromisoformat),
     "time": _Tag(time, time.isoformat, time.fromisoformat),
     "microseconds": _Tag(

@@ -14,11 +14,12 @@ _READING: Final = (
 _CHANGING_ROWS: Final = (sqlite3.SQLITE_INSERT, sqlite3.SQLITE_UPDATE, sqlite3.SQLITE_DELETE)
 _RESERVED_PRAGMAS: Final = (
     *("application_id", "schema_version", "max_page_count"),
+    # They affect the whole process.
     *(
         "hard_heap_limit",
         "soft_heap_limit",
         "temp_store_directory",
-    ),  # they affect the whole process
+    ),
 )
 _FIXED_PRAGMAS: Final = {
     "journal_mode": "wal",
@@ -59,7 +60,8 @@ class Effects:
             return sqlite3.SQLITE_DENY
         if (action, subject) == (sqlite3.SQLITE_UPDATE, "sqlite_master") and self._verb != "UPDATE":
             return sqlite3.SQLITE_OK  # SQLite also reports this when a query first uses json_each
-        self.writes = True
+        # A query may compile writes that it never runs. The session also counts the changed rows.
+        self.writes = self._verb not in ("SELECT", "VALUES", "EXPLAIN")
         self.configures |= schema == "temp" and action == sqlite3.SQLITE_INSERT
         if action in _CHANGING_ROWS and not self.target:
             self.target = '{}."{}"'.format(schema, str(subject).replace('"', '""'))

@@ -107,13 +107,12 @@ class Sqlite:
 
     @translated()
     def resolve(self, name: PreparedName, commit: bool) -> bool:
-        for session in self._sessions[-1:]:
-            if session.prepared_name == str(name):
-                try:
-                    self._settle(name, session.finish(commit))
-                finally:
-                    self.turn.release()
-                return True
+        if self._sessions and (session := self._sessions[-1]).prepared_name == str(name):
+            try:
+                self._settle(name, session.finish(commit))
+            finally:
+                self.turn.release()
+            return True
         for file in self._files_of(name):
             with contextlib.closing(self.connect()) as reader:
                 marker = pragma(reader, "application_id")

@@ -25,9 +25,8 @@ def try_commit(connection: sqlite3.Connection, gate: Path) -> None:
             "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA user_version = 1; BEGIN; PRAGMA user_version"
         )
         connection.execute("ATTACH ? AS gate", [str(gate)])
-        connection.execute(
-            "PRAGMA gate.incremental_vacuum"
-        ).fetchall()  # a write that changes nothing
+        # A write that changes nothing.
+        connection.execute("PRAGMA gate.incremental_vacuum").fetchall()
         if not is_busy(reader, "PRAGMA user_version = 2") or not is_busy(connection, "COMMIT"):
             raise Aborted("file locks do not work in the data directory: move it to a local disk")
 

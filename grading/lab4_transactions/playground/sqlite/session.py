@@ -174,9 +174,8 @@ class SqliteSession(Session):
             return
         if self._has_written:
             text = "PRAGMA foreign_keys has no effect after a write: put a COMMIT before it"
-            if (
-                not wanted
-            ):  # a migration would go on to delete the children of each table that it drops
+            # A migration would go on to delete the children of each table that it drops.
+            if not wanted:
                 raise Aborted(text)
             self.notices.append(f"WARNING: {text}")
             return

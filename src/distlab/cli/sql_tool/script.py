@@ -14,7 +14,7 @@ _LINE_END = re.compile(r"\r*\n|\r")
 _BEFORE_COMMAND = re.compile(r"[\s;]*+(\\|\Z)")
 _REST_OF_LINE = re.compile(r"[ \t\r]*+(--.*)?\n")
 _END_OF_DATA = re.compile(r"^\\\.[ \t\r]*+$", re.MULTILINE)
-_WITH_A_BODY = {"TRIGGER", "FUNCTION", "PROCEDURE"}
+_BODY_ENDS = ([";", "END"], ["ATOMIC", "END"])
 
 
 class Statement(NamedTuple):
@@ -28,7 +28,7 @@ class Statement(NamedTuple):
 def statements(script: str, is_sqlite: Callable[[], bool] = lambda: False) -> Iterator[Statement]:
     """Yield the script's statements. Only the last one can be incomplete.
 
-    The databases have different quotes and comments, so ``is_sqlite`` is asked anew for each statement.
+    The databases have different quotes and comments, so ``is_sqlite`` is called again for each statement.
     """
     line = 1
     start = end = 0
@@ -68,12 +68,13 @@ def _end_of_statement(script: str, start: int, is_sqlite: bool) -> int:
     is_in_body = False
     for token in tokens(script, start, is_sqlite):
         word = token.text.upper()
-        if word == ";" and parentheses <= 0 and (not is_in_body or words[-2:] == [";", "END"]):
+        if word == ";" and parentheses <= 0 and (not is_in_body or words[-2:] in _BODY_ENDS):
             return token.start + 1
         if word == "\\":  # a mistake, which the prompt should report at once
             return len(script)
         parentheses += (word == "(") - (word == ")")
-        if word == "BEGIN" and not parentheses and words[:1] == ["CREATE"]:
-            is_in_body = not _WITH_A_BODY.isdisjoint(words[:4])
         words.append(word)
+        if words[0] == "CREATE" and not parentheses:
+            is_trigger = is_sqlite and word == "BEGIN" and "TRIGGER" in words[:3]
+            is_in_body |= is_trigger or words[-2:] == ["BEGIN", "ATOMIC"]
     return 0

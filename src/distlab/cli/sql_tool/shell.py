@@ -22,11 +22,10 @@ HELP = r"""\use NAME     send the next statements to this database
 \quit"""
 _NOISE_WORDS = ("TRANSACTION", "WORK", "IMMEDIATE", "DEFERRED", "EXCLUSIVE")
 _MAX_BEGIN_WORDS = 16
-_SQLITE_MODES = {
+_MODE_WORDS = {
     *("ISOLATION", "LEVEL", "SERIALIZABLE", "REPEATABLE", "COMMITTED", "UNCOMMITTED"),
-    *("READ", "WRITE", "NOT", "DEFERRABLE", ","),
+    *("READ", "ONLY", "WRITE", "NOT", "DEFERRABLE", ","),
 }
-"""The words of the modes that SQLite satisfies, because it runs one transaction at a time."""
 _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
@@ -39,7 +38,8 @@ class Shell:
         self.connection = connection
         self.database = connection.databases[0]
         self.may_have_written = False
-        self._has_only_settings = True
+        self._begun: set[str] = set()
+        """The databases in which the transaction has begun."""
         self._modes: list[str] | None = None
         """The words after ``BEGIN``, if the transaction has one."""
         connection._on_notice = lambda notice: click.echo(printable(notice), err=True)
@@ -108,21 +108,27 @@ class Shell:
                 self.connection.rollback()
                 click.echo("rolled back", err=True)
             case _:
-                self._has_only_settings &= is_session_setting(sql)
-                if self.database not in self.connection._enlisted:
-                    self._apply_modes(self.database)
+                self._join_transaction(sql)
                 self._query(sql, copy_data or "")
 
     def _begin(self, modes: list[str]) -> None:
         """Note the modes for every database. The next statement begins a transaction anyway."""
-        if self._modes is None and self._has_only_settings and self.connection._enlisted:
-            self._commit()  # as in psql, they apply to this transaction, and outlast its rollback
-        elif any(not route.is_sqlite for route in self.connection._enlisted.values()):
-            click.echo("WARNING: there is already a transaction in progress", err=True)
+        if not _MODE_WORDS.issuperset(modes):
+            raise BadCommand("BEGIN takes only modes such as READ ONLY: is its semicolon missing?")
         self._modes = modes or self._modes or []
         if modes:
-            for database in list(self.connection._enlisted):
+            for database in sorted(self._begun):
                 self._apply_modes(database)
+
+    def _join_transaction(self, sql: str) -> None:
+        if self._modes is None and is_session_setting(sql):
+            if self.database in self._begun and "transaction" in sql.lower():
+                click.echo(
+                    "WARNING: a transaction is open, and keeps its modes until COMMIT", err=True
+                )
+        elif self.database not in self._begun:
+            self._begun.add(self.database)
+            self._apply_modes(self.database)
 
     def _apply_modes(self, database: str) -> None:
         if not self._modes:
@@ -134,7 +140,9 @@ class Shell:
             raise
         if not is_sqlite:
             self.connection.cursor(database).execute(f"SET TRANSACTION {' '.join(self._modes)}")
-        elif not _SQLITE_MODES.issuperset(self._modes):
+        elif (
+            "ONLY" in self._modes
+        ):  # it satisfies the other modes, as it runs one transaction at a time
             raise BadCommand(f"{database} is SQLite, which has no BEGIN {' '.join(self._modes)}")
 
     def _commit(self) -> None:
@@ -146,13 +154,15 @@ class Shell:
 
     def _forget_transaction(self) -> None:
         self.may_have_written = False
-        self._has_only_settings = True
+        self._begun = set()
         self._modes = None
 
     def _query(self, sql: str, copy_data: str) -> None:
         cursor = self.connection.cursor(self.database)
         had_written, self.may_have_written = self.may_have_written, True
-        result = cursor._run(sql, [()], copy_data, as_text=True)
+        result = cursor._run(
+            sql, [()], copy_data, as_text=True, settings_apply_now=self._modes is None
+        )
         self.may_have_written = had_written or result.may_have_written
         if result.copy_data:
             _write_copied(result.copy_data)

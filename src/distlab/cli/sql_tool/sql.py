@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import importlib
 import json
+import re
 import sys
 import warnings
 from typing import BinaryIO
@@ -59,9 +60,19 @@ def _read(file: BinaryIO) -> str:
     try:
         text = data.decode(json.detect_encoding(data)).lstrip("\ufeff")
     except UnicodeDecodeError:
-        usage(f"{file.name} is not in UTF-8: save it with that encoding")
+        text = _in_declared_encoding(data) or usage(
+            f"{file.name} is not in UTF-8: save it with that encoding"
+        )
     # SQLite would let a "--" comment run past a lone CR, and swallow a WHERE clause.
     return text if "\n" in text else text.replace("\r", "\n")
+
+
+def _in_declared_encoding(data: bytes) -> str:
+    """Decode the output of pg_dump, which has the encoding of its database."""
+    if declared := re.search(rb"(?m)^SET client_encoding = '(\w+)';", data[:4096]):
+        with contextlib.suppress(LookupError, UnicodeError):
+            return data.decode(declared[1].decode().replace("WIN", "cp"))
+    return ""
 
 
 def _run_script(shell: Shell, script: str) -> int:

@@ -72,7 +72,7 @@ class PostgresConnection:
             yield
         except BaseException as error:
             self.abandon()
-            if isinstance(error, psycopg.Error | UnicodeError):
+            if isinstance(error, psycopg.Error | TypeError | ValueError):
                 raise _translated(error) from None
             raise
 
@@ -86,6 +86,10 @@ class PostgresConnection:
             values = (result.get_value(row, column) or b"" for column in range(result.nfields))
             rows.append([value.decode(errors="replace") for value in values])
         return rows
+
+    def open_transaction(self) -> None:
+        if self.pq.transaction_status == TransactionStatus.IDLE:
+            self.query("BEGIN")
 
     def results(self) -> Iterator[PGresult]:
         """Yield the results of the next command."""
@@ -145,7 +149,7 @@ class PostgresConnection:
         while self.pq.transaction_status == TransactionStatus.ACTIVE:
             result = self.next_result()
             if result and result.status == ExecStatus.COPY_IN:
-                self.pq.put_copy_end(b"the client has given up")
+                self.pq.put_copy_end(b"the client has canceled it")
             elif result and result.status == ExecStatus.COPY_OUT:
                 for _ in self.copied_rows():
                     pass

@@ -57,7 +57,7 @@ def _json(oid: int, text: str) -> Any:
     value = from_json(text)
     if oid == JSONB and isinstance(value, dict) and json.dumps(value, ensure_ascii=False) == text:
         return dict(value)
-    return text if value is None else value  # None is SQL's NULL
+    return value
 
 
 def _completed(value: Any, source: Source) -> Any:

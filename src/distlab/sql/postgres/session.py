@@ -4,18 +4,17 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, Final, NamedTuple
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, Final
 
-from psycopg import abc
-from psycopg.adapt import PyFormat, Transformer
 from psycopg.pq import DiagnosticField, ExecStatus, TransactionStatus
 from psycopg.pq.abc import PGresult
 
 from distlab.sql.errors import Aborted
 from distlab.sql.lexer import is_session_setting, with_numbered_parameters
-from distlab.sql.packing import SIMPLE_TYPES, Row, pack, types_in
-from distlab.sql.postgres.connection import PostgresConnection, ServerError, message_of
+from distlab.sql.packing import Row, pack
+from distlab.sql.postgres.binding import FIRST_USER_OID, Binder, Bound
+from distlab.sql.postgres.connection import PostgresConnection, message_of
 from distlab.sql.postgres.reading import reader_for
 from distlab.sql.session import (
     MAX_COPY_BYTES,
@@ -27,25 +26,17 @@ from distlab.sql.session import (
     Statement,
     limited,
 )
-from distlab.sql.sourced import JSON, JSONB, source_of, to_json, without_source
 
 BACKEND_COLUMNS: Final = "pid, (extract(epoch FROM backend_start) * 1000000)::int8"
 """The expressions for a ``Backend`` in ``pg_stat_activity``."""
-_FUNCTIONS_WITH_STATE: Final = r"set_config|setseed|pg_settings|advisory_lock"
+_FUNCTIONS_WITH_STATE: Final = r"(^|\W)set_\w+\"?\s*\(|setseed|pg_settings|advisory_lock"
 _CODE_WITH_STATE: Final = (
     _FUNCTIONS_WITH_STATE
-    + r"""|(^|[;'"$/]|--[^\n]*\n|begin|then|else|loop)\s*set\s+(?!local\s|constraints\s)\S"""
+    + r"""|(^|[;'$/]|--[^\n]*\n|begin|then|else|loop)\s*set\s+(?!local\s|constraints\s)\S"""
 )
 """Finds procedural code that may configure its session, but not the SET of UPDATE. PostgreSQL can run it too."""
-_READING_VERBS: Final = ("SELECT", "SHOW", "SET", "RESET", "BEGIN")
+_READING_VERBS: Final = ("SELECT", "VALUES", "TABLE", "SHOW", "SET", "RESET", "BEGIN")
 _COPY_CHUNK: Final = 1 << 16
-_FIRST_USER_OID: Final = 16384
-
-
-class _Bound(NamedTuple):
-    values: Sequence[Any]
-    types: Sequence[int] | None
-    formats: Sequence[int] | None
 
 
 class PostgresSession(Session):
@@ -57,8 +48,8 @@ class PostgresSession(Session):
         self._pq = self.connection.pq
         self._pq.notice_handler = self._note
         self._user = self._pq.parameter_status(b"session_authorization")
-        self._adapters: dict[str, abc.Transformer] = {}
-        """One for each encoding that the session has had."""
+        self._binder = Binder(self.connection)
+        self._has_begun = False
         ((pid, started),) = self.connection.query(
             f"SELECT {BACKEND_COLUMNS} FROM pg_catalog.pg_stat_get_activity(pg_backend_pid())"
         )
@@ -68,6 +59,7 @@ class PostgresSession(Session):
         """Send nothing, because ``BEGIN`` can travel with the first statement."""
         super().begin(check, wait)
         self.connection.check = check
+        self._has_begun = False
 
     @property
     def in_transaction(self) -> bool:
@@ -81,17 +73,17 @@ class PostgresSession(Session):
 
     def may_hide_settings(self) -> bool:
         found = self.connection.query(
-            f"SELECT FROM pg_catalog.pg_proc WHERE oid >= {_FIRST_USER_OID} AND prokind != 'a' AND "
-            f"coalesce(nullif(prosrc, ''), pg_get_functiondef(oid)) ~* $a${_CODE_WITH_STATE}$a$ LIMIT 1"
+            f"SELECT FROM pg_catalog.pg_proc WHERE oid >= {FIRST_USER_OID} AND prokind != 'a' AND "
+            f"coalesce(nullif(prosrc, ''), pg_get_functiondef(oid)) ~* $a${_CODE_WITH_STATE}$a$ UNION ALL "
+            f"SELECT FROM pg_catalog.pg_views WHERE schemaname != 'pg_catalog' AND definition ~* 'set_config' LIMIT 1"
         )
         return bool(found)
 
     def _note(self, notice: PGresult) -> None:
         severity = (notice.error_field(DiagnosticField.SEVERITY_NONLOCALIZED) or b"").decode()
         state = notice.error_field(DiagnosticField.SQLSTATE) or b""
-        if severity != "FATAL" and not state.startswith(
-            b"57P"
-        ):  # an error reports the session's end
+        # An error reports the session's end.
+        if severity != "FATAL" and not state.startswith(b"57P"):
             text = message_of(notice, self.connection.encoding, with_context=False)
             self.notices.append(f"{severity}: {text}")
 
@@ -100,23 +92,29 @@ class PostgresSession(Session):
     def _execute(self, statement: Statement, verb: str, parameters: list[Row]) -> Result:
         if _may_configure(statement.sql, verb):
             self.history = History.CONFIGURED
+        if verb in ("CREATE", "ALTER", "SET"):
+            self._binder.without_json.clear()
         sql = statement.sql
-        for length in set(map(len, parameters)) - {0}:
-            sql = with_numbered_parameters(statement.sql, length)
+        if any(parameters):
+            # The server would refuse a row with too few values, but not one with too many.
+            sql = with_numbered_parameters(sql, max(map(len, parameters)))
+        self._has_begun |= not (statement.settings_apply_now and is_session_setting(sql))
         with self.connection.in_use():
             command = sql.encode(self.connection.encoding)
             if verb == "COPY":
                 return self._copy(command, statement)
-            if not types_in(parameters) <= SIMPLE_TYPES:
-                parameters = list(self._adapted(command, parameters))
-            result = self._run(command, verb, self._bind(parameters), statement.as_text)
-        result.may_have_written = verb not in _READING_VERBS
+            result = self._run(
+                command, verb, self._binder.bind(command, parameters), statement.as_text
+            )
+        result.may_have_written = verb not in _READING_VERBS or (
+            verb == "SELECT" and not result.columns
+        )
         return result
 
-    def _run(self, command: bytes, verb: str, runs: list[_Bound], as_text: bool) -> Result:
+    def _run(self, command: bytes, verb: str, runs: list[Bound], as_text: bool) -> Result:
         """Run the command once for each row of parameters, in a single round trip."""
         pq = self._pq
-        needs_begin = verb != "BEGIN" and not self.in_transaction
+        needs_begin = self._has_begun and verb != "BEGIN" and not self.in_transaction
         pq.enter_pipeline_mode()
         if needs_begin:
             pq.send_query_params(b"BEGIN", None)
@@ -155,69 +153,10 @@ class PostgresSession(Session):
             if result.command_tuples is not None:
                 summary.count = max(0, summary.count) + result.command_tuples
 
-    def _open_transaction(self) -> None:
-        if not self.in_transaction:
-            self.connection.query("BEGIN")
-
-    # -- parameters -------------------------------------------------------------------------------------------------
-
-    def _bind(self, rows: list[Row]) -> list[_Bound]:
-        encoding = self.connection.encoding
-        if encoding not in self._adapters:
-            self._adapters[encoding] = Transformer(self.connection.driver)
-        adapter = self._adapters[encoding]
-        runs = []
-        for row in rows:
-            values = adapter.dump_sequence(row, [PyFormat.AUTO] * len(row))
-            runs.append(_Bound(values, adapter.types, adapter.formats))
-        return runs
-
-    def _adapted(self, command: bytes, rows: list[Row]) -> Iterator[Row]:
-        """Replace a value with its original text if the statement expects the value's original type."""
-        expected: dict[tuple[int, ...], dict[int, int]] = {}
-        for row in rows:
-            values = [to_json(v) if isinstance(v, dict) else without_source(v) for v in row]
-            sources = {n: source for n, value in enumerate(row) if (source := source_of(value))}
-            places = tuple(sources)
-            if places and places not in expected:
-                expected[places] = self._expected_types(command, values, places)
-            for place, source in sources.items():
-                if expected[places].get(place) == source.type:
-                    values[place] = source.text
-            yield tuple(values)
-
-    def _expected_types(
-        self, command: bytes, values: list[Any], places: tuple[int, ...]
-    ) -> dict[int, int]:
-        """Ask the server for the types of the parameters at these places. It cannot always infer them."""
-        connection = self.connection
-        (run,) = self._bind([tuple(None if n in places else v for n, v in enumerate(values))])
-        self._open_transaction()
-        connection.query("SAVEPOINT distlab")
-        try:
-            with connection.in_use():
-                self._pq.send_prepare(b"", command, run.types)
-                list(connection.results())
-                self._pq.send_describe_prepared(b"")
-                (description,) = connection.results()
-        except ServerError as error:
-            if not error.state.startswith("42"):  # it is no error in the statement's text
-                raise
-            connection.query("ROLLBACK TO distlab; RELEASE distlab")
-            return {}
-        connection.query("RELEASE distlab")
-        return {place: self._base_type(description.param_type(place)) for place in places}
-
-    def _base_type(self, oid: int) -> int:
-        while oid >= _FIRST_USER_OID:
-            query = f"SELECT typbasetype FROM pg_catalog.pg_type WHERE oid = {oid}"
-            oid = int(self.connection.query(query)[0][0])
-        return JSON if oid == JSONB else oid
-
     # -- COPY -------------------------------------------------------------------------------------------------------
 
     def _copy(self, command: bytes, statement: Statement) -> Result:
-        self._open_transaction()
+        self.connection.open_transaction()
         self._pq.send_query_params(command, None)
         summary = Result()
         data = statement.copy_data
@@ -257,9 +196,11 @@ class PostgresSession(Session):
         self.finish_prepare()
 
     def start_prepare(self, name: str) -> None:
-        """Send the request without waiting, so that a client can prepare in several databases at once."""
+        """Send the request without waiting, so that a client can prepare in several databases concurrently."""
         self._require_success()  # PREPARE would silently roll back
         with self.connection.in_use():
+            if not self._has_begun:
+                self.connection.open_transaction()
             # Only its owner may end a prepared transaction. Deferred triggers must still see the user's role.
             sql = "SET CONSTRAINTS ALL IMMEDIATE; "
             if self._pq.parameter_status(b"session_authorization") != self._user:
@@ -275,6 +216,8 @@ class PostgresSession(Session):
 
     def roll_back(self) -> None:
         self.connection.check = lambda: None
+        if self._failure:  # another session may have changed a column's type
+            self._binder.without_json.clear()
         if self._pq.transaction_status == TransactionStatus.ACTIVE:
             self.connection.abandon()
         if self.in_transaction:
