@@ -60,7 +60,7 @@ _SUBCLASSES: Final[dict[type, type]] = {
     dict: _Dict,
     timedelta: _Interval,
 }
-_USUAL_TYPES: Final = {subclass: usual for usual, subclass in _SUBCLASSES.items()}
+_USUAL_TYPES: Final = dict(zip(_SUBCLASSES.values(), _SUBCLASSES, strict=True))
 
 
 def with_source(value: Any, source: Source) -> Any:
