@@ -8,7 +8,7 @@ import pytest
 from distlab.core import Fail, Info, Ok
 from distlab.live.supervision.control_socket import Refused
 from distlab.sql import Aborted, Error, OutcomeUnknown, Unavailable, connect
-from distlab.sql.cursor import MAX_STATEMENT_BYTES
+from distlab.sql.parameters import MAX_STATEMENT_BYTES
 from distlab.sql.protocol import LAB
 from distlab.sql.session import MAX_COPY_BYTES, Result
 from tests.jobs.scripted_cluster import STOP, cluster_fixture

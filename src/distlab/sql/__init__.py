@@ -7,8 +7,7 @@
         connection.cursor("db2").execute("INSERT INTO sold VALUES (?)", [7])
 """
 
-from distlab.sql.client import Connection, connect
-from distlab.sql.cursor import Cursor
+from distlab.sql.client import Connection, Cursor, connect
 from distlab.sql.errors import Aborted, Error, OutcomeUnknown, Unavailable
 
 paramstyle = "qmark"

@@ -7,12 +7,14 @@ import secrets
 import sqlite3
 import threading
 import time
-from typing import TYPE_CHECKING, Final, NamedTuple
+from pathlib import Path
+from typing import Final, NamedTuple, Protocol
 
 from distlab.sql import Aborted
 from distlab.sql.errors import transient
 from distlab.sql.packing import Row, pack
 from distlab.sql.session import CHECK_SECONDS, Check, History, Result, Session, Statement, limited
+from grading.lab4_transactions.playground.database import PreparedName
 from grading.lab4_transactions.playground.sqlite import values
 from grading.lab4_transactions.playground.sqlite.authorizer import Effects
 from grading.lab4_transactions.playground.sqlite.connection import (
@@ -22,11 +24,23 @@ from grading.lab4_transactions.playground.sqlite.connection import (
     translated,
 )
 from grading.lab4_transactions.playground.sqlite.gate import detach_gate, try_commit
-
-if TYPE_CHECKING:
-    from grading.lab4_transactions.playground.sqlite.database import Sqlite
+from grading.lab4_transactions.playground.sqlite.last_commit import LastCommit
 
 _BULK_VERBS: Final = ("INSERT", "REPLACE", "UPDATE", "DELETE")
+
+
+class _Shared(Protocol):
+    """What a database's sessions share (``database.py``)."""
+
+    gate: Path
+    last_commit: LastCommit
+    turn: threading.Lock
+
+    def connect(self) -> sqlite3.Connection: ...
+    def take_turn(self, session: SqliteSession, wait: Check) -> None: ...
+    def prepared(self) -> list[PreparedName]: ...
+    def image(self) -> bytes: ...
+    def save_redo(self, name: str, before: bytes, after: bytes) -> None: ...
 
 
 class _Image(NamedTuple):
@@ -39,7 +53,7 @@ class SqliteSession(Session):
     is_sqlite = True
     _connection: sqlite3.Connection
 
-    def __init__(self, database: Sqlite) -> None:
+    def __init__(self, database: _Shared) -> None:
         super().__init__()
         self._database = database
         self.is_connected = self._is_closed = False
