@@ -1,7 +1,7 @@
 """Rewrites the lists of labs in the README, the navigation and the indexes, from each lab's ``listing.toml``.
 
 It also writes the hours and the tracks (:mod:`tools.route_pages`), and the failure models
-(:mod:`tools.failure_tables`).
+(:mod:`tools.failure_tables`) and steps (:mod:`tools.step_pages`) of the handouts.
 """
 
 import re
@@ -13,7 +13,7 @@ import msgspec
 from distlab.course.teaching.route import Effort, handout_of
 from distlab.grade.lab import Lab
 from distlab.grade.solution import lab_names, load_definition, root
-from tools import failure_tables
+from tools import failure_tables, step_pages
 from tools.route_pages import RoutePages
 
 _SIDEBAR = r'(?: {6}- "\d| {10}- labs/lab)'
@@ -77,6 +77,7 @@ def updated() -> dict[str, str]:
         texts[file] = before + lines + after
     route.update(texts)
     failure_tables.update(texts)
+    step_pages.update(texts)
     return texts
 
 

@@ -9,7 +9,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
 from distlab.trace import Kind
 from grading.lab1_mapreduce import failure_models
-from grading.lab1_mapreduce.jobs import generate, unit_tests
+from grading.lab1_mapreduce.jobs import generate, steps, unit_tests
 from grading.lab1_mapreduce.jobs.cluster import cluster, cluster_with_baseline
 from grading.lab1_mapreduce.jobs.judges import commits, liveness, outputs, reexecution, words, work
 from grading.lab1_mapreduce.jobs.judges import situations as seen
@@ -98,6 +98,7 @@ PARTS = (
         failure_model=failure_models.NO_CRASHES,
         generate=generate.message_faults,
         schedules=network.SCHEDULES,
+        steps=steps.MASTER_AND_WORKERS,
         faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
         runs=70,
         stress_runs=25,

@@ -86,6 +86,17 @@ class Shown(Struct, frozen=True):
     """
     failure: Report | None = None
     """A report with only the broken promise, if the failure has no simulated run (as with a unit test)."""
+    steps_of: tuple[str, str] | msgspec.UnsetType = msgspec.UNSET
+    """The lab and the part whose steps were shown after that failure."""
+
+
+def note_open_steps(report: Report) -> None:
+    """Store the part whose steps the student works on, so that ``make hint`` needs no options."""
+    for lab in report.labs:
+        for part in lab.parts:
+            if part.current_step and (part.has_begun_steps or len(lab.parts) == 1):
+                _note(msgspec.structs.replace(shown_before(), steps_of=(lab.name, part.code)))
+                return
 
 
 def note_shown(counterexample: str) -> None:
@@ -134,14 +145,15 @@ def forget_mended(report: Report) -> None:
     if failure is None or failure.solution != report.solution:
         return
     its_lab, its_part, its_promise = of_one_promise(failure)
-    if any(
-        (lab.name, part.code, promise.code) == (its_lab.name, its_part.code, its_promise.code)
-        and promise.state not in BROKEN
-        for lab in report.labs
-        for part in lab.parts
-        for promise in part.promises
-    ):
-        _note(Shown())
+    for part in (part for lab in report.labs if lab.name == its_lab.name for part in lab.parts):
+        if its_promise.is_step:
+            is_mended = all(one.code != its_promise.code for one in part.step_failures)
+        else:
+            is_mended = any(
+                p.code == its_promise.code and p.state not in BROKEN for p in part.promises
+            )
+        if part.code == its_part.code and is_mended:
+            _note(Shown())
 
 
 def _note(shown: Shown) -> None:
@@ -161,6 +173,8 @@ def shown_before() -> Shown:
 def failure_shown_last() -> tuple[str, str, str]:
     """Return the lab, part and promise of the last failure shown, or three empty strings."""
     shown = shown_before()
+    if shown.steps_of:
+        return (*shown.steps_of, "")
     if shown.failure is not None:
         lab, part, promise = of_one_promise(shown.failure)
         return lab.name, part.code, promise.code

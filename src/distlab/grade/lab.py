@@ -27,7 +27,7 @@ from msgspec.structs import force_setattr, replace
 
 from distlab.check import History, Verdict, kept
 from distlab.core.cluster import Cluster
-from distlab.core.errors import headline
+from distlab.core.errors import ScenarioError, headline
 from distlab.core.node import Node
 from distlab.core.overlay import text_of
 from distlab.core.values import MS, SECOND, Address, Operation
@@ -197,6 +197,24 @@ class Schedule(Struct, frozen=True):
     """Whether the schedule is valid only exactly as written. If so, the grader never adds an extra fault to it."""
 
 
+class Step(Struct, frozen=True):
+    """A goal on the way through a part, about 40 lines after the previous one. It earns no points.
+
+    A check may require only what the handout requires, and may inspect only what every design shows.
+    """
+
+    title: str
+    """The goal, such as "A worker asks for work"."""
+    section: str
+    """The anchor of the step's section in the handout."""
+    writes: Sequence[str] = ()
+    """The skeleton's functions to write or to extend, such as ``worker.Worker.on_start``."""
+    checks: Sequence[UnitTest | Schedule | str] = ()
+    """A string names one of the part's unit tests or schedules. A schedule must keep all of the part's promises."""
+    replaced_by: str = ""
+    """If the checks call functions that another design may lack: the section of a later step that makes them moot."""
+
+
 class Exhaustive(Struct, frozen=True, kw_only=True):
     """A small configuration that is model-checked for one promise."""
 
@@ -342,6 +360,8 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
 
     A student who rewrites those files removes the stubs, and the part counts as unwritten until it uses these names.
     """
+    steps: Sequence[Step] = ()
+    """The order in which to write the part. Reports, hints, the handout and the lab's README follow it."""
 
     def __post_init__(self) -> None:
         model, generate = self.failure_model, self.generate
@@ -354,6 +374,28 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
             force_setattr(self, "schedules", tuple(schedules))
             if generate is not None:
                 force_setattr(self, "generate", lambda random: model.sign(generate(random)))
+        force_setattr(self, "steps", tuple(map(self._resolved, self.steps)))
+
+    def _resolved(self, step: Step) -> Step:
+        sections = [each.section for each in self.steps]
+        later = sections[sections.index(step.section) + 1 :]
+        if not step.checks or step.section in later or step.replaced_by not in ("", *later):
+            raise ScenarioError(
+                f"the step {step.title!r} needs checks and its own section, and only a later step can replace it"
+            )
+        checks = (self._test_named(one) if isinstance(one, str) else one for one in step.checks)
+        return replace(step, checks=tuple(checks))
+
+    def _test_named(self, name: str) -> UnitTest | Schedule:
+        tests: list[UnitTest | Schedule] = [
+            test for one in self.promises for test in one.unit_tests
+        ]
+        for test in (*tests, *self.schedules):
+            if test.name == name:
+                return test
+        raise ScenarioError(
+            f"a step names {name!r}, but part {self.code} has no such unit test or schedule"
+        )
 
     @property
     def points(self) -> int:

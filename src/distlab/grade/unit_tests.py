@@ -28,6 +28,7 @@ In a lab the node comes from the solution: ``Bench(solution.module("counter").Co
 
 from __future__ import annotations
 
+import inspect
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, ClassVar
@@ -95,6 +96,26 @@ def expect(got: object, wanted: object, why: str, code: str = "") -> None:
     require(got == wanted, why, wanted, got, code)
 
 
+class _OtherDesign(Exception):
+    """The student has removed or changed a function that no promise requires."""
+
+
+def skeleton_function(solution: Solution, name: str, arguments: int) -> Any:
+    """Return a function or class, such as ``scheduling.cut``, for the check of a step that has ``replaced_by``.
+
+    If the student's design lacks it, or it does not take this many arguments, the step is skipped.
+    """
+    module, *path = name.split(".")
+    found: Any = solution.module(module) if solution.has(module) or solution.name != "own" else None
+    for attribute in path:
+        found = getattr(found, attribute, None)
+    try:
+        inspect.signature(found).bind(*range(arguments))
+    except (TypeError, ValueError):
+        raise _OtherDesign(f"your design has another {name}, or none") from None
+    return found
+
+
 Check = Callable[[Solution], Verdict | None]
 """The body of a unit test. It raises :class:`Wrong` on a violation, and may return ``unknown`` if it cannot decide."""
 
@@ -122,7 +143,7 @@ def unit_test(
         except Wrong as wrong:
             is_anothers = code and wrong.code not in ("", code)
             return kept() if is_anothers else wrong.verdict
-        except NotRecorded as error:
+        except (NotRecorded, _OtherDesign) as error:
             return unknown(str(error))
 
     return UnitTest(name, checked, module, is_timed, is_search)

@@ -49,7 +49,7 @@ def _in_words(answer: p.RunMap | p.RunReduce | p.Idle | None) -> str:
     return "no reply" if answer is None else f"a {answer.attempt.phase} task"
 
 
-class _Master(Bench):
+class MasterBench(Bench):
     """A master under test that has received one job. The test simulates its workers."""
 
     def __init__(
@@ -127,7 +127,7 @@ def missed_output_is_made_again(solution: Solution) -> None:
 
     The master may wait until several reducers have reported the loss.
     """
-    master = _Master(solution, maps=1)
+    master = MasterBench(solution, maps=1)
     output = master.mapped("worker-1")
     for turn in range(TICKS):
         worker = f"worker-{2 + turn % 3}"
@@ -147,7 +147,7 @@ def missed_output_is_made_again(solution: Solution) -> None:
 def any_message_renews_the_lease(solution: Solution) -> None:
     """Check that a worker keeps its lease, and its map output, while it repeats one message of any kind."""
     for kind in (p.AttemptFailed, p.OutputLost, p.MapDone, p.Ask, p.Heartbeat):
-        master = _Master(solution, maps=2)
+        master = MasterBench(solution, maps=2)
         held = master.mapped("worker-1")
         outdated = p.Ask((1, master.requests))
         report: Message
@@ -176,7 +176,7 @@ def any_message_renews_the_lease(solution: Solution) -> None:
 def configured_lease_is_used(solution: Solution) -> None:
     """Check that a worker keeps its map output and its attempt when it is silent for half of a very long lease."""
     lease = 8 * LEASE
-    master = _Master(solution, maps=2, lease=lease)
+    master = MasterBench(solution, maps=2, lease=lease)
     master.mapped("worker-1")
     master.attempt("worker-1", p.RunMap)
     master.tick()
@@ -196,7 +196,7 @@ def configured_lease_is_used(solution: Solution) -> None:
 def failures_are_counted_exactly(solution: Solution) -> None:
     """Check that a job is aborted at exactly ``max_failures`` failures of a task, in each phase."""
     for limit, phase in product((1, 3, 13), ("map", "reduce")):
-        master = _Master(solution, maps=1, lease=None, max_failures=limit)
+        master = MasterBench(solution, maps=1, lease=None, max_failures=limit)
         if phase == "reduce":
             master.mapped("worker-1")
         for failures in range(1, limit + 1):
@@ -221,7 +221,7 @@ def failures_are_counted_exactly(solution: Solution) -> None:
 
 def failure_counts_once(solution: Solution) -> None:
     """Check that a resent failure report does not count again after a delayed heartbeat of its attempt."""
-    master = _Master(solution, maps=1, max_failures=2)
+    master = MasterBench(solution, maps=1, max_failures=2)
     attempt = master.attempt("worker-1", p.RunMap)
     failure = p.AttemptFailed(attempt, "killed", None)
     master.report("worker-1", failure)
@@ -240,7 +240,7 @@ def failure_counts_once(solution: Solution) -> None:
 
 def returning_worker_gets_work(solution: Solution) -> None:
     """Check that the only worker gets a task, no matter how often its lease has expired."""
-    master = _Master(solution, maps=1)
+    master = MasterBench(solution, maps=1)
     master.attempt("worker-1", p.RunMap)
     for expiries in range(1, EXPIRIES + 1):
         master.expire_lease("worker-1")
@@ -259,7 +259,7 @@ def returning_worker_gets_work(solution: Solution) -> None:
 def rejected_counters_are_ignored(solution: Solution) -> None:
     """Check that only the accepted attempt's counters are used, whichever of two map attempts reports first."""
     for order in (("worker-1", "worker-2"), ("worker-2", "worker-1")):
-        master = _Master(solution, maps=1)
+        master = MasterBench(solution, maps=1)
         attempts = {"worker-1": master.attempt("worker-1", p.RunMap)}
         master.expire_lease("worker-1")
         attempts["worker-2"] = master.attempt("worker-2", p.RunMap)
@@ -287,7 +287,7 @@ def rejected_counters_are_ignored(solution: Solution) -> None:
 
 def checkpoints_stay_small(solution: Solution) -> None:
     """Check that the master's disk use depends on its state, not on the number of checkpoints that it has written."""
-    master = _Master(solution, maps=100, lease=None)
+    master = MasterBench(solution, maps=100, lease=None)
     for completed in range(1, 101):
         master.mapped("worker-1")
         size = sum(map(master.files.size, master.files.files()))
@@ -300,9 +300,9 @@ def checkpoints_stay_small(solution: Solution) -> None:
         )
 
 
-def _after_a_job(solution: Solution) -> tuple[_Master, list[Report]]:
+def _after_a_job(solution: Solution) -> tuple[MasterBench, list[Report]]:
     """Return a master whose job has finished, and the reports that it received during the job."""
-    master = _Master(solution, maps=1, lease=None)
+    master = MasterBench(solution, maps=1, lease=None)
     failed = p.AttemptFailed(master.attempt("worker-1", p.RunMap), "killed", None)
     master.report("worker-1", failed)
     mapped = p.MapDone(master.mapped("worker-1"), (20,), _COUNTERS)
@@ -312,7 +312,7 @@ def _after_a_job(solution: Solution) -> tuple[_Master, list[Report]]:
     return master, [reduced, mapped, failed]
 
 
-def _require_noted(master: _Master, report: Report, when: str) -> None:
+def _require_noted(master: MasterBench, report: Report, when: str) -> None:
     before = len(master.said(p.Noted))
     master.saying["worker-1"] = report
     for _ in range(TICKS):
@@ -341,7 +341,7 @@ def late_reports_are_noted(solution: Solution) -> None:
 
 def reports_are_noted_after_a_restart(solution: Solution) -> None:
     """Check that the master acknowledges each kind of report about a finished job, also in its next epoch."""
-    master = _Master(solution, maps=1)
+    master = MasterBench(solution, maps=1)
     mapped = p.MapDone(master.mapped("worker-2"), (20,), _COUNTERS)
     stalled = master.attempt("worker-1", p.RunReduce)
     master.expire_lease("worker-1")

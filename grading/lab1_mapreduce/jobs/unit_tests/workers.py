@@ -40,7 +40,7 @@ def _similar(attempt: p.Attempt) -> dict[str, p.Attempt]:
     return {field: replace(attempt, **{field: value}) for field, value in others.items()}
 
 
-class _Worker(Bench):
+class WorkerBench(Bench):
     """A worker under test. The test simulates a holder and the masters, of which the first assigns ``waiting``."""
 
     def __init__(self, solution: Solution, config: p.WorkerConfig) -> None:
@@ -172,7 +172,7 @@ class _Worker(Bench):
 
 def files_of_ended_jobs_are_deleted(solution: Solution) -> None:
     """Check that a worker deletes a map output when ``Idle`` no longer lists its job."""
-    worker = _Worker(solution, replace(_WITHOUT_LEASES, masters=(MASTER,)))
+    worker = WorkerBench(solution, replace(_WITHOUT_LEASES, masters=(MASTER,)))
     attempt = worker.begins(0)
     worker.ends(attempt)
     worker.listed = ()
@@ -187,7 +187,7 @@ def files_of_ended_jobs_are_deleted(solution: Solution) -> None:
 
 def late_idle_deletes_nothing(solution: Solution) -> None:
     """Check that a worker keeps a map output when an ``Idle`` from before the job's start arrives again."""
-    worker = _Worker(solution, _WITHOUT_LEASES)
+    worker = WorkerBench(solution, _WITHOUT_LEASES)
     worker.listed = ()
     worker.comes_to(lambda: MASTER in worker.newest)
     late = p.Idle(worker.newest.get(MASTER, (0, 0)), ())
@@ -218,10 +218,10 @@ def late_noted_ends_no_report(solution: Solution) -> None:
         ("reducing", False),
         ("reducing", True),
     ):
-        _require_resent(_Worker(solution, _WITHOUT_LEASES), stage, fails)
+        _require_resent(WorkerBench(solution, _WITHOUT_LEASES), stage, fails)
 
 
-def _require_resent(worker: _Worker, stage: str, fails: bool) -> None:
+def _require_resent(worker: WorkerBench, stage: str, fails: bool) -> None:
     attempt = worker.begins(0, stage)
     worker.acknowledges = False
     worker.ends(attempt, fails=fails)
@@ -246,7 +246,7 @@ def _other_outputs(attempt: p.Attempt) -> list[tuple[p.Attempt, int]]:
 
 def late_pieces_are_ignored(solution: Solution) -> None:
     """Check that a reducer appends no piece of another partition or of another map attempt."""
-    worker = _Worker(solution, _WITH_LEASES)
+    worker = WorkerBench(solution, _WITH_LEASES)
     attempt = worker.begins(0, "fetching")
     length = min(worker.said(p.Fetch)[-1].length, len(_DATA))
     for output, part in _other_outputs(attempt):
@@ -264,7 +264,7 @@ def late_pieces_are_ignored(solution: Solution) -> None:
 
 def late_gone_stops_nothing(solution: Solution) -> None:
     """Check that a reducer goes on when a holder says that it lacks the output of another map attempt."""
-    worker = _Worker(solution, _WITH_LEASES)
+    worker = WorkerBench(solution, _WITH_LEASES)
     attempt = worker.begins(0, "fetching")
     for output, part in _other_outputs(attempt):
         if output != _INPUT.attempt:
@@ -281,10 +281,10 @@ def late_gone_stops_nothing(solution: Solution) -> None:
 def late_abandon_stops_nothing(solution: Solution) -> None:
     """Check that, in each stage of an attempt, a delayed ``Abandon`` for any other attempt does not stop it."""
     for stage in _STAGES:
-        _require_unaffected(_Worker(solution, _WITH_LEASES), stage)
+        _require_unaffected(WorkerBench(solution, _WITH_LEASES), stage)
 
 
-def _require_unaffected(worker: _Worker, stage: str) -> None:
+def _require_unaffected(worker: WorkerBench, stage: str) -> None:
     previous = worker.begins(0)
     worker.ends(previous)
     attempt = worker.begins(1, stage)
@@ -310,9 +310,9 @@ def _require_unaffected(worker: _Worker, stage: str) -> None:
     )
 
 
-def _abandoned(solution: Solution, stage: str) -> tuple[_Worker, p.Attempt]:
+def _abandoned(solution: Solution, stage: str) -> tuple[WorkerBench, p.Attempt]:
     """Return a worker that received ``Abandon`` in this stage one lease ago, and the attempt."""
-    worker = _Worker(solution, _WITH_LEASES)
+    worker = WorkerBench(solution, _WITH_LEASES)
     attempt = worker.begins(0, stage)
     worker.waits(2 * LEASE)  # let the timers that the worker set while idle expire
     worker.deliver(p.Abandon(attempt), MASTER)

@@ -1,21 +1,28 @@
-"""``distlab hint``: shows the next hint for the promise that broke last, or the next step of an unwritten function."""
+"""``distlab hint``: shows the next hint for the current step, the promise that broke last, or an unwritten function."""
 
 from __future__ import annotations
 
 import click
 
+from distlab.cli.function_hints import named_stub, next_stub, show_function_hint
 from distlab.cli.graded_files import have_changed
-from distlab.cli.hint_steps import named_stub, next_stub, show_next_step
 from distlab.cli.program import PASSED, NotReady, usage
-from distlab.cli.progress import failure_shown_last, hint_memory, hints_file, last_report
+from distlab.cli.progress import (
+    failure_shown_last,
+    has_passed,
+    hint_memory,
+    hints_file,
+    last_report,
+)
 from distlab.cli.state_folder import own_folder, write
+from distlab.cli.step_hints import hints_for, open_step
 from distlab.cli.targets import assignment_option, chosen, list_option
 from distlab.cli.terminal.screen import Screen, styled, wrapped
 from distlab.course.assignments.loading import load_lab
 from distlab.course.pages.states import BROKEN, broken
 from distlab.course.teaching import hints
 from distlab.course.teaching.steps import Stub, stubs_of
-from distlab.grade.lab import Lab
+from distlab.grade.lab import Lab, Part
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, lab_names, lab_of
 from distlab.grader.processes.runner import Request, parts_of
@@ -27,28 +34,64 @@ from distlab.grader.reports.result import State
 @list_option("--lab", "which lab; default: that of the last failure")
 @list_option("--part", "in which part: c, 1c, d or d1")
 @click.option("--promise", default="", help="for which promise; default: the failure shown last")
-@click.option("--function", default="", help="show this function's steps: on_vote or Wal.force")
+@click.option("--function", default="", help="show this function's hints: on_vote or Wal.force")
 def hint(assignment: str, lab: str, part: str, promise: str, function: str) -> int:
-    """Show the next hint for a broken promise, or else the next step of an unwritten function."""
+    """Show the next hint for the current step, a broken promise or an unwritten function."""
     if function and promise:
         usage("give either FUNCTION= or PROMISE=, not both")
     if function:
-        show_next_step(named_stub(_requested_stubs(assignment, lab, part), function))
+        show_function_hint(named_stub(_requested_stubs(assignment, lab, part), function))
         return PASSED
     if assignment or "," in lab + part or (lab_of(part) and not lab):
         request = chosen(lab, part, promise, 1, "own", "reference", assignment=assignment)
         lab, part = _most_urgent_part(request)
     found = load_lab(lab or _lab_of_last_failure())
     part = part.upper().removeprefix(str(found.number))
-    if not promise and (stub := next_stub(found, part)):
-        show_next_step(stub)
+    stub = None if promise else next_stub(found, part)
+    if not promise and _show_step_hint(found, _current_part(found, part, stub)):
+        return PASSED
+    if stub:
+        show_function_hint(stub)
     else:
         _show_next_hint(found, part, promise)
     return PASSED
 
 
+def _current_part(lab: Lab, prefix: str, stub: Stub | None) -> Part | None:
+    parts = {part.code: part for part in lab.parts if part.code.startswith(prefix)}
+    latest_lab, latest, _ = failure_shown_last()
+    if latest_lab == lab.name and latest in parts and not has_passed(lab, parts[latest]):
+        return parts[latest]
+    return parts.get(stub.part if stub else prefix)
+
+
+def _show_step_hint(lab: Lab, part: Part | None) -> bool:
+    """Show a hint for the part's first open step. Return False if it has no such step."""
+    if part is None or (step := open_step(lab, part)) is None:
+        return False
+    screen = Screen()
+    title = f"{lab.name_of(part)}, step {step.number}: {step.title}"
+    screen.lines(styled(line, "head") for line in wrapped(title, screen.width))
+    screen.say(f"  read docs/{step.page}", "dim")
+    screen.say("")
+    known = hints.load(hints_file(lab.name))
+    if stub := hints_for(lab, part, step):
+        show_function_hint(stub, end="run the command again for any other hints of this step")
+    elif (
+        step.has_failed
+        and step.failure
+        and hints.key_of(known, step.failure.code, part.code) in known
+    ):
+        _show_next_hint(lab, part.code, step.failure.code)
+    else:
+        screen.say(
+            adapt_commands("  This step has no hints here. For a promise's, add PROMISE=code.")
+        )
+    return True
+
+
 def _requested_stubs(assignment: str, lab: str, part: str) -> list[Stub]:
-    """Return the functions with steps in the requested parts, or in all labs if nothing is requested."""
+    """Return the functions with hints in the requested parts, or in all labs if nothing is requested."""
     if not (assignment or lab or part):
         return [stub for name in lab_names() for stub in stubs_of(name)]
     request = chosen(lab, part, "", 1, "own", "reference", assignment=assignment)
@@ -130,7 +173,11 @@ def _most_urgent_part(request: Request) -> tuple[str, str]:
 
 
 def _lab_of_last_failure() -> str:
-    latest = failure_shown_last()[0]
+    latest, code, _ = failure_shown_last()
+    if latest in lab_names():  # `make watch` stores no report
+        watched = load_lab(latest)
+        if any(p.code == code and p.steps and not has_passed(watched, p) for p in watched.parts):
+            return latest
     reports = filter(None, (last_report(latest), last_report()))
     graded = [lab for report in reports for lab in report.labs]
     for lab in sorted(graded, key=lambda lab: lab.name != latest):

@@ -170,7 +170,7 @@ def _grade_again(failure: Report, solution: str) -> int:
         grade,
         lab=lab.name,
         part=part.code,
-        promise="" if is_program_error(promise) else promise.code,
+        promise="" if is_program_error(promise) or promise.is_step else promise.code,
         seed=failure.seed,
         solution=solution,
         prior=failure.prior,

@@ -1,5 +1,7 @@
 """``distlab watch``: on every save, replays the last counterexample and then grades with a few random runs.
 
+While a part's steps show that it cannot pass, only they are checked.
+
 The command polls the sizes and modification times of the lab's files four times per second, which is the only
 portable method. Editors save in several steps, so grading starts only when nothing has changed for :data:`CALM`
 seconds and all files parse. Each grading uses a new child process, so that no student code stays loaded. The last
@@ -17,28 +19,32 @@ import click
 from msgspec import Struct
 from msgspec.structs import replace
 
+from distlab import __version__
 from distlab.cli.program import PASSED, NotReady, usage
-from distlab.cli.progress import forget_mended, remember
+from distlab.cli.progress import forget_mended, note_open_steps, remember
 from distlab.cli.student.grade import explained, failure_screen, options
 from distlab.cli.student.hint import hint
 from distlab.cli.student.replay import replay
 from distlab.cli.student.show import show
 from distlab.cli.targets import chosen
 from distlab.cli.terminal.keys import Keys
-from distlab.cli.terminal.screen import Screen, plural, seconds
-from distlab.cli.views.lab_page import LabPage
+from distlab.cli.terminal.screen import Screen, View, plural, seconds
+from distlab.cli.views.lab_page import LabPage, PartPage
 from distlab.core import source
 from distlab.core.errors import DistlabError
 from distlab.course.assignments.loading import load_course
-from distlab.course.pages.states import BROKEN
+from distlab.course.pages.states import failures_to_show
 from distlab.course.publish.first_task import with_untouched_parts
+from distlab.grade.lab import Schedule
+from distlab.grade.problems import ACCEPTED
 from distlab.grade.project.layout import root
 from distlab.grader.engine.replay import Outcome, Replayed
 from distlab.grader.failures.counterexample import Counterexample, known, load
 from distlab.grader.processes.children import Children, open_children
 from distlab.grader.processes.explanations import Explanations
 from distlab.grader.processes.request import Replay
-from distlab.grader.processes.runner import Request, grade
+from distlab.grader.processes.runner import Request, grade, parts_of
+from distlab.grader.processes.step_runner import only_steps
 from distlab.grader.reports.result import LabResult, PartResult, PromiseResult, Report
 
 QUICK_RUNS = 60
@@ -76,8 +82,8 @@ def watch(
         or_tutorial=True,
         assignment=assignment,
     )
-    with Keys() as keys:
-        _Watch(replace(request, defers=True), Screen(), keys).run()
+    with Keys() as keys, open_children() as children:
+        _Watch(replace(request, defers=True), Screen(), keys, children).run()
     return PASSED
 
 
@@ -95,20 +101,22 @@ def _failures(report: Report) -> list[Failure]:
         Failure(report, lab, part, promise)
         for lab in report.labs
         for part in lab.parts
-        for promise in part.easiest_first()
-        if promise.state in BROKEN
+        for promise in failures_to_show(part)
     ]
 
 
 class _Watch:
     """The watch loop and the state of its screen."""
 
-    def __init__(self, request: Request, screen: Screen, keys: Keys) -> None:
+    def __init__(self, request: Request, screen: Screen, keys: Keys, children: Children) -> None:
+        self.children = children
         self.request = request
         self.screen = screen
         self.keys = keys
         self.folders = [root() / "labs" / name for name in request.labs]
         self.failures: list[Failure] = []
+        self.edited: set[str] = set()
+        """The files that the last save has changed."""
         self.at = 0
         """Index of the failure shown."""
         self.is_whole = False
@@ -126,6 +134,7 @@ class _Watch:
                 time.sleep(CALM)
                 if stamp(*self.folders) != now:
                     continue
+                self.edited = {file for file in seen if seen[file] != now.get(file)}
                 seen = now
                 self._saved()
             if self._key(self.keys.wait(LOOK_EVERY)):
@@ -137,8 +146,34 @@ class _Watch:
             return
         began = time.monotonic()
         self._clear()
-        self._last_counterexample()
-        self._grade(self.request, began)
+        if report := self._open_steps():
+            (lab,) = report.labs
+            self.is_whole = False
+            self._show(report, [PartPage(lab, lab.parts[0])], "only these steps", began)
+        else:
+            self._last_counterexample()
+            self._grade(self.request, began)
+
+    def _open_steps(self) -> Report | None:
+        """Return the steps of the edited part, if one of its runs fails. A grading would only delay the next result."""
+        if self.request.promise:
+            return None
+        labs = map(self.request.lab, self.request.labs)
+        parts = [(lab, part) for lab in labs for part in parts_of(lab, self.request.part)]
+        for lab, part in parts:
+            files = {str(root() / "labs" / lab.name / f"{module}.py") for module in part.modules}
+            if not part.steps or (len(parts) > 1 and files.isdisjoint(self.edited)):
+                continue
+            with self.screen.working("checking the steps"):
+                result = only_steps(self.children, lab, part, self.request.prior)
+            for step, checked in zip(part.steps, result.steps or (), strict=False):
+                has_runs = any(isinstance(check, Schedule) for check in step.checks)
+                if has_runs and checked.state not in ACCEPTED:
+                    graded = LabResult(lab.number, lab.name, lab.title, (result,))
+                    return Report(
+                        (graded,), __version__, self.request.seed, "own", self.request.prior
+                    )
+        return None
 
     def _last_counterexample(self) -> None:
         """Replay the labs' newest counterexample, which gives the fastest feedback."""
@@ -146,8 +181,8 @@ class _Watch:
         if saved is None:
             return
         ask = Replay(saved.lab, saved.part, saved, "own", saved.prior, 0)
-        with contextlib.suppress(DistlabError), open_children() as children:
-            answer = children.ask(ask, "0")
+        with contextlib.suppress(DistlabError):
+            answer = self.children.ask(ask, "0")
             if isinstance(answer, Replayed):
                 told = {
                     Outcome.BROKEN: ("still broken", "bad"),
@@ -160,40 +195,41 @@ class _Watch:
                 )
 
     def _grade(self, request: Request, began: float) -> None:
-        with open_children() as children:
-            self._grade_in(children, request, began)
-
-    def _grade_in(self, children: Children, request: Request, began: float) -> None:
         try:
             with self.screen.working("running the tests"):
-                report = with_untouched_parts(grade(request, children=children))
+                # After an error, a grading closes its children, so it has its own.
+                report = with_untouched_parts(grade(request))
         except DistlabError as error:
             self.screen.say(f"  not graded: {str(error).splitlines()[0]}", "bad")
             return
         self.is_whole = request.runs is None
         if self.is_whole:
             remember(report)
+        runs = (
+            "all runs" if request.runs is None else f"quick: {plural(request.runs, 'run')} per part"
+        )
+        self._show(report, [LabPage(lab) for lab in report.labs], runs, began)
+
+    def _show(self, report: Report, pages: list[View], runs: str, began: float) -> None:
         forget_mended(report)
+        note_open_steps(report)
         if report.fault:
             self.screen.say(f"  not graded: {report.fault.splitlines()[0]}", "bad")
         self.failures = _failures(report)
         self.at = 0
-        for lab in report.labs:
-            self.screen.show(LabPage(lab))
+        for page in pages:
+            self.screen.show(page)
         self.screen.say("")
         if self.failures:
-            self._show_failure(children)
-        runs = (
-            "all runs" if request.runs is None else f"quick: {plural(request.runs, 'run')} per part"
-        )
+            self._show_failure()
         self.screen.say(
             f"  {runs}, {seconds(time.monotonic() - began)}. Waiting for a save.", "dim"
         )
         self._show_keys()
 
-    def _show_failure(self, children: Children) -> None:
+    def _show_failure(self) -> None:
         one = self.failures[self.at]
-        explanations = Explanations(one.report, children, self.request.isolation)
+        explanations = Explanations(one.report, self.children, self.request.isolation)
         explained(self.screen, explanations, one.lab, one.part, one.promise)
         if explanations.report is not one.report:
             self.failures = _failures(explanations.report)
@@ -229,9 +265,10 @@ class _Watch:
             case "n" if self.failures:
                 self.at = (self.at + 1) % len(self.failures)
                 self._clear()
-                with open_children() as children:
-                    self._show_failure(children)
+                self._show_failure()
                 self._show_keys()
+            case "h" if one and one.promise in one.part.step_failures:
+                self._command(hint, ["--lab", one.lab.name, "--part", one.part.code])
             case "h":
                 arguments = ["--lab", one.lab.name if one else self.request.labs[0]]
                 self._command(hint, [*arguments, *(["--promise", one.promise.code] if one else [])])

@@ -154,9 +154,10 @@ class FailureScreen:
         return only or f"{self.lab.name_of(self.part)} {self.part.title}"
 
     def _what_happened(self, broken: Break, width: int) -> list[Text]:
+        kind = "Step:     " if self.promise.is_step else "Promise:  "
         title = [
             styled(line, "head")
-            for line in wrapped(self.promise.title, width, " " * 10, "Promise:  ")
+            for line in wrapped(self.promise.title, width, " " * 10, kind)
             if not is_program_error(self.promise)
         ]
         problem = broken.problem
@@ -185,7 +186,11 @@ class FailureScreen:
                 "time or random modules, and state outside the node. Any warnings above name the lines."
             )
             lines += map(styled, wrapped(advice, width, " " * 10))
-        if (self.also or not title) and self.lab.name != PROTOCOL:
+        if (
+            (self.also or not title)
+            and self.lab.name != PROTOCOL
+            and not self.part.shows_only_steps
+        ):
             kept_back = self.also if title else (self.promise.code, *self.also)
             codes = ", ".join(code for code in kept_back if code)
             text = f"this costs {codes or 'every promise'}"
@@ -312,7 +317,7 @@ class FailureScreen:
                 steps.append(("shrink", f"make replay ID={broken.counterexample} MINIMIZE=60s", ""))
         else:
             which = f"PROMISE={self.promise.code}"
-            if is_program_error(self.promise):
+            if is_program_error(self.promise) or self.promise in self.part.step_failures:
                 which = f"PART={self.part.code.lower()}"
             again = f"make grade LAB={self.lab.argument} {which}{as_asked(self.report)}"
             unit_test = broken.source is Source.UNIT_TEST
@@ -322,7 +327,12 @@ class FailureScreen:
 
     def _help(self) -> list[tuple[str, str, str]]:
         steps = []
-        if self.evidence.hints and not is_program_error(self.promise):
+        current = self.part.current_step
+        if current and current.failure == self.promise:
+            steps.append(
+                ("hint", f"make hint LAB={self.lab.argument} PART={self.part.code.lower()}", "")
+            )
+        elif self.evidence.hints and not is_program_error(self.promise):
             left = f"{self.evidence.hints_shown} of {self.evidence.hints} shown"
             part = f" PART={self.part.code.lower()}" if self.evidence.hints_are_the_parts else ""
             command = f"make hint LAB={self.lab.argument}{part} PROMISE={self.promise.code}"
@@ -391,7 +401,7 @@ class FailureScreen:
             lines += map(styled, wrapped(what, width, " " * 10, "Write:    "))
         watch = ("watch", f"make watch LAB={self.lab.argument}", "grades on every save")
         command = steps_command(self.lab, self.part)
-        steps = [("steps", command, "one at a time")] if command else []
+        steps = [("hint", command, "for the next function")] if command else []
         return [*lines, Text(), *_steps([watch, *steps, *self._help()], width)]
 
 

@@ -2,13 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, plural, seconds, styled, wrapped
-from distlab.course.pages.states import WORDS, broken, how_looked, short_name, why_unknown
+from distlab.cli.views.step_list import StepList
+from distlab.course.pages.states import (
+    WORDS,
+    broken,
+    how_looked,
+    short_name,
+    steps_done,
+    why_unknown,
+)
 from distlab.course.publish.first_task import first_task
 from distlab.course.teaching.steps import stubs_of
 from distlab.grade.project.commands import adapt_commands
+from distlab.grader.engine.advice import ADVICE
 from distlab.grader.reports.result import (
     LabResult,
     PartResult,
@@ -55,6 +66,8 @@ class PartPage:
         part = self.part
         title = f"{self.lab.name_of(part)} {part.title}"
         numbers = f"{part.earned}/{part.points}"
+        if part.current_step:
+            numbers = f"{steps_done(part)}  {numbers}" if part.promises else steps_done(part)
         if part.reused:
             numbers += "  reused"
         elif part.seconds:
@@ -69,8 +82,12 @@ class PartPage:
                 *lines,
                 *(styled(x, "odd") for x in wrapped(text, width, left, f"  {'unknown':<{STATE}}")),
             ]
+        steps = StepList(self.lab, part).render(width) if part.steps else []
+        if part.shows_only_steps:
+            warnings = [text for text in part.warnings if not text.startswith(ADVICE)]
+            return [*lines, *steps, *self._refused(width), *_warnings(warnings, width)]
         if part.is_not_started and part.promises:
-            return [*lines, *self._not_started(width)]
+            return [*lines, *steps, *self._not_started(width)]
         for promise in part.promises:
             lines += promise_lines(promise, width)
         lines += self._together(width)
@@ -78,12 +95,8 @@ class PartPage:
             lines += self._seen(width)
         lines += self._troubles(width)
         lines += self._refused(width)
-        lines += [
-            styled(line, "odd")
-            for w in part.warnings
-            for line in wrapped(w, width, "          ", "  warning ")
-        ]
-        return lines
+        lines += _warnings(part.warnings, width)
+        return [*lines, Text(), *steps] if steps else lines
 
     def _not_started(self, width: int) -> list[Text]:
         start = first_step(self.part.promises[0], self.part)
@@ -101,7 +114,7 @@ class PartPage:
             f"  {'to do':<{STATE}}",
         )
         if command := steps_command(self.lab, self.part):
-            lines += wrapped(command, width, " " * (2 + STATE), f"  {'steps':<{STATE}}")
+            lines += wrapped(command, width, " " * (2 + STATE), f"  {'hint':<{STATE}}")
         if page := self.part.promises[0].page.partition("#")[0]:
             lines += wrapped(f"docs/{page}", width, " " * (2 + STATE), f"  {'read':<{STATE}}")
         return [styled(line, "dim") for line in lines]
@@ -149,6 +162,13 @@ class PartPage:
         return [styled(line, "bad") for line in lines]
 
 
+def _warnings(texts: Sequence[str], width: int) -> list[Text]:
+    lines = []
+    for text in texts:
+        lines += wrapped(text, width, "          ", "  warning ")
+    return [styled(line, "odd") for line in lines]
+
+
 def percent(times: int, runs: int) -> str:
     share = 100 * times / runs
     return f"{share:.0f} %" if share >= 1 else "<1 %"
@@ -193,7 +213,7 @@ def unit_tests_passed(part: PartResult) -> int:
 
 
 def steps_command(lab: LabResult, part: PartResult) -> str:
-    """Return the command that shows the steps of the part's next function, or "" if the part has no steps."""
+    """Return the command that shows the hints for the part's next function, or "" if the part has none."""
     if all(stub.part != part.code for stub in stubs_of(lab.name)):
         return ""
     return adapt_commands(f"make hint LAB={lab.argument} PART={part.code.lower()}")

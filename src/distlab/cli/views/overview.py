@@ -7,6 +7,7 @@ from rich.text import Text
 from distlab.cli.terminal.screen import View, joined, plural, seconds, styled, wrapped
 from distlab.course.pages.states import (
     broken,
+    is_begun,
     is_done,
     is_graded_apart,
     named_parts,
@@ -84,12 +85,12 @@ class Overview:
 
 
 def is_started(lab: LabResult) -> bool:
-    return not all(part.is_not_started for part in lab.parts)
+    return any(map(is_begun, lab.parts))
 
 
 def _is_in_progress(lab: LabResult) -> bool:
     """Return whether some part is begun but not finished, or the parts fail together."""
-    begun = (part for part in lab.parts if not part.is_not_started)
+    begun = filter(is_begun, lab.parts)
     return not all(map(is_done, begun)) or bool(failing_together(lab))
 
 

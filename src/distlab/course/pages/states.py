@@ -35,6 +35,26 @@ def broken(lab: LabResult | PartResult) -> list[PromiseResult]:
     return [p for p in _promises(lab) if p.state in BROKEN]
 
 
+def failures_to_show(part: PartResult) -> list[PromiseResult]:
+    """Return a part's failures in the order in which a student should fix them."""
+    first = part.step_failures
+    others = [p for p in part.easiest_first() if p.state in BROKEN]
+    if part.shows_only_steps:
+        return first
+    if any(p.replacement_advice for p in others):  # that also explains the step's failure
+        return others
+    return [*first, *(p for p in others if all(p.code != one.code for one in first))]
+
+
+def steps_done(part: PartResult) -> str:
+    steps = part.steps or ()
+    return f"{sum(step.state in ACCEPTED for step in steps)} of {plural(len(steps), 'step')}"
+
+
+def is_begun(part: PartResult) -> bool:
+    return part.has_begun_steps or not part.is_not_started
+
+
 def with_state(lab: LabResult | PartResult, state: State) -> list[PromiseResult]:
     return [p for p in _promises(lab) if p.state is state]
 
@@ -105,11 +125,13 @@ def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
         return "each part passes separately", "good"
     if is_done(lab):
         return "done", "good"
-    todo = [part for part in lab.parts if part.is_not_started]
+    todo = [part for part in lab.parts if not is_begun(part)]
     if len(todo) == len(lab.parts):
         file = _unwritten_file(todo[0]) if todo else ""
         return f"not started ({file})" if file else "not started", "dim"
-    said, style = [], "odd"
+    in_steps = [part for part in lab.parts if part.shows_only_steps and is_begun(part)]
+    said = [f"{steps_done(part)} of part {part.code}" for part in in_steps]
+    style = "odd"
     if bad := broken(lab):
         said.append(f"{plural(len(bad), 'promise')} broken")
         style = "bad"

@@ -1,8 +1,8 @@
 """Finds the function with which a student should begin a part.
 
-The first stub that a run reaches is usually ``on_start``, which needs most of the design. A part's ``begin`` in
-``listing.toml`` names an easier one. Reports name it only until the student has written any stub of the part, because
-a student with another design may never write that function, and must still learn where the runs stop.
+The first stub that a run reaches is usually ``on_start``, which needs most of the design. A part's first step, or
+its ``begin`` in ``listing.toml``, names an easier one. Reports name it only until the student has written any stub of
+the part, because a student with another design may never write that function, and must still learn where runs stop.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from msgspec.structs import replace
 from distlab.core.overlay import is_there
 from distlab.course.publish.skeleton import Style, skeleton_of
 from distlab.course.teaching.route import efforts_of
-from distlab.course.teaching.steps import placeholders
 from distlab.grade.problems import ACCEPTED, Frame, Problem, State
 from distlab.grade.project.layout import lab_number, root, solutions_folder
+from distlab.grade.project.placeholders import message_of, placeholders
 from distlab.grade.solution import load_definition
 from distlab.grader.engine.advice import ADVICE
 from distlab.grader.reports.result import Break, PartResult, Report
@@ -28,7 +28,12 @@ from distlab.grader.reports.result import Break, PartResult, Report
 def first_function(lab: str, part: str) -> str:
     """Return the full name of the part's first function, such as ``wal.Wal.append``, or "" if it declares none."""
     effort = efforts_of(lab).get(part)
-    return effort.begin if effort else ""
+    if effort and effort.begin:
+        return effort.begin
+    steps = (
+        step for each in load_definition(lab).parts if each.code == part for step in each.steps
+    )
+    return next((step.writes[0] for step in steps if step.writes), "")
 
 
 def first_task(part: PartResult) -> Problem | None:
@@ -37,7 +42,11 @@ def first_task(part: PartResult) -> Problem | None:
     if needs_other_part or not part.modules:
         return None
     lab = Path(part.modules[0]).parent.name
-    name = first_function(lab, part.code)
+    name = (
+        first_function(lab, part.code)
+        if (root() / "grading" / lab / "listing.toml").exists()
+        else ""
+    )
     if not name:
         return None
     unwritten = _stubs_in(part)
@@ -95,11 +104,11 @@ def _stubs_in(part: PartResult) -> dict[str, ast.Raise]:
 def _as_problem(lab: str, name: str, stub: ast.Raise) -> Problem:
     module, *_, function = name.split(".")
     frame = Frame(f"labs/{lab}/{module}.py", stub.lineno, function, ast.unparse(stub))
-    return Problem(State.NOT_STARTED, _message(stub), frames=(frame,))
+    return Problem(State.NOT_STARTED, message_of(stub), frames=(frame,))
 
 
 def _belongs_to(lab: str, part: PartResult, stub: ast.Raise) -> bool:
-    return _message(stub).partition(":")[0] in (part.code, f"{lab_number(lab)}{part.code}")
+    return message_of(stub).partition(":")[0] in (part.code, f"{lab_number(lab)}{part.code}")
 
 
 def _is_begun(lab: str, part: PartResult, unwritten: Mapping[str, ast.Raise]) -> bool:
@@ -112,10 +121,3 @@ def _is_begun(lab: str, part: PartResult, unwritten: Mapping[str, ast.Raise]) ->
             if _belongs_to(lab, part, stub) and name not in unwritten:
                 return True
     return False
-
-
-def _message(stub: ast.Raise) -> str:
-    match stub.exc:
-        case ast.Call(args=[ast.Constant(value=str(text))]):
-            return text
-    return ""

@@ -7,7 +7,8 @@ A README is built from the skeletons and the lab's definition, so it cannot reve
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import groupby
 from pathlib import Path
 
 from distlab.course.publish.first_task import first_function
@@ -79,10 +80,29 @@ def _entry(project: Path, lab: Lab, part: Part, edited: Iterable[str]) -> list[s
     if (project / "docs" / part.page.partition("#")[0]).is_file():
         title = f"[{title}](../../docs/{part.page})"
     lines = [f"- **{lab.name_of(part)}: {title}**", f"  - Edit {_listed(edited)}."]
-    if first := first_function(lab.name, part.code):
+    if part.steps:
+        lines += ["  - Follow the handout's steps:", *_steps(part)]
+    elif first := first_function(lab.name, part.code):
         module, _, function = first.partition(".")
         lines.append(f"  - Begin with `{function}` in `{module}.py`.")
     return [*lines, f"  - Run `make grade LAB={lab_argument(lab.name)} PART={part.code.lower()}`."]
+
+
+def _steps(part: Part) -> Iterator[str]:
+    for number, step in enumerate(part.steps, 1):
+        yield f"    {number}. {step.title}" + (
+            f": {named_functions(step.writes)}." if step.writes else "."
+        )
+
+
+def named_functions(names: Iterable[str]) -> str:
+    """List functions with their files, in Markdown. ``names`` are full names, such as ``wal.Wal.append``."""
+    groups = []
+    for module, group in groupby(names, lambda name: name.partition(".")[0]):
+        *others, last = (f"`{name.rpartition('.')[2]}`" for name in group)
+        functions = f"{', '.join(others)} and {last}" if others else last
+        groups.append(f"{functions} in `{module}.py`")
+    return (", and " if len(groups) == 2 else "; ").join(groups)
 
 
 def _listed(files: Iterable[str]) -> str:

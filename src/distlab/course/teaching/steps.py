@@ -1,36 +1,39 @@
-"""The steps of the functions that students write. A stub states only its contract, and ``make hint`` shows these.
+"""The hints for the functions that students write. A stub states only its contract, and ``make hint`` shows these.
 
 They are in the optional file ``grading/labN/steps.toml``, in the order in which the functions should be written::
 
     [D2."coordinator.Coordinator"]    # the part, and the module with the class, if any
     job_runs = ["Find the highest ID in use.", "Set the timer."]
 
+    [D2.by-step]                      # for steps that write only a part of a function, by section
+    step-restart = ["Which IDs were in use before the restart?"]
+
 In a release of the ``bare`` style, the file is empty.
 """
 
 from __future__ import annotations
 
-import ast
 import tomllib
-import warnings
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Annotated, TypeGuard
+from typing import Annotated
 
 import msgspec
 from msgspec import Meta, Struct
 
 from distlab.core.errors import ScenarioError
 from distlab.grade.project.layout import grading_folder, root
+from distlab.grade.project.placeholders import placeholders
 from distlab.grader.reports.result import PromiseResult, State
 
 FILE = "steps.toml"
+_OF_STEPS = "by-step"
 
 _Steps = Annotated[tuple[Annotated[str, Meta(pattern=r"\S")], ...], Meta(min_length=1)]
 
 
 class Stub(Struct, frozen=True):
-    """A function that students write, and its steps."""
+    """A function that students write, and its hints."""
 
     lab: str
     part: str
@@ -51,13 +54,27 @@ class Stub(Struct, frozen=True):
     def function(self) -> str:
         return self.name.rpartition(".")[2]
 
+    @property
+    def is_step(self) -> bool:
+        """Whether these are the hints of a step, instead of a function."""
+        return self.module == _OF_STEPS
+
     def is_called(self, name: str) -> bool:
         """Return whether ``name`` is this function's name, with or without its module and its class."""
         return f".{self.name}".endswith(f".{name}") or name == f"{self.module}.{self.function}"
 
 
 def stubs_of(lab: str) -> list[Stub]:
-    """Return the lab's functions that have steps. Raises ``ScenarioError`` for an invalid file."""
+    """Return the lab's functions that have hints. Raises ``ScenarioError`` for an invalid file."""
+    return [entry for entry in _entries(lab) if not entry.is_step]
+
+
+def hints_of_step(lab: str, part: str, section: str) -> Stub | None:
+    wanted = (part, f"{_OF_STEPS}.{section}")
+    return next((entry for entry in _entries(lab) if (entry.part, entry.name) == wanted), None)
+
+
+def _entries(lab: str) -> list[Stub]:
     file = grading_folder(lab) / FILE
     try:
         table = tomllib.loads(file.read_text(encoding="utf-8-sig"))
@@ -66,7 +83,7 @@ def stubs_of(lab: str) -> list[Stub]:
         return []
     except (tomllib.TOMLDecodeError, UnicodeDecodeError, msgspec.ValidationError) as error:
         raise ScenarioError(
-            f'{file}: {error}. Below [PART."module.Class"], write function = ["a step", "the next step"]'
+            f'{file}: {error}. Below [PART."module.Class"], write function = ["a hint", "the next hint"]'
         ) from None
     return [
         Stub(lab, part.upper(), f"{scope}.{function}", steps)
@@ -82,28 +99,6 @@ def unwritten_functions(file: Path) -> set[str]:
         return set(placeholders(file.read_bytes(), file))
     except OSError:
         return set()
-
-
-def placeholders(source: str | bytes, file: Path) -> dict[str, ast.Raise]:
-    """Return each unwritten function's ``raise`` statement, by the function's full name. Raises ``SyntaxError``."""
-    try:
-        with warnings.catch_warnings(action="ignore"):
-            module = ast.parse(source, str(file))
-    except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
-        raise SyntaxError(f"{file.name} is not valid Python: {error}") from None
-    classes = (node for node in module.body if isinstance(node, ast.ClassDef))
-    scopes = {file.stem: module.body} | {f"{file.stem}.{node.name}": node.body for node in classes}
-    found: dict[str, ast.Raise] = {}
-    for scope, body in scopes.items():
-        for node in body:
-            if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-                for statement in filter(_is_placeholder, ast.walk(node)):
-                    found.setdefault(f"{scope}.{node.name}", statement)
-    return found
-
-
-def _is_placeholder(node: ast.AST) -> TypeGuard[ast.Raise]:
-    return isinstance(node, ast.Raise) and ast.unparse(node).startswith("raise NotImplementedError")
 
 
 def unwritten(stubs: Sequence[Stub]) -> list[Stub]:

@@ -23,6 +23,7 @@ from distlab.grade.runs.perform import Performance, judge, perform, set_up
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.engine.direct_tests import import_problem
+from distlab.grader.engine.step_checks import with_step_promises
 from distlab.grader.failures.failure_location import decisive_event, troubled_by
 from distlab.grader.reports.sources import Source, label
 from distlab.sim import Simulation
@@ -82,7 +83,7 @@ class Rerun:
                     self.simulation.run(stage.until, settle=stage.settle)
                     self.simulation.probes()
                 return
-            for promise in part.promises:
+            for promise in with_step_promises(part).promises:
                 for unit_test in promise.unit_tests:
                     name = label(Source.UNIT_TEST, unit_test.name)
                     if (promise.code, name) == (self._test.promise, self._test.found):

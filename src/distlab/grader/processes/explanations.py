@@ -53,4 +53,9 @@ class Explanations:
 def _with_break(old: Break, new: Break, part: PartResult) -> PartResult:
     """Replace a failure in every promise that has it. One crash can fail several promises."""
     promises = (replace(p, broken=new) if p.broken == old else p for p in part.promises)
-    return replace(part, promises=tuple(promises))
+    steps = []
+    for step in part.steps or ():
+        if step.failure and step.failure.broken == old:
+            step = replace(step, failure=replace(step.failure, broken=new))
+        steps.append(step)
+    return replace(part, promises=tuple(promises), steps=tuple(steps) or part.steps)

@@ -204,14 +204,15 @@ def _solution(lab: Lab, ask: GradePart) -> Solution:
 
 def is_repeatable(result: PartResult, inputs: Sequence[Inputs], part: Part | None = None) -> bool:
     """Return whether the result is independent of time and of the machine."""
-    errors = [*result.troubles, *(p.broken.reason for p in result.promises if p.broken)]
+    promises = [*result.promises, *result.step_failures]
+    errors = [*result.troubles, *(p.broken.reason for p in promises if p.broken)]
     modules = {Path(path) for each in inputs for path in each.files if path.endswith(".py")}
     if part and part.has_scripts:  # their clocks and randomness are simulated
         modules.clear()
     return not (
         result.fault
         or result.refused
-        or any(promise.state in _UNREPEATABLE for promise in result.promises)
+        or any(promise.state in _UNREPEATABLE for promise in promises)
         or any(name in error for error in errors for name in _MACHINE_ERRORS)
         or any(found.text in _CLOCK_OR_CHANCE for module in modules for found in lint(module))
     )
@@ -219,7 +220,8 @@ def is_repeatable(result: PartResult, inputs: Sequence[Inputs], part: Part | Non
 
 def _evidence(result: PartResult) -> dict[str, str] | None:
     """Return the digests of the result's counterexamples and traces, or None if one of them is missing."""
-    saved = [p.broken for p in result.promises if p.broken and p.broken.counterexample]
+    promises = [*result.promises, *result.step_failures]
+    saved = [p.broken for p in promises if p.broken and p.broken.counterexample]
     files = [counterexample.folder() / f"{broken.counterexample}.json" for broken in saved]
     files += (counterexample.trace_file(b.counterexample) for b in saved if not b.deferred)
     digests = {file.name: file_digest(file) for file in files}

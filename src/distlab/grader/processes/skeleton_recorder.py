@@ -48,7 +48,7 @@ class _Recorder(ResultCache):
 def record_skeleton_results(name: str) -> None:
     """Grade the lab's files in ``labs/``, and store the results of the parts that are not started."""
     recorder = _Recorder()
-    (graded,) = grade(Request(labs=(name,)), cache=recorder).labs
+    (graded,) = grade(Request(labs=(name,), defers=True), cache=recorder).labs
     results = [
         replace(
             part,

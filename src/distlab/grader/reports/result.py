@@ -24,6 +24,8 @@ from distlab.grader.reports.sources import Source, read_label
 
 FORMAT = 1
 """The version of the file format in which these structures are stored."""
+STEP_CODE = "step "
+"""With a step's number, this is the code of the promise that stands for the step's own unit tests."""
 
 
 class Basis(StrEnum):
@@ -188,10 +190,35 @@ class PromiseResult(Struct, frozen=True):
         return self.points if self.state in ACCEPTED else 0
 
     @property
+    def is_step(self) -> bool:
+        return self.code.startswith(STEP_CODE)
+
+    @property
     def has_unknown_cause(self) -> bool:
         """Whether the promise failed with an exception that may be the grader's fault."""
         problem = self.broken.problem if self.broken else None
         return problem is not None and problem.kind == UNKNOWN_CAUSE
+
+
+class StepResult(Struct, frozen=True):
+    """The result of one step. It is ``SKIPPED`` if it does not apply to the student's design."""
+
+    number: int
+    title: str
+    state: State
+    page: str = ""
+    unwritten: tuple[Frame, ...] = ()
+    """The stubs of the step's functions."""
+    failure: PromiseResult | None = None
+    """The promise whose check has failed, or has reached a stub."""
+
+    @property
+    def has_failed(self) -> bool:
+        return self.state not in (*ACCEPTED, State.NOT_STARTED)
+
+
+def first_open(steps: Sequence[StepResult]) -> StepResult | None:
+    return next((step for step in steps if step.state not in ACCEPTED), None)
 
 
 class PartResult(Struct, frozen=True):
@@ -224,6 +251,26 @@ class PartResult(Struct, frozen=True):
     """The result of running the part with the student's versions of the other parts. It does not affect the points."""
     reused: bool = False
     """Whether this is the stored result of an earlier grading with the same inputs."""
+    steps: tuple[StepResult, ...] | UnsetType = UNSET
+    """Only a student's unfinished part has these."""
+
+    @property
+    def current_step(self) -> StepResult | None:
+        return first_open(self.steps or ())
+
+    @property
+    def step_failures(self) -> list[PromiseResult]:
+        return [step.failure for step in self.steps or () if step.failure and step.has_failed]
+
+    @property
+    def has_begun_steps(self) -> bool:
+        return any(step.state is State.PASSED or step.failure for step in self.steps or ())
+
+    @property
+    def shows_only_steps(self) -> bool:
+        """Whether the program is so incomplete that its broken promises say little."""
+        has_stubs = any(promise.state is State.NOT_STARTED for promise in self.promises)
+        return self.current_step is not None and (has_stubs or not self.promises)
 
     @property
     def points(self) -> int:

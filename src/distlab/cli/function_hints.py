@@ -1,4 +1,4 @@
-"""Chooses the function whose steps ``distlab hint`` shows, and shows them."""
+"""Chooses the function whose hints ``distlab hint`` shows, and shows them."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from distlab.grader.reports.result import State
 def named_stub(stubs: Sequence[Stub], name: str) -> Stub:
     """Return the only one of ``stubs`` that has this name. Any other number of matches is the user's error."""
     if not stubs:
-        raise NotReady("no function has steps here; omit FUNCTION= to get a hint for a promise")
+        raise NotReady("no function has hints here; omit FUNCTION= to get a hint for a promise")
     found = [stub for stub in stubs if stub.is_called(name)]
     if not found:
         raise NoSuchThing("stub", name, sorted({stub.function for stub in stubs}))
@@ -64,18 +64,19 @@ def next_stub(lab: Lab, part: str) -> Stub | None:
     return next(filter(None, (*reached, *stubs)), None)
 
 
-def show_next_step(stub: Stub) -> None:
-    """Print the steps that were shown before and one more, and remember how many that is."""
+def show_function_hint(stub: Stub, end: str = "that was the last one") -> None:
+    """Print the hints that were shown before and one more, and remember how many that is."""
     memory, screen = hint_memory(), Screen()
     revealed = memory.reveal(stub.lab, stub.name, stub.steps)
     write(own_folder() / "hints.json", memory.to_json())
     title = f"{lab_number(stub.lab)}{stub.part}: {stub.name.partition('.')[2]} in {stub.file}"
-    screen.lines(styled(line, "head") for line in wrapped(title, screen.width))
-    screen.say("")
+    if not stub.is_step:
+        screen.lines(styled(line, "head") for line in wrapped(title, screen.width))
+        screen.say("")
     for number, step in enumerate(stub.steps[: revealed.number], 1):
         screen.lines(map(styled, wrapped(step, screen.width, " " * 5, f"  {number}. ")))
     left = revealed.of - revealed.number
-    more = f"run the command again for {left} more" if left else "that was the last one"
+    more = f"run the command again for {left} more" if left else end
     screen.say("")
-    screen.say(f"  step {revealed.number} of {revealed.of}; {more}", "dim")
+    screen.say(f"  hint {revealed.number} of {revealed.of}; {more}", "dim")
     screen.say(adapt_commands("  for another function, use FUNCTION=name"), "dim")

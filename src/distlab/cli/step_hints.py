@@ -1,0 +1,46 @@
+"""Chooses the hints for a part's first open step. The steps are checked anew, so the hints fit the current code."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from distlab.cli.progress import has_passed, hint_memory
+from distlab.cli.terminal.screen import Screen
+from distlab.course.teaching.steps import Stub, hints_of_step, reached_by, stubs_of, unwritten
+from distlab.grade.lab import Lab, Part
+from distlab.grader.processes.children import open_children
+from distlab.grader.processes.request import CheckSteps, StepsChecked
+from distlab.grader.reports.result import StepResult, first_open
+
+
+def open_step(lab: Lab, part: Part) -> StepResult | None:
+    if not part.steps or has_passed(lab, part):
+        return None
+    with open_children() as children, Screen().working("checking the steps"):
+        answer = children.ask(CheckSteps(lab.name, part.code, saves=False), "0")
+    return first_open(answer.steps) if isinstance(answer, StepsChecked) else None
+
+
+def hints_for(lab: Lab, part: Part, step: StepResult) -> Stub | None:
+    """Return the hints of the step or of one of its functions, or None if those of the failed promise come next."""
+    declared = part.steps[step.number - 1]
+    stubs = stubs_of(lab.name)
+    failure = step.failure
+    if failure and not step.unwritten and (reached := reached_by(failure, stubs)):
+        return reached
+    # The hints of a function that several steps write would anticipate the later ones.
+    uses = Counter(name for each in part.steps for name in each.writes)
+    general = hints_of_step(lab.name, part.code, declared.section)
+    by_name = {stub.name: stub for stub in stubs if stub.part == part.code}
+    names = [name for name in declared.writes if uses[name] == 1 or general is None]
+    functions = [by_name[name] for name in names if name in by_name]
+    choices = functions if step.has_failed else unwritten(functions)
+    if general:
+        choices.append(general)
+    has_promise = step.has_failed and failure and not failure.is_step
+    return _with_new_hints(choices) or (choices[-1] if choices and not has_promise else None)
+
+
+def _with_new_hints(stubs: list[Stub]) -> Stub | None:
+    memory = hint_memory()
+    return next((one for one in stubs if memory.shown(one.lab, one.name) < len(one.steps)), None)

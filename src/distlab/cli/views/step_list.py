@@ -1,0 +1,94 @@
+"""A part's steps: those that pass, and what to do about the first that does not."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import groupby
+from pathlib import Path
+
+from rich.text import Text
+
+from distlab.cli.terminal.screen import joined, styled, wrapped
+from distlab.course.pages.states import WORDS
+from distlab.grade.lab import Lab, Part
+from distlab.grade.problems import ACCEPTED
+from distlab.grade.project.commands import adapt_commands
+from distlab.grade.project.placeholders import part_in
+from distlab.grade.solution import load_definition
+from distlab.grader.reports.result import Break, LabResult, PartResult, StepResult
+from distlab.trace.labels import cut
+
+_INDENT = " " * 12
+_STORY_LINES = 4
+_STORY_WIDTH = 120
+
+
+class StepList:
+    """View of the steps. Among other parts, the steps that are still ahead are left out."""
+
+    def __init__(self, lab: LabResult, part: PartResult) -> None:
+        self.lab = lab
+        self.part = part
+
+    def render(self, width: int) -> list[Text]:
+        current = self.part.current_step
+        if current is None:
+            text = "All steps pass. The promises are tested in many more runs."
+            return [styled(line, "good") for line in wrapped(text, width, "  ")]
+        lines = []
+        for step in self.part.steps or ():
+            is_open = step is current or step.has_failed
+            if is_open or step.state in ACCEPTED or len(self.lab.parts) == 1:
+                lines += row(step, width, is_open)
+            for text in advice(self.lab.name, self.part.code, step) if is_open else ():
+                lines += map(styled, wrapped(text, width, f"{_INDENT}  ", _INDENT))
+        if not current.has_failed:  # otherwise its report ends with these
+            command = f"make hint LAB={self.lab.argument} PART={self.part.code.lower()}"
+            lines.append(joined("  read     ", (f"docs/{current.page}", "link")))
+            lines.append(joined("  hint     ", (adapt_commands(command), "link")))
+        return lines
+
+
+def row(step: StepResult, width: int, is_open: bool = False) -> list[Text]:
+    word, style = WORDS[step.state]
+    title, *more = wrapped(step.title, width - len(_INDENT))
+    emphasis = "head" if is_open else "dim" * (style == "dim")
+    first = joined((f"  {word:<7}", style), (f"{step.number:>2} {title}", emphasis))
+    return [first, *(styled(_INDENT + line, emphasis) for line in more)]
+
+
+def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
+    """Yield the paragraphs below a step that does not pass."""
+    lab = load_definition(lab_name)
+    part = lab.part(code)
+    broken = step.failure.broken if step.failure else None
+    if broken and step.has_failed:
+        yield broken.reason
+    for file, stubs in groupby(() if step.has_failed else step.unwritten, lambda stub: stub.file):
+        first, *others = stubs
+        yield f"Write {', '.join(one.function for one in (first, *others))} in {file}:{first.line}"
+    if broken and not step.has_failed and not step.unwritten:
+        yield from _about_another_stub(lab, part, broken)
+    replacement = part.steps[step.number - 1].replaced_by
+    if replacement and step.has_failed:
+        number = [one.section for one in part.steps].index(replacement) + 1
+        yield f"This checks the skeleton's design. If yours differs, go on: step {number} replaces it."
+
+
+def _about_another_stub(lab: Lab, part: Part, broken: Break) -> Iterator[str]:
+    """The step's own functions are written, so the call is either the student's design or a bug."""
+    if not broken.problem or not broken.problem.frames:
+        yield broken.reason
+        return
+    *callers, stub = broken.problem.frames
+    place = f"{stub.function} in {stub.file}:{stub.line}"
+    code = part_in(broken.reason)
+    if Path(stub.file).stem not in part.modules and code in (one.code for one in lab.parts):
+        owner = lab.name_of(lab.part(code))
+        yield f"This step also needs {place}. It belongs to part {owner}, but this release does not contain ours."
+        return
+    caller = f"Your function {callers[-1].function} calls" if callers else "The check reaches"
+    yield f"{caller} {place}, which is not written. Write it now, or find out why it runs in this step."
+    if broken.story:
+        yield "The node's last inputs and outputs:"
+        yield from (cut(line, _STORY_WIDTH) for line in broken.story[-_STORY_LINES:])

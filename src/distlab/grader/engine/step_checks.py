@@ -1,0 +1,145 @@
+"""Checks a part's steps. They earn no points, so this runs apart from the grading.
+
+A step's checks decide whether it passes. Its functions only decide how a step that does not pass is shown: a student
+who works in another order must not be told that unwritten code is wrong, and one bug must not fail ten steps.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import closing, suppress
+
+from msgspec.structs import replace
+
+from distlab.grade.lab import Lab, Part, Promise, Schedule, Step, UnitTest
+from distlab.grade.problems import ACCEPTED
+from distlab.grade.project.placeholders import placeholders
+from distlab.grade.solution import Solution
+from distlab.grader.engine.direct_tests import import_problem, relative_source, run_unit_tests
+from distlab.grader.engine.findings import Findings
+from distlab.grader.engine.judging import Judging
+from distlab.grader.failures.explain import Explainer, Found
+from distlab.grader.reports.result import STEP_CODE, Frame, PromiseResult, State, StepResult
+from distlab.grader.reports.sources import Source, label
+from distlab.grader.stages.stage import Subject, Trial
+
+_Failure = tuple[PromiseResult, Found | None]
+
+
+def with_step_promises(part: Part) -> Part:
+    """Give each step a promise without points, so that its own unit tests are explained and debugged as usual."""
+    promises = list(part.promises)
+    for number, step in enumerate(part.steps, 1):
+        graded = [test for promise in promises for test in promise.unit_tests]
+        own = [one for one in step.checks if isinstance(one, UnitTest) and one not in graded]
+        promises.append(
+            Promise(f"{STEP_CODE}{number}", step.title, 0, step.section, unit_tests=own)
+        )
+    return replace(part, promises=promises)
+
+
+class StepChecks:
+    def __init__(
+        self, lab: Lab, part: Part, solution: Solution, progress: Callable[[], None] = lambda: None
+    ) -> None:
+        self._subject = Subject(lab, part, solution, 0)
+        self._part = part
+        self._solution = solution
+        self._progress = progress
+        self._promises = with_step_promises(part).promises
+
+    def results(
+        self, explainer: Explainer | None = None, defers: bool = True
+    ) -> tuple[StepResult, ...]:
+        """Return a result for each step, or none if the part cannot be imported."""
+        if import_problem(self._part, self._solution):
+            return ()
+        failures = self._run()
+        stubs = self._stubs()
+        results: list[StepResult] = []
+        earlier: set[str] = set()
+        has_failed = False
+        for number, step in enumerate(self._part.steps, 1):
+            new = set(step.writes) - earlier
+            earlier |= new
+            is_current = all(one.state in ACCEPTED for one in results)
+            is_begun = not new or not new <= stubs.keys()
+            unwritten = tuple(stubs[name] for name in step.writes if name in stubs)
+            page = f"{self._part.page.partition('#')[0]}#{step.section}"
+            result = StepResult(number, step.title, State.NOT_STARTED, page, unwritten)
+            if step.section not in failures:
+                pass
+            elif (failure := failures[step.section]) is None:
+                result = replace(result, state=State.PASSED)
+            elif failure[0].state is State.UNKNOWN or failures.get(step.replaced_by, True) is None:
+                result = replace(result, state=State.SKIPPED)
+            elif is_begun and (is_current or (new and not has_failed)):
+                shown = replace(_explained(failure, explainer, defers), page=page)
+                result = replace(result, state=shown.state, failure=shown)
+                has_failed |= result.has_failed and not step.replaced_by
+            results.append(result)
+        return tuple(results)
+
+    def first_failure(self, step: Step) -> _Failure | None:
+        """Run the step's checks until one does not pass."""
+        for check in step.checks:
+            assert not isinstance(check, str)
+            self._progress()
+            failure = self._test(check) if isinstance(check, UnitTest) else self._simulate(check)
+            if failure:
+                return failure
+        return None
+
+    def _run(self) -> dict[str, _Failure | None]:
+        """Return the failures by section. Steps that would only take long to fail again are left out."""
+        failures: dict[str, _Failure | None] = {}
+        runs_fail = False
+        for step in self._part.steps:
+            if runs_fail and all(isinstance(check, Schedule) for check in step.checks):
+                continue
+            failure = failures[step.section] = self.first_failure(step)
+            if failure and failure[0].broken:
+                if failure[0].state is State.STUCK:
+                    break
+                runs_fail |= failure[0].broken.source is Source.SCHEDULE
+        return failures
+
+    def _test(self, test: UnitTest) -> _Failure | None:
+        owner = next(promise for promise in self._promises if test in promise.unit_tests)
+        promise = replace(owner, unit_tests=[test], needs=())
+        findings = Findings(self._part, [promise])
+        run_unit_tests(promise, self._solution, findings, explain=True)
+        result = findings.result(promise, None, "")
+        return None if result.state is State.PASSED else (result, findings.broken.get(promise.code))
+
+    def _simulate(self, schedule: Schedule) -> _Failure | None:
+        findings = Findings(self._part, [one for one in self._part.promises if one.judge])
+        judging = Judging(self._subject, findings, seed=1, guard_runs=0, explains=False)
+        name = label(Source.SCHEDULE, schedule.name)
+        judging.test(Trial(Source.SCHEDULE, name, schedule.scenario), self._progress)
+        if crash := judging.crashes.first():
+            findings.lose_all(crash.problem, crash.found, crash.scenario)
+        for promise in findings.promises:
+            if found := findings.broken.get(promise.code):
+                return findings.result(promise, None, ""), found
+        return None
+
+    def _stubs(self) -> dict[str, Frame]:
+        """Return the place of each unwritten function of this part, by its full name."""
+        stubs = {}
+        for module in self._part.modules:
+            file = self._solution.source_of(module)
+            with suppress(OSError, SyntaxError):
+                for name, stub in placeholders(file.read_bytes(), file, self._part.code).items():
+                    place = relative_source(self._solution, module)
+                    stubs[name] = Frame(place, stub.lineno, name.partition(".")[2], "")
+        return stubs
+
+
+def _explained(failure: _Failure, explainer: Explainer | None, defers: bool) -> PromiseResult:
+    result, found = failure
+    if explainer is None or found is None or result.broken is None:
+        return result
+    with closing(explainer):
+        broken = explainer.deferred(found) if defers else explainer.smaller(found)
+    return replace(result, broken=replace(broken, found_in=result.broken.found_in))

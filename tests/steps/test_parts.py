@@ -1,0 +1,89 @@
+"""Each step passes once it is written, fails with a mistake, and accepts every correct program."""
+
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from distlab.course.teaching.steps import hints_of_step, stubs_of
+from distlab.grade.problems import ACCEPTED, State
+from distlab.grade.solution import load_solution
+from distlab.grader.engine.step_checks import StepChecks
+from distlab.grader.reports.result import first_open
+from tests.steps.student import Student, lab_and_part, parts_with_steps
+
+MOST_LINES = 80
+pytestmark = [pytest.mark.parametrize("name", parts_with_steps()), pytest.mark.timeout(900)]
+
+
+def test_every_stub_has_a_step_and_hints(tmp_path, name):
+    student = Student(tmp_path, name)
+    listed = {function for step in student.part.steps for function in step.writes}
+    assert listed == student.sizes.keys() - student.helpers
+    assert listed == {
+        one.name for one in stubs_of(student.lab.name) if one.part == student.part.code
+    }
+    writes = [function for step in student.part.steps for function in step.writes]
+    for step in student.part.steps:
+        if any(writes.count(function) > 1 for function in step.writes):
+            assert hints_of_step(student.lab.name, student.part.code, step.section), step.title
+
+
+def test_each_step_passes_once_it_is_written_and_no_sooner(tmp_path, name):
+    student = Student(tmp_path, name)
+    for number in range(1, len(student.part.steps) + 1):
+        before = student.check(number)[-1]
+        lines, results = student.take_step(number)
+        assert {one.state for one in results} == {State.PASSED}, first_open(results)
+        assert (before.state is State.PASSED) == (lines == 0), before
+        assert lines <= MOST_LINES, before.title
+    assert student.written == student.sizes.keys(), "no check needs these helpers"
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("body", ["return 1 / 0", "return None"])
+def test_a_broken_function_fails_its_step_and_no_earlier_one(tmp_path, name, body):
+    student = Student(tmp_path, name)
+    for number, step in enumerate(student.part.steps, 1):
+        new = set(step.writes) - student.written
+        student.write_steps(number)
+        for function in sorted(new):
+            found = first_open(student.check(number, mistakes={function: body}))
+            assert found, function
+            assert (found.number, bool(found.failure)) == (number, True), function
+
+
+def test_a_typical_mistake_fails_its_step_and_no_earlier_one(tmp_path, name):
+    """For a step that extends functions, the mistake is the code as it was before that step."""
+    mistakes = tomllib.loads((Path(__file__).parent / f"mistakes/{name}.toml").read_text())
+    student = Student(tmp_path, name)
+    assert list(mistakes) == [step.section for step in student.part.steps]
+    for number, step in enumerate(student.part.steps, 1):
+        student.write_steps(number)
+        for edit in mistakes[step.section]:
+            found = first_open(student.check(number, edits=[edit]))
+            assert found, edit
+            assert (found.number, found.has_failed) == (number, True), (edit, found)
+
+
+def require_all_steps(name, solution):
+    lab, part = lab_and_part(name)
+    results = StepChecks(lab, part, load_solution(lab, part, solution)).results()
+    assert [one.state in ACCEPTED for one in results] == [True] * len(part.steps), (
+        solution,
+        first_open(results),
+    )
+
+
+def test_the_alternative_fails_no_step(name):
+    require_all_steps(name, "alternative")
+
+
+@pytest.mark.nightly
+def test_no_variant_fails_a_step(name):
+    lab, part = lab_and_part(name)
+    load_solution(lab, part, "reference")
+    variants = [one.name for one in lab.variants() if one.part == part.code]
+    assert variants
+    for variant in variants:
+        require_all_steps(name, f"variant:{variant}")
