@@ -31,8 +31,8 @@ def said(tmp_path, monkeypatch, capsys):
 def test_steps_appear_one_at_a_time_before_any_grading(said):
     STEPS.write_text('[A.framing]\nseal = ["Pack.", "Sum."]\n')
     first, second, third = (said("hint --lab 0 --part A") for _ in range(3))
-    assert first.startswith(f"0A: seal in {FRAMING} 1. Pack. step 1 of 2")
-    assert "1. Pack. 2. Sum. step 2 of 2" in second
+    assert first.startswith(f"0A: seal in {FRAMING} 1. Pack. hint 1 of 2")
+    assert "1. Pack. 2. Sum. hint 2 of 2" in second
     assert third == second
 
 
@@ -62,7 +62,7 @@ def test_a_broken_promise_comes_before_the_steps(said):
 def test_a_lab_without_steps_has_its_other_hints(said):
     STEPS.unlink()
     assert said("hint --part 0a").startswith("RPC-S1")
-    assert "no function has steps" in said("hint --function seal")
+    assert "no function has hints" in said("hint --function seal")
     assert "make hint LAB=0 PART=a" not in said("grade --part 0a")
 
 

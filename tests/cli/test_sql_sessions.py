@@ -30,7 +30,8 @@ SETTINGS = {
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     with Server().running() as server:
-        project = Databases(tmp_path_factory.mktemp("sql"), server.new_database())
+        url = f"{server.new_database()}&sslpassword={PASSWORD}"
+        project = Databases(tmp_path_factory.mktemp("sql"), url)
         directly(project.places["db2"], f"ALTER ROLE postgres PASSWORD '{PASSWORD}'")
         (server.home / "data/pg_hba.conf").write_text("local all all password")
         directly(project.places["db2"], "SELECT pg_reload_conf(), pg_sleep(0.1)")

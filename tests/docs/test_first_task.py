@@ -52,7 +52,9 @@ def test_the_readme_the_grader_and_the_steps_begin_with_the_handouts_function(ta
     lab, code = load_definition(task["number"]).name, task["part"].upper()
     function, file = task["name"], f"{task['module']}.py"
     readme = (root() / "labs" / lab / "README.md").read_text()
-    assert re.search(rf"[`.]{function}` in `{file}`.\n.* PART={code.lower()}`", readme)
+    entry = readme.partition(f"**{task['number']}{code}:")[2]
+    first = re.search(r"(?:Begin with|1\. .*?:) `(?:\w+\.)?(\w+)`.*? in `(\w+\.py)`", entry)
+    assert first.groups() == (function, file)
     result = read_results(root(), lab)[code]
     place, name = first_step(result.promises[0], result)[0].split()
     assert (place.partition(":")[0], name) == (f"labs/{lab}/{file}", f"({function})")

@@ -15,7 +15,7 @@ OF_A_LAB = {
 OF_A_SUBJECT = {
     "__init__", "cluster", "fakes", "generate", "schedules", "facts", "judges", "unit_tests", "model", "mutants",
     "variants", "rules", "one_node",
-    "live", "target",
+    "live", "target", "steps",
 }  # fmt: skip
 LONGEST = 400
 """The maximum number of lines for a component that is a single file."""

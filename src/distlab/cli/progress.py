@@ -221,7 +221,7 @@ def _is_current(picture: Path) -> bool:
 def draw_pictures(part: PartResult) -> dict[str, Path]:
     """Draw each readable counterexample of the part, and return the pages' paths by ID."""
     drawn = {}
-    for promise in part.promises:
+    for promise in (*part.promises, *part.step_failures):
         name = promise.broken.counterexample if promise.broken is not None else ""
         if name:
             with contextlib.suppress(OSError, DistlabError):

@@ -32,6 +32,7 @@ from distlab.cli.views.replayed import ReplayVerdict, as_report
 from distlab.course.assignments.loading import load_lab
 from distlab.course.classroom import submissions
 from distlab.course.pages.lab_tables import promises_of
+from distlab.course.pages.states import steps_done
 from distlab.course.teaching import hints
 from distlab.course.teaching.steps import stubs_of
 from distlab.grade.lab import Lab
@@ -41,8 +42,10 @@ from distlab.grade.project.layout import root
 from distlab.grade.solution import load_solution
 from distlab.grader.engine import replay as replaying
 from distlab.grader.engine.grading import Grading, Progress
+from distlab.grader.engine.step_checks import StepChecks
 from distlab.grader.failures import counterexample
 from distlab.grader.failures.counterexample import Counterexample
+from distlab.grader.failures.explain import Explainer
 from distlab.grader.lints.lint import lint
 from distlab.grader.reports.result import PartResult
 from distlab.trace.files import read
@@ -103,10 +106,16 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     began = time.monotonic()
     solution = load_solution(lab, part)
     result = Grading(lab, part, solution, seed=SEED, progress=progress).grade()
+    if part.steps and not result.is_passed:
+        explainer = Explainer(lab, part, solution, SEED, "reference", lambda: None)
+        steps = StepChecks(lab, part, solution).results(explainer, defers=False)
+        result = msgspec.structs.replace(result, steps=steps)
     result = msgspec.structs.replace(result, seconds=time.monotonic() - began)
     pictures = draw_pictures(result)
     passed = unit_tests_passed(result) if result.is_not_started else 0
     so_far = f"; {passed} unit tests pass so far" if passed else ""
+    if result.current_step:
+        so_far = f"; {steps_done(result)}"
     stubs = [s for s in stubs_of(lab.name) if s.part == part.code and not result.is_passed]
     return Graded(
         f"{lab.name_of(part)}: {result.earned} of {result.points} points{so_far}",

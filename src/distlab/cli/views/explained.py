@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Container, Mapping, Sequence
 from html import escape
+from pathlib import Path
 from types import MappingProxyType
 
 from distlab.cli.views.cause import cause_heading
 from distlab.cli.views.failure import is_program_error
 from distlab.cli.views.lab_page import unit_tests_passed
-from distlab.course.pages.states import BROKEN, WORDS, with_state
+from distlab.cli.views.step_list import advice
+from distlab.course.pages.states import WORDS, failures_to_show, with_state
 from distlab.course.prose import prose_as_html
 from distlab.course.publish.first_task import first_task
 from distlab.course.teaching.steps import Stub
@@ -33,14 +35,34 @@ def explained(
 
     Links lead to ``pictures/ID.html``, ``replay#ID``, ``FILE#LINE`` and the handout. ``hints`` holds each
     promise's hints, which the reader opens one at a time. ``stories`` holds each counterexample's step-by-step
-    account. ``stubs`` holds the part's functions, whose steps the reader also opens one at a time.
+    account. ``stubs`` holds the part's functions, whose hints the reader also opens one at a time.
     """
-    broken = [p for p in part.easiest_first() if p.state in BROKEN and p.broken is not None]
+    broken = [p for p in failures_to_show(part) if p.broken is not None]
     different = {p.broken: p for p in reversed(broken)}
     sections = (
         _section(p, pictures, hints.get(p.code, ()), stories) for p in reversed(different.values())
     )
-    return "".join(sections) + _next_step(part) + _steps(stubs)
+    following = "" if part.current_step else _next_step(part)
+    return _step_list(part) + "".join(sections) + following + _function_hints(stubs)
+
+
+def _step_list(part: PartResult) -> str:
+    items = []
+    for step in part.steps or ():
+        word, style = WORDS[step.state]
+        page = escape(step.page.replace(".md", ".html"))
+        items.append(
+            f'<li><span class="{style}">{word}</span> <a href="{page}">{escape(step.title)}</a>'
+        )
+        if step is part.current_step and step.unwritten and not step.has_failed:
+            items += (
+                f"<p>Write {escape(one.function)} in {_place(one.file, one.line)}</p>"
+                for one in step.unwritten
+            )
+        elif step is part.current_step:
+            lab = Path(part.modules[0]).parent.name
+            items += (f"<p>{escape(text)}</p>" for text in advice(lab, part.code, step))
+    return f"<h3>Steps</h3>\n<ol>{''.join(items)}</ol>\n" if part.current_step else ""
 
 
 def warnings(findings: Sequence[Finding]) -> str:
@@ -69,12 +91,12 @@ def _next_step(part: PartResult) -> str:
     return ""
 
 
-def _steps(stubs: Sequence[Stub]) -> str:
-    """Return a closed list of the functions, each with its steps."""
+def _function_hints(stubs: Sequence[Stub]) -> str:
+    """Return a closed list of the functions, each with its hints."""
     functions = "".join(
-        f"<p><code>{escape(stub.name)}</code></p>{_folded(stub.steps, 'Step')}" for stub in stubs
+        f"<p><code>{escape(stub.name)}</code></p>{_folded(stub.steps)}" for stub in stubs
     )
-    summary = "<summary>If you are stuck: the steps of each function</summary>"
+    summary = "<summary>If you are stuck: the hints for each function</summary>"
     return f"<details>{summary}{functions}</details>\n" if stubs else ""
 
 
@@ -130,13 +152,13 @@ def _printed(lines: Sequence[str]) -> str:
     return f"<p>The last lines that your code printed:<pre>{escape(text)}</pre>\n" if lines else ""
 
 
-def _folded(hints: Sequence[str], word: str = "Hint", number: int = 1) -> str:
+def _folded(hints: Sequence[str], number: int = 1) -> str:
     """Return the hints from ``number`` on, as nested ``<details>`` elements."""
     if number > len(hints):
         return ""
     hint = prose_as_html(hints[number - 1])
-    inside = f"<p>{hint}</p>{_folded(hints, word, number + 1)}"
-    return f"<details><summary>{word} {number} of {len(hints)}</summary>{inside}</details>"
+    inside = f"<p>{hint}</p>{_folded(hints, number + 1)}"
+    return f"<details><summary>Hint {number} of {len(hints)}</summary>{inside}</details>"
 
 
 def _frame(frame: Frame) -> str:
