@@ -37,7 +37,7 @@ DURATIONS = ("--durations=10", "--durations-min=1")
 UNTIL_CHANGED = (*PYTEST, "-p", "tools.passed")
 ALGORITHMS = ("tests/check", "tests/explore")
 JOBS = "tests/jobs"
-GRADING = ("tests/course", "tests/grade", "tests/grader")
+GRADING = ("tests/course", "tests/grade", "tests/grader", "tests/steps")
 LONG = (
     "tests/docs",
     "tests/labs",
