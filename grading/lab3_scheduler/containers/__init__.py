@@ -8,7 +8,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED, struck
 from distlab.grade.unit_tests import unit_test
 from grading.lab3_scheduler import failure_models
-from grading.lab3_scheduler.containers import generate
+from grading.lab3_scheduler.containers import generate, steps
 from grading.lab3_scheduler.containers.cluster import cluster
 from grading.lab3_scheduler.containers.judges import failover, liveness, safety
 from grading.lab3_scheduler.containers.schedules import lifecycle
@@ -53,6 +53,7 @@ PART_A = Part(
     failure_model=failure_models.CONTAINERS,
     generate=generate.draw_a,
     schedules=lifecycle.SCHEDULES,
+    steps=steps.THREE_ROLES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=80,
     stress_runs=50,
