@@ -22,6 +22,7 @@ from grading.lab4_transactions.twophase.judges import (
 )
 from grading.lab4_transactions.twophase.schedules import SCHEDULES
 from grading.lab4_transactions.twophase.schedules.calm import load
+from grading.lab4_transactions.twophase.steps import TWO_PHASE_COMMIT
 from grading.lab4_transactions.twophase.unit_tests import config as config_tests
 from grading.lab4_transactions.twophase.unit_tests import coordinator, duplicates
 
@@ -52,6 +53,7 @@ PART_A = Part(
     failure_model=failure_models.TWO_PHASE,
     generate=generate,
     schedules=SCHEDULES,
+    steps=TWO_PHASE_COMMIT,
     faults=ALL_FAULTS,
     runs=155,
     stress_runs=25,

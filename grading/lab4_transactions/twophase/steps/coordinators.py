@@ -1,0 +1,222 @@
+"""Checks of the coordinator's steps. Each sends one coordinator the messages of a client and two participants."""
+
+from __future__ import annotations
+
+from distlab.core import SECOND
+from distlab.core.effects import Synced
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import expect, require
+from grading.lab4_transactions.twophase.steps.coordinator_bench import (
+    DEPOSIT,
+    LIVES,
+    TRANSFER,
+    WITHDRAW,
+    CoordinatorBench,
+)
+from labs.lab4_transactions import twophase as m
+
+INVALID = {
+    "has no steps": (),
+    "names an account twice": (WITHDRAW, m.Step("rm2/b", 30)),
+    "names an unknown participant": (WITHDRAW, m.Step("rm9/a", 30)),
+    "has amounts that do not add up to zero": (DEPOSIT,),
+    "withdraws more than LARGEST": (
+        m.Step("rm1/a", -m.LARGEST - 1),
+        m.Step("rm1/b", m.LARGEST),
+        m.Step("rm2/a", 1),
+    ),
+}
+
+
+def issues_ids(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    first, second = node.new_id(), node.new_id()
+    expect(first.coordinator, "tm1", "An ID must hold the coordinator's address.")
+    require(first != second, "Each transaction must get a new ID.", "two IDs", f"{first} twice")
+
+
+def validates(solution: Solution) -> None:
+    for defect, steps in INVALID.items():
+        node = CoordinatorBench(solution)
+        rule = f"A transaction that {defect} must get an aborted Outcome with a reason."
+        node.expect_outcome(m.Execute(node.new_id(), steps), "aborted", rule)
+        require(node.said(m.Outcome)[0].reason, rule, "a reason", "an empty reason")
+
+
+def sends_work(solution: Solution) -> None:
+    node = CoordinatorBench(solution, replying=1)
+    txn = node.new_id()
+    node.deliver(m.Execute(txn, TRANSFER), "ap1")
+    node.wait_until(lambda: all(node.said(m.Work, to=one) for one in LIVES))
+    for participant, step in (("rm1", DEPOSIT), ("rm2", WITHDRAW)):
+        rule = f"Participant {participant} must get Work with only its own steps."
+        requests = node.said(m.Work, to=participant)
+        require(requests, rule, "Work", "no Work")
+        expect(list(requests[0].steps), [step], rule)
+    require(
+        not node.said(m.Prepare),
+        "Prepare must wait until every participant has replied Worked.",
+        "no Prepare yet",
+        "Prepare",
+    )
+    expect(node.probed("active"), [txn], "probe() must list an undecided transaction as active.")
+
+
+def requests_votes(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    node.start_voting()
+    for participant, life in LIVES.items():
+        for prepare in node.said(m.Prepare, to=participant):
+            expect(
+                prepare.life,
+                life,
+                f"A Prepare to {participant} must repeat the life from its Worked.",
+            )
+
+
+def commits(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    txn = node.start_voting()
+    node.deliver(m.Vote(txn, "yes"), "rm2")
+    require(
+        not node.said(m.Decision, m.Outcome),
+        "A commit must wait for every vote.",
+        "no decision yet",
+        "a decision",
+    )
+    since = len(node.effects)
+    node.expect_decision(
+        m.Vote(txn, "yes"), "commit", "After the last yes vote, the coordinator must commit."
+    )
+    node.acknowledge(txn)
+    outcome = node.wait_for(m.Outcome, txn, "The client must get the outcome of its transaction.")
+    for kind in (m.Decision, m.Outcome):
+        node.require_sync_before(kind, since, "a commit record")
+    expect(
+        [seen.account for seen in outcome.seen],
+        ["rm2/b", "rm1/a"],
+        "Outcome.seen must follow the order of Execute.steps.",
+    )
+
+
+def commits_reads(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    txn = node.start_voting((m.Step("rm1/a"), m.Step("rm2/b")))
+    since = len(node.effects)
+    node.deliver(m.Vote(txn, "read"), "rm1")
+    node.request(
+        m.Vote(txn, "read"),
+        "rm2",
+        m.Outcome,
+        "After the last read vote, the client must get its Outcome.",
+    )
+    has_synced = any(isinstance(effect, Synced) for effect in node.effects[since:])
+    require(not has_synced, "A read-only transaction needs no commit record.", "no sync", "a sync")
+
+
+def aborts_on_no(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    txn = node.start_voting()
+    node.deliver(m.Vote(txn, "yes"), "rm2")
+    node.expect_decision(m.Vote(txn, "no"), "abort", "One no vote must abort the transaction.")
+
+
+def ignores_duplicates(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    txn = node.start_voting()
+    retry = m.Execute(txn, TRANSFER)
+    node.deliver(retry, "ap1")
+    require(
+        not node.said(m.Outcome, m.Rejected),
+        "A retry of a running transaction must wait for its outcome.",
+        "no reply yet",
+        "a reply",
+    )
+    node.deliver(m.Worked(txn, 7, (m.Seen("rm2/b", 100, None),)), "rm2")
+    for _ in range(2):
+        node.deliver(m.Vote(txn, "yes"), "rm1")
+    require(
+        not node.said(m.Decision),
+        "A duplicate Worked or Vote must not count as the missing vote of rm2.",
+        "no Decision yet",
+        "Decision",
+    )
+    node.commit(txn)
+    for _ in range(2):
+        node.acknowledge(txn)
+    node.expect_outcome(
+        retry, "committed", "A retry of a committed transaction must get its Outcome again."
+    )
+
+
+def times_out(solution: Solution) -> None:
+    node = CoordinatorBench(solution, replying=1)
+    execute = m.Execute(node.new_id(), TRANSFER)
+    for _ in range(7):
+        node.deliver(execute, "ap1")
+        node.advance(SECOND // 10)
+    node.expect_outcome(
+        execute,
+        "aborted",
+        "If a participant never replies, the coordinator must abort, however often the client retries.",
+    )
+
+
+def answers_inquiries(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    txn = node.start_voting()
+    node.deliver(m.Inquiry(txn), "rm1")
+    require(
+        not node.said(m.Decision),
+        "An Inquiry about an undecided transaction gets no reply.",
+        "no Decision yet",
+        "Decision",
+    )
+    node.commit(txn)
+    node.expect_decision(
+        m.Inquiry(txn), "commit", "An Inquiry about a committed transaction must get a commit."
+    )
+    node = CoordinatorBench(solution)
+    txn = node.start_voting()
+    node.deliver(m.Vote(txn, "no"), "rm2")
+    node.expect_decision(
+        m.Inquiry(txn), "abort", "An Inquiry about an aborted transaction must get an abort."
+    )
+
+
+def issues_new_ids(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    issued: set[m.Txn] = set()
+    for _ in range(3):
+        txn = node.new_id()
+        require(
+            txn not in issued,
+            "No ID may be issued twice, so each start must force a new epoch.",
+            "a new ID",
+            f"{txn} again",
+        )
+        issued.add(txn)
+        node.restart()
+
+
+def recovers(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    txn = node.start_voting()
+    node.commit(txn)
+    since = len(node.effects)
+    node.restart()
+    node.wait_for(
+        m.Decision,
+        txn,
+        "A restarted coordinator must resend an unacknowledged commit.",
+        since,
+        SECOND,
+    )
+    node.acknowledge(txn)
+    node.restart()
+    node.acknowledge(txn)
+    node.expect_outcome(
+        m.Execute(txn, TRANSFER),
+        "committed",
+        "The coordinator must remember a commit across restarts.",
+    )
