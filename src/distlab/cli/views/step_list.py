@@ -10,6 +10,7 @@ from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, styled, wrapped
 from distlab.course.pages.states import WORDS
+from distlab.course.publish.lab_readme import named_functions
 from distlab.grade.lab import Lab, Part
 from distlab.grade.problems import ACCEPTED
 from distlab.grade.project.commands import adapt_commands
@@ -67,6 +68,9 @@ def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
     for file, stubs in groupby(() if step.has_failed else step.unwritten, lambda stub: stub.file):
         first, *others = stubs
         yield f"Write {', '.join(one.function for one in (first, *others))} in {file}:{first.line}"
+    earlier = {name for one in part.steps[: step.number - 1] for name in one.writes}
+    if extended := [name for name in part.steps[step.number - 1].writes if name in earlier]:
+        yield f"This step extends {named_functions(extended).replace('`', '')}."
     if broken and not step.has_failed and not step.unwritten:
         yield from _about_another_stub(lab, part, broken)
     replacement = part.steps[step.number - 1].replaced_by
