@@ -52,7 +52,7 @@ def test_all_steps_pass_once_the_files_that_they_ask_for_are_written(release, tm
         assert not re.search("FAIL|CRASH|bug in distlab", report), report
         if f"of {count} steps" not in report:
             break
-        file = re.search(r"also needs \S+ in labs/\w+/(\w+\.py)", report)[1]
+        file = re.search(r"also needs .+? in labs/\w+/(\w+\.py)", report)[1]
         assert file not in written
         written.add(file)
         (student.folder / file).write_text(without_markers((student.reference / file).read_text()))

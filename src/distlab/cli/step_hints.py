@@ -31,14 +31,18 @@ def hints_for(lab: Lab, part: Part, step: StepResult) -> Stub | None:
     # The hints of a function that several steps write would anticipate the later ones.
     uses = Counter(name for each in part.steps for name in each.writes)
     general = hints_of_step(lab.name, part.code, declared.section)
-    by_name = {stub.name: stub for stub in stubs if stub.part == part.code}
+    by_name = {stub.name: stub for stub in sorted(stubs, key=lambda stub: stub.part == part.code)}
     names = [name for name in declared.writes if uses[name] == 1 or general is None]
     functions = [by_name[name] for name in names if name in by_name]
     choices = functions if step.has_failed else unwritten(functions)
+    needed = {stub.function for stub in step.unwritten}
+    choices += [
+        by_name[n] for n in declared.calls if n in by_name and n.partition(".")[2] in needed
+    ]
     if general:
-        choices.append(general)
+        choices.insert(0, general)
     has_promise = step.has_failed and failure and not failure.is_step
-    return _with_new_hints(choices) or (choices[-1] if choices and not has_promise else None)
+    return _with_new_hints(choices) or (choices[0] if choices and not has_promise else None)
 
 
 def _with_new_hints(stubs: list[Stub]) -> Stub | None:

@@ -213,6 +213,8 @@ class Step(Struct, frozen=True):
     """A string names one of the part's unit tests or schedules. A schedule must keep all of the part's promises."""
     replaced_by: str = ""
     """If the checks call functions that another design may lack: the section of a later step that makes them moot."""
+    calls: Sequence[str] = ()
+    """The functions of other parts that the step needs. The student must write them if a release withholds ours."""
 
 
 class Exhaustive(Struct, frozen=True, kw_only=True):

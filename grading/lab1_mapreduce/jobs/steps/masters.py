@@ -128,6 +128,13 @@ def assigns_map_tasks(solution: Solution) -> None:
     master.require_idle("All map tasks are running, so no task can start.")
 
 
+def repeats_an_order(solution: Solution) -> None:
+    master = _Master(solution)
+    (first, *_) = master.assigned(p.RunMap, len(SPLITS))
+    again = master.reply_to(p.Ask((1, 1)), master.workers[first.attempt], p.RunMap, p.Idle)
+    expect(again, first, "A repeated Ask must get the same assignment.")
+
+
 def assigns_reduce_tasks(solution: Solution) -> None:
     master = _Master(solution)
     attempts = master.finish_maps()

@@ -116,7 +116,7 @@ def requests_a_piece(solution: Solution) -> None:
 
 def joins_pieces(solution: Solution) -> None:
     worker = _Worker(solution)
-    _require_whole_input(worker, worker.job_of(worker.begins(1, "reducing")))
+    _require_whole_input(worker, worker.fetches(worker.begins(1, "fetching")))
 
 
 def ignores_old_pieces(solution: Solution) -> None:
@@ -128,10 +128,18 @@ def ignores_old_pieces(solution: Solution) -> None:
         worker.replied.discard(piece)
         worker.deliver(piece, "worker-2")
     _require_whole_input(worker, worker.fetches(attempt))
+    worker.replied.discard(first)
+    worker.deliver(first, "worker-2")
+    _require_whole_input(worker, worker.job_of(attempt))
 
 
 def _require_whole_input(worker: _Worker, job: Any) -> None:
-    require(job, "The reducer did not start its ReduceAttempt after its last piece had arrived.")
+    require(
+        job,
+        "After each piece, a reducer must request the next, or start its ReduceAttempt if it has all 8 bytes.",
+        "a running ReduceAttempt",
+        f"only requests at the offsets {sorted({fetch.start for fetch in worker.said(p.Fetch)})}",
+    )
     expect(
         [worker.disk.exists(path) and worker.disk.read(path) for path in job.files],
         [b"12345678"],
@@ -154,3 +162,9 @@ def ignores_old_orders(solution: Solution) -> None:
             "no new background job",
             f"a second run of {order.attempt.path}",
         )
+
+
+def survives_a_late_fetch(solution: Solution) -> None:
+    worker = _Worker(solution)
+    worker.deliver(p.Fetch(p.Attempt("old", "map", 0, MASTER, 1, 1), 0, 0, 3), "worker-3")
+    worker.maps(0, "A worker had received a Fetch for a file that it does not have")

@@ -15,6 +15,7 @@ from distlab.course.pages.states import (
     short_name,
     steps_done,
     why_unknown,
+    with_state,
 )
 from distlab.course.publish.first_task import first_task
 from distlab.course.teaching.steps import stubs_of
@@ -83,8 +84,12 @@ class PartPage:
                 *(styled(x, "odd") for x in wrapped(text, width, left, f"  {'unknown':<{STATE}}")),
             ]
         steps = StepList(self.lab, part).render(width) if part.steps else []
+        # The steps say more precisely what is needed of other parts.
+        is_advised = not part.steps or (
+            not part.current_step and with_state(part, State.NOT_STARTED)
+        )
+        warnings = [text for text in part.warnings if is_advised or not text.startswith(ADVICE)]
         if part.shows_only_steps:
-            warnings = [text for text in part.warnings if not text.startswith(ADVICE)]
             return [*lines, *steps, *self._refused(width), *_warnings(warnings, width)]
         if part.is_not_started and part.promises:
             return [*lines, *steps, *self._not_started(width)]
@@ -95,7 +100,7 @@ class PartPage:
             lines += self._seen(width)
         lines += self._troubles(width)
         lines += self._refused(width)
-        lines += _warnings(part.warnings, width)
+        lines += _warnings(warnings, width)
         return [*lines, Text(), *steps] if steps else lines
 
     def _not_started(self, width: int) -> list[Text]:

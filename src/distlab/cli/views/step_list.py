@@ -67,7 +67,12 @@ def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
         yield broken.reason
     for file, stubs in groupby(() if step.has_failed else step.unwritten, lambda stub: stub.file):
         first, *others = stubs
-        yield f"Write {', '.join(one.function for one in (first, *others))} in {file}:{first.line}"
+        place = f"{', '.join(one.function for one in (first, *others))} in {file}:{first.line}"
+        yield (
+            f"Write {place}"
+            if Path(file).stem in part.modules
+            else _withheld(place, "another part")
+        )
     earlier = {name for one in part.steps[: step.number - 1] for name in one.writes}
     if extended := [name for name in part.steps[step.number - 1].writes if name in earlier]:
         yield f"This step extends {named_functions(extended).replace('`', '')}."
@@ -88,11 +93,14 @@ def _about_another_stub(lab: Lab, part: Part, broken: Break) -> Iterator[str]:
     place = f"{stub.function} in {stub.file}:{stub.line}"
     code = part_in(broken.reason)
     if Path(stub.file).stem not in part.modules and code in (one.code for one in lab.parts):
-        owner = lab.name_of(lab.part(code))
-        yield f"This step also needs {place}. It belongs to part {owner}, but this release does not contain ours."
+        yield _withheld(place, f"part {lab.name_of(lab.part(code))}")
         return
     caller = f"Your function {callers[-1].function} calls" if callers else "The check reaches"
     yield f"{caller} {place}, which is not written. Write it now, or find out why it runs in this step."
     if broken.story:
         yield "The node's last inputs and outputs:"
         yield from (cut(line, _STORY_WIDTH) for line in broken.story[-_STORY_LINES:])
+
+
+def _withheld(place: str, owner: str) -> str:
+    return f"This step also needs {place}. That belongs to {owner}, but this release does not contain our solution."

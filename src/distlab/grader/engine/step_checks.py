@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import closing, suppress
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -64,7 +65,7 @@ class StepChecks:
             earlier |= new
             is_current = all(one.state in ACCEPTED for one in results)
             is_begun = not new or not new <= stubs.keys()
-            unwritten = tuple(stubs[name] for name in step.writes if name in stubs)
+            unwritten = tuple(stubs[name] for name in (*step.writes, *step.calls) if name in stubs)
             page = f"{self._part.page.partition('#')[0]}#{step.section}"
             result = StepResult(number, step.title, State.NOT_STARTED, page, unwritten)
             if step.section not in failures:
@@ -125,12 +126,15 @@ class StepChecks:
         return None
 
     def _stubs(self) -> dict[str, Frame]:
-        """Return the place of each unwritten function of this part, by its full name."""
+        """Return the place of each unwritten function that the steps need, by its full name."""
         stubs = {}
-        for module in self._part.modules:
+        called = {name.partition(".")[0] for step in self._part.steps for name in step.calls}
+        ours = {Path(file).stem for file in self._solution.others}
+        for module in {*self._part.modules, *called} - ours:
+            code = self._part.code if module in self._part.modules else ""
             file = self._solution.source_of(module)
             with suppress(OSError, SyntaxError):
-                for name, stub in placeholders(file.read_bytes(), file, self._part.code).items():
+                for name, stub in placeholders(file.read_bytes(), file, code).items():
                     place = relative_source(self._solution, module)
                     stubs[name] = Frame(place, stub.lineno, name.partition(".")[2], "")
         return stubs
