@@ -52,7 +52,7 @@ def test_a_bare_release_has_no_steps():
 def test_the_workbench_opens_steps_one_at_a_time():
     stub = Stub("lab0_rpc", "A", "framing.seal", ("Check `a < b`.", "Return."))
     html = explained(PartResult("A", "", (), ()), stubs=[stub])
-    assert "<code>a &lt; b</code>.</p><details><summary>Step 2 of 2</summary>" in html
+    assert "<code>a &lt; b</code>.</p><details><summary>Hint 2 of 2</summary>" in html
 
 
 def test_rewording_a_todo_does_not_conflict_with_the_code_that_replaced_it():

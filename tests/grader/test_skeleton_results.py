@@ -31,9 +31,11 @@ def parts_of(report):
 @pytest.mark.parametrize("name", lab_names())
 def test_the_stored_results_are_those_of_a_real_grading(name, monkeypatch):
     assert len(read_results(PROJECT, name)) == len(load_lab(name).parts), REGENERATE
-    real = parts_of(grade(Request(labs=(name,))))
+    real = parts_of(grade(Request(labs=(name,), defers=True)))
     monkeypatch.delattr(Children, "ask")
-    assert parts_of(grade(Request(labs=(name,)), cache=ResultCache())) == real, REGENERATE
+    assert parts_of(grade(Request(labs=(name,), defers=True), cache=ResultCache())) == real, (
+        REGENERATE
+    )
 
 
 @pytest.fixture

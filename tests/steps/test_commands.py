@@ -134,3 +134,12 @@ def test_watch_checks_only_the_steps_of_the_edited_part(student, selection):
     assert "BROKEN step 4" in screen
     assert "only these steps" in screen
     assert said(student, "hint", 0).startswith("1B, step 4")
+
+
+def test_only_a_graded_test_shows_that_a_part_cannot_have_full_points(student):
+    student.write_steps(*range(1, 16))
+    ungraded = ("master", "ask.request < last.request", "False")
+    for edit, costs_points in ((ungraded, False), (NO_RESENDING, True)):
+        results = student.check(edits=[edit])
+        assert "F" in states(results)
+        assert any(one.costs_points for one in results) == costs_points

@@ -97,6 +97,8 @@ def note_open_steps(report: Report) -> None:
             if part.current_step and (part.has_begun_steps or len(lab.parts) == 1):
                 _note(msgspec.structs.replace(shown_before(), steps_of=(lab.name, part.code)))
                 return
+    if (shown := shown_before()).steps_of:
+        _note(msgspec.structs.replace(shown, steps_of=msgspec.UNSET))
 
 
 def note_shown(counterexample: str) -> None:
@@ -146,13 +148,16 @@ def forget_mended(report: Report) -> None:
         return
     its_lab, its_part, its_promise = of_one_promise(failure)
     for part in (part for lab in report.labs if lab.name == its_lab.name for part in lab.parts):
-        if its_promise.is_step:
-            is_mended = all(one.code != its_promise.code for one in part.step_failures)
+        if its_promise.is_step or not part.promises:
+            is_whole = part.is_passed and len(part.promises) > 1
+            is_fixed = bool(part.steps or is_whole) and all(
+                one.code != its_promise.code for one in part.step_failures
+            )
         else:
-            is_mended = any(
+            is_fixed = any(
                 p.code == its_promise.code and p.state not in BROKEN for p in part.promises
             )
-        if part.code == its_part.code and is_mended:
+        if part.code == its_part.code and is_fixed:
             _note(Shown())
 
 

@@ -1,4 +1,4 @@
-"""Chooses the hints for a part's first open step. The steps are checked anew, so the hints fit the current code."""
+"""Chooses the hints for a part's first open step. The steps are checked again, so the hints fit the current code."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ def open_step(lab: Lab, part: Part) -> StepResult | None:
         return None
     with open_children() as children, Screen().working("checking the steps"):
         answer = children.ask(CheckSteps(lab.name, part.code, saves=False), "0")
-    return first_open(answer.steps) if isinstance(answer, StepsChecked) else None
+    if not isinstance(answer, StepsChecked):
+        return None
+    # A student who works in another order needs help with the step that has failed.
+    return next((step for step in answer.steps if step.has_failed), first_open(answer.steps))
 
 
 def hints_for(lab: Lab, part: Part, step: StepResult) -> Stub | None:

@@ -16,8 +16,10 @@ STEPS = (
             "manager.ResourceManager.on_allocate",
             "master.ApplicationMaster.on_master_registered",
             "master.ApplicationMaster.on_allocated",
+            "master.ApplicationMaster.on_master_finished",
         ],
         [
+            unit_test("copies of a MasterFinished", masters.finishes_once, "master"),
             unit_test("copies of a StartContainer", nodes.starts_once, "node_manager"),
             unit_test("copies of an Allocated", masters.binds_a_lease_once, "master"),
             "Allocated replies are lost",

@@ -140,7 +140,7 @@ def repeats_a_start(solution: Solution) -> None:
     )
 
 
-def finishes(solution: Solution) -> None:
+def finishes(solution: Solution, replies: int = 1) -> None:
     master = _Master(solution, p.Task("t1"))
     master.grant_a_lease()
     master.deliver(p.Started(LEASE.container), "node-1")
@@ -150,13 +150,18 @@ def finishes(solution: Solution) -> None:
         "FinishMaster",
         "When all tasks are done, an AM must finish the application at the RM.",
     )
-    master.deliver(p.MasterFinished(APP), "rm")
+    for _ in range(replies):
+        master.deliver(p.MasterFinished(APP), "rm")
     master.advance(WAIT)
     expect(
         master.outcome(master.ticket),
         Ok(1),
         "After MasterFinished, RunApp must return the number of tasks.",
     )
+
+
+def finishes_once(solution: Solution) -> None:
+    finishes(solution, replies=2)
 
 
 def binds_a_lease_once(solution: Solution) -> None:

@@ -76,7 +76,7 @@ def _show_step_hint(lab: Lab, part: Part | None) -> bool:
     screen.say("")
     known = hints.load(hints_file(lab.name))
     if stub := hints_for(lab, part, step):
-        show_function_hint(stub, end="run the command again for any other hints of this step")
+        show_function_hint(stub, end="if this step has other hints, they come next")
     elif (
         step.has_failed
         and step.failure

@@ -35,8 +35,6 @@ from distlab.core.errors import DistlabError
 from distlab.course.assignments.loading import load_course
 from distlab.course.pages.states import failures_to_show
 from distlab.course.publish.first_task import with_untouched_parts
-from distlab.grade.lab import Schedule
-from distlab.grade.problems import ACCEPTED
 from distlab.grade.project.layout import root
 from distlab.grader.engine.replay import Outcome, Replayed
 from distlab.grader.failures.counterexample import Counterexample, known, load
@@ -155,7 +153,7 @@ class _Watch:
             self._grade(self.request, began)
 
     def _open_steps(self) -> Report | None:
-        """Return the steps of the edited part, if one of its runs fails. A grading would only delay the next result."""
+        """Return the steps of the edited part, if it cannot have full points. A grading would only take time."""
         if self.request.promise:
             return None
         labs = map(self.request.lab, self.request.labs)
@@ -166,13 +164,9 @@ class _Watch:
                 continue
             with self.screen.working("checking the steps"):
                 result = only_steps(self.children, lab, part, self.request.prior)
-            for step, checked in zip(part.steps, result.steps or (), strict=False):
-                has_runs = any(isinstance(check, Schedule) for check in step.checks)
-                if has_runs and checked.state not in ACCEPTED:
-                    graded = LabResult(lab.number, lab.name, lab.title, (result,))
-                    return Report(
-                        (graded,), __version__, self.request.seed, "own", self.request.prior
-                    )
+            if any(step.costs_points for step in result.steps or ()):
+                graded = LabResult(lab.number, lab.name, lab.title, (result,))
+                return Report((graded,), __version__, self.request.seed, "own", self.request.prior)
         return None
 
     def _last_counterexample(self) -> None:
@@ -271,6 +265,8 @@ class _Watch:
                 self._command(hint, ["--lab", one.lab.name, "--part", one.part.code])
             case "h":
                 arguments = ["--lab", one.lab.name if one else self.request.labs[0]]
+                if not one and len(self.request.labs) == 1:
+                    arguments += ["--part", self.request.part]
                 self._command(hint, [*arguments, *(["--promise", one.promise.code] if one else [])])
             case "d" if name:
                 self._command(show, ["--id", name, "--open"])

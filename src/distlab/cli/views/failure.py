@@ -327,8 +327,7 @@ class FailureScreen:
 
     def _help(self) -> list[tuple[str, str, str]]:
         steps = []
-        current = self.part.current_step
-        if current and current.failure == self.promise:
+        if self.promise in self.part.step_failures[:1]:
             steps.append(
                 ("hint", f"make hint LAB={self.lab.argument} PART={self.part.code.lower()}", "")
             )

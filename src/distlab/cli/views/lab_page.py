@@ -90,6 +90,12 @@ class PartPage:
         )
         warnings = [text for text in part.warnings if is_advised or not text.startswith(ADVICE)]
         if part.shows_only_steps:
+            if codes := [promise.code for promise in broken(part)]:
+                text = f"{', '.join(codes)}, which later steps may repair. To see why, add PROMISE={codes[0]}"
+                steps += (
+                    styled(x, "dim")
+                    for x in wrapped(adapt_commands(text), width, " " * 11, "  broken   ")
+                )
             return [*lines, *steps, *self._refused(width), *_warnings(warnings, width)]
         if part.is_not_started and part.promises:
             return [*lines, *steps, *self._not_started(width)]

@@ -16,7 +16,7 @@ from distlab.grade.problems import ACCEPTED
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.placeholders import part_in
 from distlab.grade.solution import load_definition
-from distlab.grader.reports.result import Break, LabResult, PartResult, StepResult
+from distlab.grader.reports.result import Break, LabResult, PartResult, State, StepResult
 from distlab.trace.labels import cut
 
 _INDENT = " " * 12
@@ -79,7 +79,7 @@ def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
     if broken and not step.has_failed and not step.unwritten:
         yield from _about_another_stub(lab, part, broken)
     replacement = part.steps[step.number - 1].replaced_by
-    if replacement and step.has_failed:
+    if replacement and step.state is not State.STUCK:
         number = [one.section for one in part.steps].index(replacement) + 1
         yield f"This checks the skeleton's design. If yours differs, go on: step {number} replaces it."
 

@@ -132,7 +132,7 @@ def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
     in_steps = [part for part in lab.parts if part.shows_only_steps and is_begun(part)]
     said = [f"{steps_done(part)} of part {part.code}" for part in in_steps]
     style = "odd"
-    if bad := broken(lab):
+    if bad := [p for part in lab.parts if part not in in_steps for p in broken(part)]:
         said.append(f"{plural(len(bad), 'promise')} broken")
         style = "bad"
     if apart := failing_together(lab):

@@ -78,6 +78,10 @@ class StepChecks:
                 shown = replace(_explained(failure, explainer, defers), page=page)
                 result = replace(result, state=shown.state, failure=shown)
                 has_failed |= result.has_failed and not step.replaced_by
+            if result.state not in ACCEPTED and (failure := failures.get(step.section)):
+                result = replace(result, costs_points=not failure[0].is_step)
+                # A later step's failure may only follow from this step's missing extension.
+                has_failed |= not new and all(name not in stubs for name in step.writes)
             results.append(result)
         return tuple(results)
 

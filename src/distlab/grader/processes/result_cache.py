@@ -94,7 +94,8 @@ class ResultCache:
         if (stored := self._skeletons[lab.name].get(ask.part)) is None:
             return None
         substituted = _solution(lab, ask).substituted(stored.substituted or ())
-        return msgspec.structs.replace(stored, substituted=substituted)
+        steps = stored.steps if ask.defers else msgspec.UNSET
+        return msgspec.structs.replace(stored, substituted=substituted, steps=steps)
 
     def _read_environment(self) -> None:
         """Hash the environment once, before the first child starts. Untouched labs do not need it."""

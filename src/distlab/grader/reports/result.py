@@ -211,6 +211,8 @@ class StepResult(Struct, frozen=True):
     """The stubs of the step's functions."""
     failure: PromiseResult | None = None
     """The promise whose check has failed, or has reached a stub."""
+    costs_points: bool = False
+    """Whether the check that does not pass is also one of the grading's tests."""
 
     @property
     def has_failed(self) -> bool:
@@ -270,7 +272,10 @@ class PartResult(Struct, frozen=True):
     def shows_only_steps(self) -> bool:
         """Whether the program is so incomplete that its broken promises say little."""
         has_stubs = any(promise.state is State.NOT_STARTED for promise in self.promises)
-        return self.current_step is not None and (has_stubs or not self.promises)
+        current = self.current_step
+        return current is not None and (
+            has_stubs or bool(current.unwritten and not current.has_failed) or not self.promises
+        )
 
     @property
     def points(self) -> int:
