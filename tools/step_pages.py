@@ -56,6 +56,10 @@ def _task(part: Part, number: int) -> str:
 
 
 def _command(lab: Lab, part: Part, number: int) -> str:
-    (line,) = row(StepResult(number, part.steps[number - 1].title, State.PASSED), width=100)
     command = f"make grade LAB={lab_argument(lab.name)} PART={part.code.lower()}"
-    return f"```console\n$ {command}\n{line.plain}\n```"
+    if number == len(part.steps):  # a finished part shows its promises instead of the steps
+        output = f"{lab.name_of(part)} {part.title}    {part.points}/{part.points}"
+    else:
+        (line,) = row(StepResult(number, part.steps[number - 1].title, State.PASSED), width=100)
+        output = line.plain
+    return f"```console\n$ {command}\n{output}\n```"

@@ -7,9 +7,14 @@ import subprocess
 import pytest
 from msgspec.structs import replace
 
+from distlab.check import unknown
 from distlab.core.errors import ScenarioError
 from distlab.grade.lab import Step
 from distlab.grade.problems import State
+from distlab.grade.solution import load_solution
+from distlab.grade.unit_tests import require, unit_test
+from distlab.grader.engine.step_checks import StepChecks
+from distlab.grader.failures.cause.locator import Locator
 from tests.command_line import COMMAND, output_of
 from tests.steps.student import Student
 
@@ -143,3 +148,34 @@ def test_only_a_graded_test_shows_that_a_part_cannot_have_full_points(student):
         results = student.check(edits=[edit])
         assert "F" in states(results)
         assert any(one.costs_points for one in results) == costs_points
+
+
+def test_an_inconclusive_check_does_not_hide_a_failing_one(student):
+    inconclusive = unit_test("inconclusive", lambda _: unknown("no result"))
+    failing = unit_test("failing", lambda _: require(False, "wrong"))
+    student.part = replace(student.part, steps=[Step("a", "a", checks=[inconclusive, failing])])
+    assert states(student.check()) == "F"
+
+
+def test_without_our_solution_the_cause_is_sought_in_the_step(student, monkeypatch):
+    student.write_steps(*range(1, 8))
+    student.save(mistakes={"worker.Worker.on_poll": "pass"})
+    monkeypatch.setenv("DISTLAB_ROOT", str(student.project))
+    lab, part = student.lab, student.part
+    solution = load_solution(lab, part)
+    _, found = StepChecks(lab, part, solution).first_failure(part.steps[6])
+    cause = Locator(part, solution, uses_reference=False).cause(*found.unit_test)
+    assert {"on_idle", "on_poll"} <= {place.function for place in cause.places}
+
+
+@NIGHTLY
+def test_a_finished_part_leaves_no_step_to_hint_at_or_to_replay(student):
+    student.write_steps(1, 2, 3, 4)
+    student.save(edits=[WRONG_SIZE])
+    said(student, "grade --part 1b")
+    student.write_steps(*range(1, 16))
+    student.save()
+    said(student, "grade --part 1b", 0)
+    shown = json.loads((student.project / ".distlab/shown.json").read_text())
+    assert not any(shown.values())
+    assert "1B, step" not in said(student, "hint --lab 1", 0)

@@ -48,15 +48,24 @@ def last_report(lab_name: str = "") -> Report | None:
     return _with_points(report, load_lab)
 
 
-def has_passed(lab: Lab, part: Part) -> bool:
-    """Return whether the student's current files of the part have kept all its promises."""
+def current_result(lab: Lab, part: Part) -> PartResult | None:
+    """Return the stored result of the student's part, unless its files have changed since."""
     report = last_report()
     for graded in report.labs if report and report.solution == "own" else ():
         for result in graded.parts:
-            if (graded.name, result.code) == (lab.name, part.code):
-                is_whole = len(result.promises) == len(part.promises)
-                return is_whole and result.is_passed and not have_changed([result])
-    return False
+            if (graded.name, result.code) == (lab.name, part.code) and not have_changed([result]):
+                return result
+    return None
+
+
+def has_passed(lab: Lab, part: Part) -> bool:
+    """Return whether the student's current files of the part have kept all its promises."""
+    result = current_result(lab, part)
+    return result is not None and _keeps_all(result, part)
+
+
+def _keeps_all(result: PartResult, part: Part) -> bool:
+    return result.is_passed and len(result.promises) == len(part.promises)
 
 
 def _with_points(report: Report, load: Callable[[str], Lab]) -> Report:
@@ -149,7 +158,7 @@ def forget_mended(report: Report) -> None:
     its_lab, its_part, its_promise = of_one_promise(failure)
     for part in (part for lab in report.labs if lab.name == its_lab.name for part in lab.parts):
         if its_promise.is_step or not part.promises:
-            is_whole = part.is_passed and len(part.promises) > 1
+            is_whole = _keeps_all(part, load_lab(its_lab.name).part(part.code))
             is_fixed = bool(part.steps or is_whole) and all(
                 one.code != its_promise.code for one in part.step_failures
             )

@@ -4,24 +4,33 @@ from __future__ import annotations
 
 from collections import Counter
 
-from distlab.cli.progress import has_passed, hint_memory
+from distlab.cli.progress import current_result, has_passed, hint_memory, last_report
 from distlab.cli.terminal.screen import Screen
 from distlab.course.teaching.steps import Stub, hints_of_step, reached_by, stubs_of, unwritten
 from distlab.grade.lab import Lab, Part
 from distlab.grader.processes.children import open_children
 from distlab.grader.processes.request import CheckSteps, StepsChecked
-from distlab.grader.reports.result import StepResult, first_open
+from distlab.grader.reports.result import State, StepResult, first_open
 
 
 def open_step(lab: Lab, part: Part) -> StepResult | None:
     if not part.steps or has_passed(lab, part):
         return None
-    with open_children() as children, Screen().working("checking the steps"):
-        answer = children.ask(CheckSteps(lab.name, part.code, saves=False), "0")
-    if not isinstance(answer, StepsChecked):
-        return None
+    steps = _current_steps(lab, part)
     # A student who works in another order needs help with the step that has failed.
-    return next((step for step in answer.steps if step.has_failed), first_open(answer.steps))
+    return next((step for step in steps if step.has_failed), first_open(steps))
+
+
+def _current_steps(lab: Lab, part: Part) -> tuple[StepResult, ...]:
+    stored = current_result(lab, part)
+    # Checking is otherwise quick, and also notices changes in files outside the part.
+    if stored and stored.steps and any(step.state is State.STUCK for step in stored.steps):
+        return stored.steps
+    report = last_report()
+    ask = CheckSteps(lab.name, part.code, report.prior if report else "reference", saves=False)
+    with open_children() as children, Screen().working("checking the steps"):
+        answer = children.ask(ask, "0")
+    return answer.steps if isinstance(answer, StepsChecked) else ()
 
 
 def hints_for(lab: Lab, part: Part, step: StepResult) -> Stub | None:

@@ -408,9 +408,10 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
         yield from self.simpler(scenario) if self.simpler is not None else ()
         yield from smaller_shapes(scenario, self.smaller)
 
-    def page_of(self, promise: Promise) -> str:
-        """Return the link to the promise's section in the handout, such as ``labs/lab1.md#atomic-commit``."""
-        return f"{self.page}#{promise.section}" if promise.section else self.page
+    def page_of(self, promise: Promise | Step) -> str:
+        """Return the link to the section of a promise or a step, such as ``labs/lab1.md#atomic-commit``."""
+        file = self.page.partition("#")[0]
+        return f"{file}#{promise.section}" if promise.section else self.page
 
     @property
     def importable(self) -> Sequence[str]:

@@ -1,7 +1,7 @@
 """Checks a part's steps. They earn no points, so this runs apart from the grading.
 
-A step's checks decide whether it passes. Its functions only decide how a step that does not pass is shown: a student
-who works in another order must not be told that unwritten code is wrong, and one bug must not fail ten steps.
+A step's checks decide whether it passes. Its functions only decide how a step that does not pass is shown: unwritten
+code must not look wrong to a student who works in another order, and one bug must not fail ten steps.
 """
 
 from __future__ import annotations
@@ -66,34 +66,32 @@ class StepChecks:
             is_current = all(one.state in ACCEPTED for one in results)
             is_begun = not new or not new <= stubs.keys()
             unwritten = tuple(stubs[name] for name in (*step.writes, *step.calls) if name in stubs)
-            page = f"{self._part.page.partition('#')[0]}#{step.section}"
-            result = StepResult(number, step.title, State.NOT_STARTED, page, unwritten)
-            if step.section not in failures:
-                pass
-            elif (failure := failures[step.section]) is None:
-                result = replace(result, state=State.PASSED)
-            elif failure[0].state is State.UNKNOWN or failures.get(step.replaced_by, True) is None:
-                result = replace(result, state=State.SKIPPED)
-            elif is_begun and (is_current or (new and not has_failed)):
-                shown = replace(_explained(failure, explainer, defers), page=page)
-                result = replace(result, state=shown.state, failure=shown)
-                has_failed |= result.has_failed and not step.replaced_by
-            if result.state not in ACCEPTED and (failure := failures.get(step.section)):
+            result = StepResult(
+                number, step.title, _state(step, failures), self._part.page_of(step), unwritten
+            )
+            failure = failures.get(step.section)
+            if failure and result.state not in ACCEPTED:
                 result = replace(result, costs_points=not failure[0].is_step)
+                if is_begun and (is_current or (new and not has_failed)):
+                    shown = replace(_explained(failure, explainer, defers), page=result.page)
+                    result = replace(result, state=shown.state, failure=shown)
+                    has_failed |= result.has_failed and not step.replaced_by
                 # A later step's failure may only follow from this step's missing extension.
-                has_failed |= not new and all(name not in stubs for name in step.writes)
+                has_failed |= not new and stubs.keys().isdisjoint(step.writes)
             results.append(result)
         return tuple(results)
 
     def first_failure(self, step: Step) -> _Failure | None:
-        """Run the step's checks until one does not pass."""
+        """Run the step's checks until one fails. An inconclusive check counts only if no other fails."""
+        inconclusive = None
         for check in step.checks:
             assert not isinstance(check, str)
             self._progress()
             failure = self._test(check) if isinstance(check, UnitTest) else self._simulate(check)
-            if failure:
+            if failure and failure[0].state is not State.UNKNOWN:
                 return failure
-        return None
+            inconclusive = inconclusive or failure
+        return inconclusive
 
     def _run(self) -> dict[str, _Failure | None]:
         """Return the failures by section. Steps that would only take long to fail again are left out."""
@@ -142,6 +140,17 @@ class StepChecks:
                     place = relative_source(self._solution, module)
                     stubs[name] = Frame(place, stub.lineno, name.partition(".")[2], "")
         return stubs
+
+
+def _state(step: Step, failures: dict[str, _Failure | None]) -> State:
+    """Return whether the step has passed, does not apply to the student's design, or is still to do."""
+    if step.section not in failures:
+        return State.NOT_STARTED
+    failure = failures[step.section]
+    if failure is None:
+        return State.PASSED
+    is_replaced = step.replaced_by in failures and failures[step.replaced_by] is None
+    return State.SKIPPED if is_replaced or failure[0].state is State.UNKNOWN else State.NOT_STARTED
 
 
 def _explained(failure: _Failure, explainer: Explainer | None, defers: bool) -> PromiseResult:

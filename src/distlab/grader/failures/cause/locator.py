@@ -28,7 +28,7 @@ from msgspec.structs import replace
 from distlab.check import Verdict
 from distlab.core.overlay import is_there
 from distlab.faults import QUIET
-from distlab.grade.lab import Part, Promise, UnitTest
+from distlab.grade.lab import Part, Promise, Step, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.limits.garbage import uncollected
 from distlab.grade.loading.withholding import withholding
@@ -88,6 +88,8 @@ INDEPENDENT_CURES = 2
 """The number of other failing tests that a replacement must fix if it changes the timing of correct runs."""
 CLEARED, UNHELPFUL = 0.001, 0.2
 """The weight factors for a function whose replacement leaves the failure identical, or merely changes it."""
+IN_STEP = 10
+"""The weight factor for the functions of the step whose check has failed, and for their helpers."""
 
 _CRASH = frozenset({""})
 
@@ -163,6 +165,8 @@ class Locator:
             if self._coverage.sources[function] != self._reference.source(function)
             and not self._is_for_printing(function)
         }
+        for function in self._of_step(test) & weight.keys():
+            weight[function] *= IN_STEP
         untried = dict(weight)
         files, cures = self._try_replacements(failure, weight) if HAS_COPIES else ([], [])
         cleared = {f for f in weight if weight[f] <= untried[f] * CLEARED}
@@ -209,6 +213,22 @@ class Locator:
             event = self._first_difference(cures[0], recording)
         notes = tuple(leads.get(f, "") for f in chosen)
         return Cause(places, basis, event, notes) if places else None
+
+    def _steps_until(self, test: Test) -> Sequence[Step]:
+        """Return the steps up to the one that has this unit test, or none."""
+        for number, step in enumerate(self._part.steps, 1):
+            if test in step.checks:
+                return self._part.steps[:number]
+        return ()
+
+    def _of_step(self, test: Test) -> set[Function]:
+        steps = self._steps_until(test)
+        if not steps:
+            return set()
+        package = self._solution.lab.package
+        names = {f"{package}.{name}" for name in steps[-1].writes}
+        written = [f for f in self._coverage.sources if f"{f.module}.{f.name}" in names]
+        return set(self._with_helpers(written))
 
     def _is_for_printing(self, function: Function) -> bool:
         """Return whether this is a helper that only prints. A required function that does so lacks its work."""
@@ -310,7 +330,11 @@ class Locator:
         unit_tests = [each for each in unit_tests if not each.is_timed]
         schedules = [schedule.scenario for schedule in part.schedules]
         others: Iterator[Test | None]
-        if isinstance(test, UnitTest):
+        if steps := self._steps_until(test):
+            # Later tests fail because code is missing, which would cast suspicion on everything that they run.
+            checks = chain.from_iterable(step.checks for step in reversed(steps))
+            others = (each for each in checks if isinstance(each, UnitTest) and not each.is_timed)
+        elif isinstance(test, UnitTest):
             others = chain(unit_tests, schedules, self._random_scenarios())
         else:
             mixed = zip_longest(schedules, self._random_scenarios(), unit_tests)
