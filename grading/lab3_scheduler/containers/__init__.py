@@ -159,6 +159,11 @@ PART_A = Part(
             needs=(MESSAGE_LOST, LOST, UNUSED),
             unit_tests=(
                 unit_test(
+                    "orders end every container that never started",
+                    states.unstarted_containers_end,
+                    "node_manager",
+                ),
+                unit_test(
                     "FinishMaster arrives before RegisterMaster",
                     manager.over_before_it_began,
                     "manager",

@@ -87,6 +87,7 @@ STEPS = (
         ["manager.ResourceManager.on_allocate"],
         [
             unit_test("an ask is no longer listed", managers.cancels_an_ask, "manager"),
+            unit_test("a denied ask is no longer listed", managers.forgets_a_denied_ask, "manager"),
             unit_test(
                 "an AM asks while a grant is undelivered",
                 managers.subtracts_undelivered_grants,

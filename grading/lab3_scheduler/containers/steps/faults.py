@@ -74,6 +74,7 @@ STEPS = (
         [
             "leases expire by the RM's clock",
             "late messages in each state",
+            "orders end every container that never started",
             "a node's clock jumps forward",
             "the RM's clock jumps back",
         ],

@@ -183,6 +183,17 @@ def cancels_an_ask(solution: Solution) -> None:
     )
 
 
+def forgets_a_denied_ask(solution: Solution) -> None:
+    rm = _Manager(solution)
+    rm.request(Ask(SMALL, label="gpu"))
+    expect(
+        [one.code for one in rm.request().denied],
+        [],
+        "The RM must not deny an ask that the latest Allocate does not list.",
+    )
+    rm.fill_node("After it has denied an ask, the RM must still grant valid ones.")
+
+
 def finishes_an_application(solution: Solution) -> None:
     rm = _Manager(solution)
     _expect_confirmed(rm, p.FinishMaster(_APP, 1), _MASTER, p.MasterFinished(_APP))

@@ -1,13 +1,15 @@
-"""A unit test that gives a NodeManager each late message in each state of a started container."""
+"""Unit tests that give a NodeManager each order or late message in each state of a container."""
 
 from __future__ import annotations
 
 from functools import partial
 from itertools import product
 
+from msgspec import structs
+
 from distlab.core import MS, Failed
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import require
+from distlab.grade.unit_tests import expect, require
 from grading.lab3_scheduler.containers.judges import words
 from grading.lab3_scheduler.containers.unit_tests.node_manager import NodeBench, check_steps
 from labs.lab3_scheduler import cluster as p
@@ -60,3 +62,32 @@ def late_messages_change_nothing(solution: Solution) -> None:
             f"{words.exits(exits)}; {words.containers(running)} running",
             f"{words.exits(beat.completed)}; {words.containers(beat.running)} running",
         )
+
+
+def unstarted_containers_end(solution: Solution) -> None:
+    """After an order, a NodeManager must report the exit of a container that never started, whatever came before.
+
+    It may report the exit earlier, because no reply acknowledges it.
+    """
+    for order, is_forged, is_expired in product(("void", "kill"), (False, True), (False, True)):
+        node = NodeBench(solution)
+        lease = node.lease(1)
+        history = "No task was started in container 1.1."
+        if is_forged:
+            start = partial(node.launch, structs.replace(lease, mac=bytes(32)))
+            check_steps([("a forged lease", start, p.BAD_SIGNATURE)])
+            history += " The NodeManager refused a forged copy of its lease."
+        rm_ahead = lease.lease.expiry + 100 * MS if is_expired else 0
+        if is_expired:
+            node.answer(time=node.time + rm_ahead)
+            check_steps([("an expired lease", partial(node.launch, lease), p.EXPIRED)])
+            history += " The NodeManager refused its lease as expired."
+        node.beat()
+        for _ in range(2):
+            node.answer(time=node.time + rm_ahead, **{order: (lease.lease.container,)})
+            expect(
+                words.exits(node.beat().completed),
+                "container 1.1 ended as UNUSED",
+                f"{history} After the order `{order}`, each heartbeat must report the exit until it is "
+                "acknowledged. Otherwise, the ResourceManager never frees the container's resources.",
+            )

@@ -113,6 +113,11 @@ TWO_PHASE_COMMIT = (
         + _coordinator("on_refused", "abort", "on_worked", "on_vote"),
         [
             unit_test("three aborts arrive", participants.aborts, "participant"),
+            unit_test(
+                "two of three waiting transactions are refused",
+                participants.refuses_waiters,
+                "participant",
+            ),
             unit_test("a yes and a no", coordinators.aborts_on_no, "coordinator"),
             "cost of an abort",
             "invalid transactions",
@@ -141,6 +146,7 @@ TWO_PHASE_COMMIT = (
         "step-loss",
         _coordinator("on_again", "send_requests", "send_commit"),
         [
+            unit_test("no Ack arrives", coordinators.resends_commit, "coordinator"),
             "Worked from rm1 to tm1 is lost",
             "Vote from rm1 to tm1 is lost",
             "Ack from rm1 to tm1 is lost",

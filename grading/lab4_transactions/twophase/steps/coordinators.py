@@ -149,6 +149,21 @@ def ignores_duplicates(solution: Solution) -> None:
     )
 
 
+def resends_commit(solution: Solution) -> None:
+    node = CoordinatorBench(solution)
+    txn = node.start_voting()
+    node.commit(txn)
+    # One resend proves nothing, because a timer from phase 1 may still be pending.
+    for _ in range(3):
+        node.wait_for(
+            m.Decision,
+            txn,
+            "The coordinator must keep resending a commit until every Ack arrives. A timer fires only once.",
+            len(node.effects),
+            SECOND,
+        )
+
+
 def times_out(solution: Solution) -> None:
     node = CoordinatorBench(solution, replying=1)
     execute = m.Execute(node.new_id(), TRANSFER)

@@ -30,6 +30,14 @@ class _Participant(TransactionBench):
     def must_vote(self, worked: m.Worked, vote: str, rule: str) -> None:
         expect(self.request(m.Prepare(worked.txn, worked.life), TM, m.Vote, rule).vote, vote, rule)
 
+    def must_refuse(self, txn: m.Txn, rule: str) -> None:
+        """Accept either ``Refused``, or ``Worked`` and then a no vote."""
+        self.wait_until(lambda: self.messages(m.Refused, txn) or self.messages(m.Worked, txn))
+        if not self.messages(m.Refused, txn):
+            worked = self.messages(m.Worked, txn)
+            require(worked, rule, "Refused", "no reply")
+            self.must_vote(worked[-1], "no", rule)
+
     def prepare(self, txn: m.Txn, *steps: m.Step) -> Any:
         worked = self.work(txn, *steps)
         self.must_vote(worked, "yes", "A participant that can commit a write must vote yes.")
@@ -118,6 +126,23 @@ def aborts(solution: Solution) -> None:
         node.deliver(m.Decision(txn, commit=False), TM)
     node.expect_no_locks("An abort must release the locks, before or after the vote.")
     node.expect_balances(100, 50, "An abort must change no balance.")
+
+
+def refuses_waiters(solution: Solution) -> None:
+    node = _Participant(solution)
+    node.work(T1, WITHDRAW)
+    for txn, amount in ((T2, -500), (T3, -500), (T4, -30)):
+        node.deliver(m.Work(txn, (m.Step("rm1/a", amount),)), TM)
+    node.deliver(m.Decision(T1, commit=False), TM)
+    for txn in (T2, T3):
+        node.must_refuse(txn, "A waiting transaction that withdraws 500 from 100 must abort.")
+    rule = (
+        "Once the transactions ahead of it have aborted, a waiting transaction must get the lock."
+    )
+    node.must_vote(node.wait_for(m.Worked, T4, rule), "yes", rule)
+    node.commit(T4)
+    node.expect_balances(70, 50, "Only the committed transaction may change a balance.")
+    node.expect_no_locks("A refused transaction must leave no lock behind.")
 
 
 def repeats_replies(solution: Solution) -> None:
