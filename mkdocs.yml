@@ -18,14 +18,19 @@ nav:
       - labs/assignments.md
       - "0 RPC":
           - labs/lab0.md
+          - labs/lab0-tracing.md
           - labs/lab0-warmup.md
       - "1 MapReduce":
           - labs/lab1.md
+          - labs/lab1-sorting.md
+          - labs/lab1-stragglers.md
           - labs/lab1-jobs.md
           - labs/lab1-warmup.md
       - "2 Replicated log":
           - labs/lab2.md
+          - labs/lab2-storage.md
           - labs/lab2-quorum.md
+          - labs/lab2-snapshots.md
           - labs/lab2-controller.md
           - labs/lab2-producer.md
           - labs/lab2-groups.md
@@ -33,12 +38,14 @@ nav:
           - labs/lab2-warmup.md
       - "3 Cluster scheduler":
           - labs/lab3.md
+          - labs/lab3-failover.md
           - labs/lab3-allocation.md
           - labs/lab3-offers.md
           - labs/lab3-jobs.md
           - labs/lab3-warmup.md
       - "4 Transactions":
           - labs/lab4.md
+          - labs/lab4-gateways.md
           - labs/lab4-patterns.md
           - labs/lab4-log.md
           - labs/lab4-sql.md
@@ -46,8 +53,10 @@ nav:
       - "5 Streaming runtime":
           - labs/lab5.md
           - labs/lab5-time.md
+          - labs/lab5-windows.md
           - labs/lab5-state.md
           - labs/lab5-checkpoints.md
+          - labs/lab5-unaligned.md
           - labs/lab5-ends.md
           - labs/lab5-jobs.md
           - labs/lab5-warmup.md

@@ -18,6 +18,13 @@ if ({anchors}.includes(location.hash.slice(1))) target.hash = location.hash;
 location.replace(target);
 </script></html>
 """
+_FOLLOW = """<script>
+for (const event of ["DOMContentLoaded", "hashchange"]) addEventListener(event, () => {
+  const link = document.getElementById(location.hash.slice(1));
+  if (link?.className === "moved") location.replace(link.href);
+});
+</script>
+"""
 
 
 def anchors(markdown: str) -> set[str]:
@@ -36,11 +43,11 @@ def anchors(markdown: str) -> set[str]:
 
 
 def moved_pages(pages: Path) -> dict[str, str]:
-    """Map each old page to ``page.md#anchor``. Raises ``ValueError`` if the file is invalid."""
+    """Map each old page or section to ``page.md#anchor``. Raises ``ValueError`` if the file is invalid."""
     file = pages / MOVED
     moved = tomllib.loads(file.read_text("utf-8-sig")) if file.exists() else {}
     for old, new in moved.items():
-        if not (re.fullmatch(r"\w[\w/-]*\.md", old) and isinstance(new, str)):
+        if not (re.fullmatch(r"\w[\w/-]*\.md(#[\w.-]+)?", old) and isinstance(new, str)):
             raise ValueError(f'write the entry {old!r} as "old.md" = "new.md#anchor"')
     return moved
 
@@ -49,8 +56,24 @@ def redirects(source: Path, pages: Path) -> Iterator[tuple[Path, str]]:
     """Yield the path and HTML of each redirect in ``source`` whose target is among the generated ``pages``."""
     for old, new in moved_pages(source).items():
         target = pages / new.partition("#")[0]
-        if target.is_file() and not (pages / old).exists():
-            address = posixpath.relpath(new.replace(".md", ".html"), Path(old).parent)
+        if "#" not in old and target.is_file() and not (pages / old).exists():
             known = json.dumps(sorted(anchors(target.read_text("utf-8"))))
-            page = _PAGE.format(address=escape(address), anchors=known)
+            page = _PAGE.format(address=_address(old, new), anchors=known)
             yield Path(old).with_suffix(".html"), page
+
+
+def moved_sections(source: Path, page: str) -> str:
+    """Return the HTML to append to a page, which forwards the anchors of sections that are now on other pages."""
+    links = []
+    for old, new in moved_pages(source).items():
+        file, _, anchor = old.partition("#")
+        if file != page or not anchor or not (source / new.partition("#")[0]).is_file():
+            continue
+        # A course that has edited the page may still have the section there.
+        if anchor not in anchors((source / page).read_text("utf-8-sig")):
+            links.append(f'<a id="{anchor}" class="moved" href="{_address(old, new)}" hidden></a>')
+    return f"\n\n{''.join(links)}\n\n{_FOLLOW}" if links else ""
+
+
+def _address(old: str, new: str) -> str:
+    return escape(posixpath.relpath(new.replace(".md", ".html"), Path(old).parent))

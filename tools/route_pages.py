@@ -71,7 +71,7 @@ class RoutePages:
             texts[file] = "\n".join(["", *lines, "", ""]).join([before, *after])
         for page in self.core_handouts():
             file = f"docs/labs/{page}"
-            texts[file] = self._with_skip_notes(page, texts[file])
+            texts[file] = self._with_skip_note(page, texts[file])
         texts["docs/map.svg"] = "\n".join([*self._picture(), ""])
         file = "docs/instructors/course.md"
         texts[file] = self._with_weekly_hours((root() / file).read_text())
@@ -103,6 +103,8 @@ class RoutePages:
         yield from (f"| {' | '.join(row.values())} |" for row in rows)
         if links := [f"[{title}](../lectures/{file})" for title, file in self._lectures_of(names)]:
             yield f"\n{'Lectures' if links[1:] else 'Lecture'}: {', '.join(links)}."
+        if names[0] in self._common:
+            yield f"\nNext on the self-study route: {self._next_core(page)}."
 
     def _lectures_of(self, parts: Iterable[str]) -> list[tuple[str, str]]:
         return list(dict.fromkeys(self._lectures[part] for part in parts if part in self._lectures))
@@ -126,19 +128,19 @@ class RoutePages:
             "Points": str(self._parts[name].points),
         }
 
-    def _with_skip_notes(self, page: str, text: str) -> str:
-        """Add a note below the heading of each skipped part, and below the title if the first part is skipped."""
+    def _with_skip_note(self, page: str, text: str) -> str:
+        """Add a note below the title if the page has no core part."""
         text = without_skip_notes(text)
-        names, order = self._parts_on(page), list(self._efforts)
-        for name in (name for name in names if name not in self._common):
-            later = (p for p in self._common if order.index(p) > order.index(name))
-            target = next((self._link(p, page) for p in later), "[a track](index.md), or stop")
-            note = f"\n{SKIP_NOTE} {name}. Go to {target}.\n"
-            heading = f"# {self._heading(name)}\n"
-            text = text.replace(heading, heading + note, 1)
-            if name == names[0]:
-                text = text.replace("\n", f"\n{note}", 1)
-        return text
+        if any(name in self._common for name in self._parts_on(page)):
+            return text
+        return text.replace("\n", f"\n\n{SKIP_NOTE} this page. Go to {self._next_core(page)}.\n", 1)
+
+    def _next_core(self, page: str) -> str:
+        order = list(self._efforts)
+        later = order[order.index(self._parts_on(page)[-1]) + 1 :]
+        return next(
+            (self._link(p, page) for p in later if p in self._common), "[a track](index.md)"
+        )
 
     def _summary(self) -> Iterator[str]:
         afternoon, core, *others = (self.hours(track.parts) for track in self._tracks)

@@ -59,7 +59,7 @@ from tools.lectures.deck import STYLE
 from tools.lectures.site import Lectures
 from tools.lectures.sketches import history, sketch
 from tools.lectures.source import has_chapter, is_lecture, with_tasks
-from tools.redirects import MOVED, redirects
+from tools.redirects import MOVED, moved_sections, redirects
 from tools.scene_links import with_scenes
 from tools.search_ranking import ranked
 
@@ -202,7 +202,10 @@ class Pages:
                 return self._lectures.publish(path, markdown).encode()
         except (ScenarioError, NoSuchThing, OSError, ValueError) as error:
             raise SiteError(f"{page}, {error}") from None
-        markdown = ranked(markdown, page)
+        try:
+            markdown = ranked(markdown, page) + moved_sections(self.source, page)
+        except ValueError as error:
+            raise SiteError(f"{MOVED}: {error}") from None
         return (_with_workbench(markdown, page) if self._has_workbench else markdown).encode()
 
     def _store(self, path: Path, content: bytes) -> None:

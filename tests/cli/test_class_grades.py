@@ -60,7 +60,7 @@ def test_a_row_without_an_id_matches_but_a_namesakes_row_does_not(tmp_path):
 @pytest.mark.nightly
 @pytest.mark.skipif(not level().startswith("sealed:"), reason="this machine cannot seal")
 def test_student_tests_earn_points_in_the_sandbox_and_lateness_is_penalized(tmp_path):
-    handout = (root() / "docs/labs/lab0.md").read_text().partition("## Your own test")[2]
+    handout = (root() / "docs/labs/own-tests.md").read_text()
     example = re.search(r"```python\n(.*?)```", handout, re.DOTALL)[1]
     tests = {
         "ada": example.partition("PROPERTIES")[0] + MORE,

@@ -187,7 +187,7 @@ def test_a_student_can_find_and_fix_a_mistake_with_the_documented_commands(
 
 
 def test_a_student_test_is_scored(student: Student) -> None:
-    (own_test,) = (b for b in student.reads("docs/labs/lab0.md", "python") if "SCHEDULES" in b)
+    (own_test,) = (b for b in student.reads("docs/labs/own-tests.md", "python") if "SCHEDULES" in b)
     call = 'Scenario((Call(10 * MS, "asker", "Ask", {"text": "hello"}),))'
     short = own_test.partition("SCHEDULES = ")[0] + f'SCHEDULES = [Schedule("x", "A", {call})]\n'
     (student.folder / "labs/lab0_rpc/own_test.py").write_text(short)

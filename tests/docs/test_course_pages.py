@@ -53,7 +53,7 @@ def page(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
 
 def test_tables_and_sections_show_the_assignments(page) -> None:
     assert re.search(r"\| \[0 RPC\].*\| 31 \|", page("labs/index.md"))
-    handout = page("labs/lab0.md")
+    handout = page("labs/lab0.md") + page("labs/lab0-tracing.md")
     assert re.findall(r"^\| \[0.*\| (.*) \|$", handout, re.M)[:4] == [
         "20",
         "11",
@@ -67,8 +67,8 @@ def test_tables_and_sections_show_the_assignments(page) -> None:
 
 
 def test_a_course_does_not_tell_its_students_to_skip_parts(page) -> None:
-    assert "core path skips" in (DOCS / "labs/lab1.md").read_text()
-    assert "core path skips" not in page("labs/lab1.md")
+    assert "core path skips" in (DOCS / "labs/lab5.md").read_text()
+    assert "core path skips" not in page("labs/lab5.md")
 
 
 def test_every_handout_has_the_points_of_every_promise(page) -> None:
@@ -79,6 +79,7 @@ def test_every_handout_has_the_points_of_every_promise(page) -> None:
         assert len(re.findall(rf"^Part {name} (belongs|is in no)", text, re.M)) == 1
         assert not re.search(r"this part checks .*\(\d+ point", text)
         for p in part.promises:
+            text = pages[part.page_of(p).partition("#")[0]]
             alone, shared = rf"{p.points} points?\)", rf"[^)]*\b{p.points}( points?)? in {name}\b"
             assert re.search(rf"\*\*{p.code}\*\* \(({alone}|{shared})", text), (name, p.code)
 

@@ -7,8 +7,9 @@ import pytest
 from distlab.cli.views.explained import explained
 from distlab.cli.views.lab_page import first_step
 from distlab.course.publish.first_task import first_function
+from distlab.course.teaching.route import handout_of, tracks
 from distlab.course.teaching.steps import stubs_of
-from distlab.grade.solution import load_definition, root
+from distlab.grade.solution import lab_names, load_definition, root
 from distlab.grader.processes.skeleton_results import read_results
 from tools.route_pages import RoutePages
 
@@ -63,20 +64,17 @@ def test_the_readme_the_grader_and_the_steps_begin_with_the_handouts_function(ta
     assert with_steps[:1] in ([], [first_function(lab, code)])
 
 
-@pytest.mark.parametrize(
-    ("page", "heading", "target"),
-    [
-        ("lab1.md", "# Lab 1", "#part-1b-master-and-workers"),
-        ("lab1.md", "## Part 1B", None),
-        ("lab1.md", "## Part 1D", "lab2.md"),
-        ("lab2-quorum.md", "# Lab 2D", None),
-        ("lab5.md", "# Lab 5", "lab5-time.md"),
-        ("lab5-checkpoints.md", "## Part 5D3", "index.md"),
-    ],
-)
-def test_only_a_skipped_part_links_to_the_next_one(
-    page: str, heading: str, target: str | None
-) -> None:
-    below = handout(page).partition(heading)[2].split("\n\n")[1]
-    note = re.match(r"> The core path skips .*\]\((.*)\)", below)
-    assert (note and note[1]) == target
+def test_a_core_page_has_only_core_parts():
+    core = {part for track in tracks()[:2] for part in track.parts}
+    pages = {True: set(), False: set()}
+    for lab in map(load_definition, lab_names()):
+        for part in lab.parts:
+            pages[lab.name_of(part) in core].add(handout_of(lab.number, part))
+    assert not pages[True] & pages[False]
+
+
+def test_each_page_leads_to_the_next_core_part():
+    assert "route: [2B](lab2.md)" in handout("lab1.md")
+    assert "route: [a track](index.md)" in handout("lab5-checkpoints.md")
+    assert "skips this page. Go to [5B1](lab5-time.md)" in handout("lab5.md")
+    assert "core path skips" not in handout("lab1.md")

@@ -1,4 +1,4 @@
-"""Every handout has review questions, an open task and a paper, and every lab has exam questions."""
+"""Every lab has review questions, an open task, a paper and exam questions."""
 
 import re
 from pathlib import Path
@@ -15,17 +15,17 @@ PAPER = re.compile(
 
 
 @pytest.mark.parametrize("lab", lab_names())
-def test_each_handout_has_answered_questions_an_open_task_and_a_paper(lab: str) -> None:
-    for page in {part.page.partition("#")[0] for part in load_definition(lab).parts}:
-        text = (root() / "docs" / page).read_text()
-        sections = re.findall(r"^#+ Review questions.*?(?=^#|\Z)", text, re.M | re.S)
-        assert sections, page
-        for section in sections:
-            answered = re.findall(r'^\?\?\? question ".+"\n\n    \S', section, re.M)
-            assert len(answered) == section.count("??? question") >= 2, page
-            assert "\n- " not in section, f"{page} has a question without an answer"
-            assert section.count("**Open task.**") == 1, page
-        assert PAPER.search(text), page
+def test_each_lab_has_answered_questions_an_open_task_and_a_paper(lab: str) -> None:
+    pages = {part.page.partition("#")[0] for part in load_definition(lab).parts}
+    text = "".join((root() / "docs" / page).read_text() for page in pages)
+    sections = re.findall(r"^#+ Review questions.*?(?=^#|\Z)", text, re.M | re.S)
+    for section in sections:
+        answered = re.findall(r'^\?\?\? question ".+"\n\n    \S', section, re.M)
+        assert len(answered) == section.count("??? question"), section
+        assert "\n- " not in section, "a question has no answer"
+    assert "".join(sections).count("??? question") >= 2
+    assert "**Open task.**" in "".join(sections)
+    assert PAPER.search(text)
 
 
 @pytest.mark.parametrize("lab", lab_names())

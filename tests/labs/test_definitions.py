@@ -34,12 +34,14 @@ def test_the_listed_parts_have_random_scenarios(name):
 def test_every_promise_has_three_hints_and_a_place_in_the_handout(name):
     hints = load(root() / "grading" / name / "hints.toml")
     for part in load_lab(name).parts:
-        handout = (root() / "docs" / part.page.partition("#")[0]).read_text()
-        headings = "\n".join(re.findall("^##.*", handout, re.MULTILINE))
-        anchors = re.findall(r' id="(.*?)"', markdown(headings, extensions=["toc", "attr_list"]))
         for promise in part.promises:
+            page, _, section = part.page_of(promise).partition("#")
+            handout = (root() / "docs" / page).read_text()
+            headings = "\n".join(re.findall("^##.*", handout, re.MULTILINE))
+            assert f' id="{section}"' in markdown(headings, extensions=["toc", "attr_list"]), (
+                promise.code
+            )
             assert len(hints[key_of(hints, promise.code, part.code)]) == 3
-            assert part.page_of(promise).partition("#")[2] in anchors, promise.code
             alone = rf"{promise.points} points?"
             shared = (
                 rf"[^)]*\b{promise.points} (points,|(points |more )?(here|in \d*{part.code}))[^)]*"

@@ -18,7 +18,7 @@ PARTS = (
     Part(
         code="D",
         title="Time and order",
-        page="labs/lab0.md#part-0d-time-and-order",
+        page="labs/lab0-tracing.md#part-0d-time-and-order",
         modules=("clocks", "clocked"),
         cluster=partial(cluster, layer="Clocked"),
         failure_model=failure_models.CLOCKS,

@@ -18,7 +18,7 @@ PARTS = (
     Part(
         code="C",
         title="Tracing",
-        page="labs/lab0.md#part-0c-tracing",
+        page="labs/lab0-tracing.md#part-0c-tracing",
         modules=("tracing", "traced"),
         cluster=cluster,
         failure_model=failure_models.CALLS,

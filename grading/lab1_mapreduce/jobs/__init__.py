@@ -19,7 +19,7 @@ _same_bytes = partial(
     Promise,
     "MR-S1",
     "Every output must be byte-for-byte identical to the output of a sequential run.",
-    section="same-bytes",
+    section="labs/lab1.md#same-bytes",
     judge=outputs.equals_sequential_run,
 )
 _one_output_of_each = partial(
@@ -33,14 +33,14 @@ _counters = partial(
     Promise,
     "MR-S7",
     "A job's counters (statistics) must include each map task exactly once, even if it ran several times.",
-    section="counters",
+    section="labs/lab1.md#counters",
     judge=work.counters_of_accepted,
 )
 _every_job_ends = partial(
     Promise,
     "MR-L1",
     "If at least one worker stays up, every job must finish within 4 s after the last fault heals.",
-    section="every-job-ends",
+    section="labs/lab1.md#every-job-ends",
     judge=liveness.ends_in_time,
 )
 _each_map_counts_once = all_of(work.counters_of_accepted, work.one_output_of_each_map)
@@ -59,6 +59,7 @@ PARTS = (
     _part(
         code="A",
         title="Functional core",
+        page="labs/lab1-sorting.md",
         record=frozenset(),
         modules=("partition", "records", "runs", "map_side", "reduce_side", "my_app"),
         failure_model=failure_models.NO_FAULTS,
@@ -197,6 +198,7 @@ PARTS = (
     _part(
         code="D",
         title="Stragglers",
+        page="labs/lab1-stragglers.md",
         modules=("backup",),
         cluster=cluster_with_baseline,
         failure_model=failure_models.CRASHES,
@@ -227,6 +229,7 @@ PARTS = (
     _part(
         code="E",
         title="Hard cases",
+        page="labs/lab1-stragglers.md",
         record=_RECORD_DECISIONS,
         modules=("skipping", "spreading", "checkpoint", "fencing"),
         failure_model=failure_models.CRASHES,

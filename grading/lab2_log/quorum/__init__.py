@@ -235,7 +235,7 @@ PART_D3 = Part(
 PART_D4 = Part(
     code="D4",
     title="Raft: snapshots and reads",
-    page=PAGE,
+    page="labs/lab2-snapshots.md",
     modules=("snapshots", "reads", "raft", "raft_state"),
     recognized_by=("on_install_snapshot",),
     cluster=cluster.stage,
@@ -281,7 +281,7 @@ PART_D4 = Part(
 PART_D5 = Part(
     code="D5",
     title="Raft: members",
-    page=PAGE,
+    page="labs/lab2-snapshots.md",
     modules=("members", "raft", "raft_state"),
     cluster=cluster.stage,
     failure_model=failure_models.QUORUM,
@@ -322,7 +322,7 @@ PART_D5 = Part(
             "Election safety: at most one server may become leader in each Raft term (election "
             "period), and it must have votes from a majority.",
             1,
-            "one-leader",
+            f"{PAGE}#one-leader",
             judge=judged("RF-S1", follows("one leader", "majority of votes")),
             needs=(MOVED, CHANGED),
         ),

@@ -12,7 +12,7 @@ from grading.lab2_log import failure_models
 from grading.lab2_log.storage import cluster, generate, judges, schedules
 from grading.lab2_log.storage.unit_tests import segments, storage, truncation
 
-PAGE = "labs/lab2.md"
+PAGE = "labs/lab2-storage.md"
 
 LOST = Situation("a crash lost records that were not yet durable", judges.lost_something)
 CAME_BACK = Situation("the log was read after a crash", judges.read_after_crash)

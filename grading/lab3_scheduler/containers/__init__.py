@@ -251,7 +251,7 @@ TOO_LATE = Situation("a replaced RM received a request", failover.was_asked_too_
 PART_E1 = Part(
     code="E1",
     title="Another RM takes over",
-    page=PAGE,
+    page="labs/lab3-failover.md",
     modules=("leadership", "inheritance", "manager", "node_manager", "master"),
     recognized_by=("on_master_unknown", "store"),
     cluster=cluster,
@@ -339,7 +339,7 @@ PART_E1 = Part(
             "Containers must never exceed a node's capacity, even if different ResourceManagers granted "
             "them.",
             3,
-            "capacity",
+            "capacity-completion-and-cleanup",
             judge=safety.fits_the_node,
             needs=(INHERITED, FULL),
             unit_tests=(
@@ -355,7 +355,7 @@ PART_E1 = Part(
             "Once all faults are fixed, every application must finish within 2.5 s plus the total "
             "running time of its tasks, even after a ResourceManager failover.",
             4,
-            "every-application-ends",
+            "capacity-completion-and-cleanup",
             judge=liveness.ends_in_time,
             needs=(REPLACED, MESSAGE_LOST),
             unit_tests=(
@@ -373,7 +373,7 @@ PART_E1 = Part(
             "SC-L2",
             "When all applications have finished, all containers must be released, even after a failover.",
             2,
-            "given-back",
+            "capacity-completion-and-cleanup",
             judge=liveness.given_back,
             needs=(REPLACED,),
             unit_tests=(

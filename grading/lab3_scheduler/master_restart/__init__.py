@@ -22,7 +22,7 @@ GIVEN_UP = Situation("an application reached the limit of failed attempts", atte
 PART_E2 = Part(
     code="E2",
     title="Attempts of an ApplicationMaster",
-    page="labs/lab3.md",
+    page="labs/lab3-failover.md",
     modules=("app_keeper", "app_attempt"),
     cluster=cluster,
     failure_model=failure_models.AM_RESTART,
@@ -108,7 +108,7 @@ PART_E2 = Part(
             "Even if its ApplicationMaster crashes, an application must finish after the last fault: "
             "within 1.5 s, plus its tasks' total running time, plus 60 ms per task.",
             2,
-            "every-application-ends",
+            "every-application-ends_1",
             judge=attempts.ends_in_time,
             needs=(REPLACED,),
         ),

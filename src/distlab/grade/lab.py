@@ -169,7 +169,10 @@ class Promise(Struct, frozen=True, metaclass=WithOldFields):
     """The property as a sentence, such as "An output file must always be either absent or complete." """
     points: int
     section: str = ""
-    """The anchor of the promise's section in the handout, such as ``atomic-commit``. If empty, links go to the page."""
+    """The anchor of the promise's section in the handout, such as ``atomic-commit``. If empty, links go to the page.
+
+    If parts on several pages share the promise, name its page too: ``labs/lab1.md#counters``.
+    """
     judge: Judge | None = None
     needs: Sequence[Situation] = ()
     unit_tests: Sequence[UnitTest] = ()
@@ -410,6 +413,8 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
 
     def page_of(self, promise: Promise | Step) -> str:
         """Return the link to the section of a promise or a step, such as ``labs/lab1.md#atomic-commit``."""
+        if "#" in promise.section:
+            return promise.section
         file = self.page.partition("#")[0]
         return f"{file}#{promise.section}" if promise.section else self.page
 

@@ -13,7 +13,7 @@ def one_vote(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = 
         "A server's term must never decrease, and it must vote at most once per term, even across "
         "restarts.",
         points,
-        "one-vote",
+        "labs/lab2-quorum.md#one-vote",
         judge=judged("RF-S6", follows("term", "vote", "newer term")),
         needs=needs,
         unit_tests=unit_tests,
@@ -40,7 +40,7 @@ def same_state(points: int, *needs: Situation) -> Promise:
         "RF-S5",
         "State machine safety: all servers must apply the same committed commands in the same order.",
         points,
-        "same-state",
+        "labs/lab2-quorum.md#same-state",
         judge=judged("RF-S5", follows("one commit"), safety.same_state, follows("snapshot")),
         needs=needs,
     )
@@ -51,7 +51,7 @@ def linearizability(points: int, *needs: Situation) -> Promise:
         "RF-S7",
         "Linearizability: reads must see all completed writes, and each write must take effect once.",
         points,
-        "one-machine",
+        "labs/lab2-quorum.md#one-machine",
         judge=judged("RF-S7", safety.linear, follows("reply")),
         needs=needs,
     )
@@ -62,7 +62,7 @@ def durability(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] 
         "RF-S8",
         "A server must not lose or change acknowledged log entries when it crashes.",
         points,
-        "one-name",
+        "labs/lab2-quorum.md#one-name",
         judge=judged("RF-S8", follows("one name", "acknowledged entries", "membership")),
         needs=needs,
         unit_tests=unit_tests,
@@ -76,7 +76,7 @@ def availability(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...
         "While a majority of the servers is up and connected, each client command must complete "
         "within ten election timeouts (3 s).",
         points,
-        "in-time",
+        "labs/lab2-quorum.md#in-time",
         judge=judged("RF-L1", *answered, liveness.recovers, liveness.campaigns, follows("grant")),
         needs=needs,
         unit_tests=unit_tests,
@@ -89,7 +89,7 @@ def catching_up(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...]
         "A follower that has fallen behind must apply all committed log entries within 2 s "
         "after the last crash or network fault ends.",
         points,
-        "catching-up",
+        "labs/lab2-quorum.md#catching-up",
         judge=judged("RF-L3", liveness.has_caught_up, follows("backtracking", "no-op")),
         needs=needs,
         unit_tests=unit_tests,

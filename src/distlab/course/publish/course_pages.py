@@ -58,8 +58,7 @@ def with_course(
     numbered = [(name.removesuffix(part.code), part) for name, part in parts.items()]
     counted = [name for name in parts if course.assignment_of(name)]
     markdown = with_points(markdown, page.removeprefix("labs/"), numbered, counted)
-    own = {name: part for name, part in parts.items() if part.page.partition("#")[0] == page}
-    return _handout(markdown, own, course) if own else markdown
+    return _handout(markdown, page, parts, course)
 
 
 def as_text(text: str) -> str:
@@ -106,19 +105,24 @@ def _name(assignment: Assignment) -> str:
     return f"`{assignment.id}`{title}"
 
 
-def _handout(markdown: str, parts: dict[str, Part], course: Course) -> str:
+def _handout(markdown: str, page: str, all_parts: dict[str, Part], course: Course) -> str:
     """Return the handout with each promise's points, and with a note on the assignment in each part's section."""
+    parts = {name: part for name, part in all_parts.items() if part.page.partition("#")[0] == page}
+    if not parts:
+        return markdown
+    # A part on another page may share a promise that this page defines.
+    defined = {name: here for name, part in all_parts.items() if (here := _points_on(page, part))}
     names = {part.code: name for name, part in parts.items()}
     headings = [found for found in _PART_HEADING.finditer(markdown) if found[1] in names]
     changed = [
-        name for name, part in parts.items() if _points(part) != _points(_default(name, part))
+        name
+        for name in {*parts, *defined}
+        if _points(all_parts[name]) != _points(_default(name, all_parts[name]))
     ]
 
     def promise(found: re.Match[str]) -> str:
         code, is_shared = found[1], bool(found[3])
-        points = {
-            name: _points(part)[code] for name, part in parts.items() if code in _points(part)
-        }
+        points = {name: by_code[code] for name, by_code in defined.items() if code in by_code}
         section = [names[heading[1]] for heading in headings if heading.start() < found.start()][
             -1:
         ]
@@ -151,6 +155,10 @@ def _handout(markdown: str, parts: dict[str, Part], course: Course) -> str:
     with_heading = {found[1] for found in headings}
     others = [note(name) for code, name in names.items() if code not in with_heading]
     return _after_title(markdown, "\n\n".join(others)) if others else markdown
+
+
+def _points_on(page: str, part: Part) -> dict[str, int]:
+    return {p.code: p.points for p in part.promises if part.page_of(p).partition("#")[0] == page}
 
 
 def _points(part: Part) -> dict[str, int]:
