@@ -102,6 +102,9 @@ MASTER_AND_WORKERS = (
         ],
         [
             unit_test("copies of two requests", masters.ignores_duplicates, "master"),
+            unit_test(
+                "a copy of a request that got Idle", masters.loses_no_task_to_a_copy, "master"
+            ),
             unit_test("reports after the job's end", masters.acknowledges_after_the_end, "master"),
             unit_test("late copies of pieces", workers.ignores_old_pieces, "worker"),
             "a duplicate Ask arrives after 50 ms",

@@ -197,6 +197,23 @@ def ignores_duplicates(solution: Solution) -> None:
             )
 
 
+def loses_no_task_to_a_copy(solution: Solution) -> None:
+    master = _Master(solution)
+    master.assigned(p.RunMap, len(SPLITS))
+    if not sent(master.deliver(p.Ask((1, 1)), "spare"), p.Idle):
+        return
+    master.deliver(p.Submit(p.JobSpec("other", "WordCount", ("in/b",), 1, 16)), "client")
+    master.deliver(p.Ask((1, 1)), "spare")
+    master.advance(TICKS * TICK)
+    reply = master.reply_to(p.Ask((1, 2)), "spare", p.RunMap, p.Idle)
+    require(
+        isinstance(reply, p.RunMap),
+        "A worker ignores an assignment for a request that has already got Idle. Its next request must get the task.",
+        "RunMap for the job other",
+        reply,
+    )
+
+
 def acknowledges_after_the_end(solution: Solution) -> None:
     master = _after_the_job(solution)
     for attempt, worker in master.workers.items():
