@@ -1,4 +1,4 @@
-"""Serves the site while it is built in stages, starting with the pages that a student reads first.
+"""Serves the site while it is built. Until the first build ends, each requested page is built on its own.
 
 ``mkdocs serve`` answers no request during a build. This module uses the same server, but renders each build in a spare
 directory and then switches to it.
@@ -8,9 +8,10 @@ import contextlib
 import logging
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Iterable
 from pathlib import Path
 from urllib.parse import urlsplit
+from wsgiref.types import StartResponse, WSGIEnvironment
 
 import click
 from mkdocs.commands.build import build
@@ -18,17 +19,10 @@ from mkdocs.config import load_config
 from mkdocs.livereload import LiveReloadServer
 
 from tools.site_pages import PENDING, Pages, SiteError, file_versions
+from tools.site_previews import Previews
 
 POLL_SECONDS = 0.5
-FIRST = ("index.md", "start.md", "tutorial.md", "labs/index.md", "labs/lab0.md")
 MUSEUM = ("museum/", "kill-matrix.md")
-SLOW = (*MUSEUM, "benchmarks/", "-warmup.md", "reference/")
-PREVIEWS: dict[str, Callable[[str], bool]] = {
-    "the tutorial and lab 0": lambda page: page in FIRST,
-    "the other handouts and the lectures": lambda page: not any(each in page for each in SLOW),
-    "the reference and the warm-ups": lambda page: not any(each in page for each in MUSEUM),
-}
-"""The stages before the complete site: what each adds, and a test for the pages that it contains."""
 WAITING = (
     '<!doctype html><meta http-equiv="refresh" content="2"><title>Not built yet</title>'
     '<meta name="color-scheme" content="light dark"><meta name="viewport" content="width=device-width">'
@@ -48,7 +42,9 @@ class SiteServer:
         self._config = load_config(dev_addr=address, site_dir=str(scratch / "a"))
         host, port = self._config.dev_addr
         mount = urlsplit(self._config.site_url or "/").path
-        self._server = LiveReloadServer(lambda: None, host, port, str(scratch / "a"), mount)
+        self._previews = Previews(pages.source, scratch)
+        self._server = LiveReloadServer(lambda: None, host, port, str(self._previews.site), mount)
+        self._server.set_app(self._reply)
         self._server.error_handler = self._error_page
         self._server.serve_thread.daemon = True  # a second Ctrl-C may interrupt the shutdown
         self._spare = str(scratch / "b")
@@ -64,22 +60,32 @@ class SiteServer:
         self._config.plugins.on_startup(command="serve", dirty=False)
         serving = threading.Thread(target=self._server.serve, daemon=True)
         serving.start()
-        stages = [*PREVIEWS.items(), ("the bug museum", None)]
         try:
-            for number, (name, only) in enumerate(stages, start=1):
-                click.echo(f"[{number}/{len(stages)}] Building {name} ...")
-                self._pages.write(with_own_work=True, only=only)
-                self._render()
+            while not self._server.serve_thread.is_alive():
+                serving.join(0.01)
                 if not serving.is_alive():
                     raise SiteError(f"cannot serve at {self._server.url}: try another port")
-                click.echo(f"Ready at {self._server.url}" if only else "All pages are ready.")
+            click.echo(f"Ready at {self._server.url} (at first, each page takes a few seconds)")
+            click.echo("[1/2] Building the pages and their search ...")
+            self._pages.write(only=lambda page: not any(each in page for each in MUSEUM))
+            self._render()
+            self._previews.close()
+            click.echo("[2/2] Building the bug museum ...")
+            self._pages.write(with_own_work=True)
+            self._render()
+            click.echo("All pages are ready.")
             self._is_complete = True
             while True:
                 time.sleep(POLL_SECONDS)
                 self._follow_edits()
         finally:
+            self._previews.close()
             self._server.shutdown()
             self._config.plugins.on_shutdown()
+
+    def _reply(self, request: WSGIEnvironment, start: StartResponse) -> Iterable[bytes]:
+        self._previews.provide(request["PATH_INFO"].removeprefix(self._server.mount_path))
+        return self._server.serve_request(request, start)
 
     def _follow_edits(self) -> None:
         try:

@@ -12,7 +12,7 @@ import pytest
 from tests.docs.conftest import ROOT
 from tests.docs.site import outside_requests
 from tools.site_pages import PENDING, Pages, SiteError
-from tools.site_server import PREVIEWS
+from tools.site_previews import Previews
 
 COMMON = (
     "site_name: course\ntheme: {name: material, font: false}\nplugins: [search, material/offline]\n"
@@ -113,10 +113,19 @@ def test_a_refresh_follows_the_source_and_continues_after_an_invalid_page(tmp_pa
     assert [file.name for file in target.iterdir()] == ["renamed.md"]
 
 
-def test_lectures_and_the_reference_are_served_before_the_museum() -> None:
-    *_, last_preview = PREVIEWS.values()
-    assert all(map(last_preview, ["lectures/lab0-rpc.md", "reference/node.md"]))
-    assert not last_preview("museum/index.md")
+def test_a_requested_page_is_built_without_the_others(course: Path) -> None:
+    (course / "mkdocs.yml").write_text(CURRENT)
+    (course / "docs/second.md").write_text("# The second title\n\nIts text.")
+    (course / "docs/invalid.md").write_text("# Invalid\n\n<!-- warmup: lab99_none -->\n")
+    (course / "random.py").write_text("1 / 0")
+    previews = Previews(course / "docs", course / "scratch")
+    previews.provide("")
+    assert not (previews.site / "second.html").exists()
+    for address in ("invalid.html", "../missing.html", "second.html"):
+        previews.provide(address)
+    assert "Its text." in (previews.site / "second.html").read_text()
+    assert GENERATED in (previews.site / "index.html").read_text()
+    assert not (previews.site / "invalid.html").exists()
 
 
 @pytest.mark.parametrize("value", ["many", "-1"])

@@ -75,6 +75,7 @@ _TOOLS = (
     "scene_links.py",
     "search_ranking.py",
     "site_pages.py",
+    "site_previews.py",
     "site_server.py",
     "site_hooks.py",
     "home.py",
