@@ -109,19 +109,6 @@ def test_the_lab_page_has_a_word_for_every_state() -> None:
     assert "Begin in labs/lab3_register/register.py:20" in page
 
 
-def test_a_half_finished_lab_shows_its_passing_half() -> None:
-    begun = msgspec.structs.replace(
-        s.NOT_STARTED,
-        runs=3,
-        page="labs/lab3.md#crashes",
-        broken=Break(s.TODO.text, "directed: all is well", problem=s.TODO),
-    )
-    part = s.part("C", "Crashes", begun, runs=1)
-    page = text(LabPage(msgspec.structs.replace(s.LAB3, parts=(part,))))
-    assert "3 unit tests passed so far; continue in" in page
-    assert "read     docs/labs/lab3.md" in page
-
-
 def test_a_failure_report_has_its_sections_in_order() -> None:
     shown = text(failure(s.FAILED))
     order = [

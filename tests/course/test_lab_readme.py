@@ -7,7 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from distlab.cli.program import run
-from distlab.course.publish.first_task import first_task
+from distlab.course.publish.first_task import first_task, is_begun
 from distlab.course.publish.lab_readme import with_readmes
 from distlab.course.publish.skeleton import Style, derived_tree
 from distlab.grade.project.layout import lab_names, lab_number, root
@@ -71,10 +71,16 @@ def test_bare_skeletons_have_the_same_readme_and_first_function(labs, part):
 
 
 @pytest.mark.parametrize("file", ["framing.py", "echo.py"])
-@pytest.mark.parametrize("code", ["print(", "syntax error("])
-def test_a_part_has_no_first_task_once_any_stub_is_replaced(labs, part, file, code):
+def test_a_part_is_begun_once_any_stub_is_replaced(labs, part, file):
+    assert not is_begun(part)
     edited = labs / "lab0_rpc" / file
-    edited.write_text(edited.read_text().replace("raise NotImplementedError(", code, 1))
+    edited.write_text(edited.read_text().replace("raise NotImplementedError(", "print(", 1))
+    assert is_begun(part)
+    assert (first_task(part).frames[0].function == "remainders") == (file == "echo.py")
+
+
+def test_a_part_with_a_syntax_error_has_no_next_task(labs, part):
+    (labs / "lab0_rpc/echo.py").write_text("(")
     assert first_task(part) is None
 
 

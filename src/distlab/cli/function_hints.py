@@ -9,13 +9,11 @@ from distlab.cli.program import NotReady, usage
 from distlab.cli.progress import hint_memory, last_report
 from distlab.cli.state_folder import own_folder, write
 from distlab.cli.terminal.screen import Screen, styled, wrapped
-from distlab.course.pages.states import broken, with_state
-from distlab.course.publish.first_task import first_function, first_task
-from distlab.course.teaching.steps import Stub, reached_by, stubs_of, unwritten
+from distlab.course.pages.states import broken
+from distlab.course.teaching.steps import Stub, stubs_of, unwritten
 from distlab.grade.lab import Lab
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, lab_number
-from distlab.grader.reports.result import State
 
 
 def named_stub(stubs: Sequence[Stub], name: str) -> Stub:
@@ -34,7 +32,7 @@ def named_stub(stubs: Sequence[Stub], name: str) -> Stub:
 def next_stub(lab: Lab, part: str) -> Stub | None:
     """Return the function to write next in the parts whose codes begin with ``part``.
 
-    That is the one that the last report names, or else the first unwritten one. Return None if there is none,
+    That is the first unwritten one, as in the report. Return None if there is none,
     or if a promise is broken, because its hints are more urgent.
     """
     report = last_report(lab.name)
@@ -56,12 +54,7 @@ def next_stub(lab: Lab, part: str) -> Stub | None:
         stubs = unwritten(stubs)
     except SyntaxError as error:
         usage(f"{error}. Correct it, or add FUNCTION=name")
-    if current and first_task(current):
-        first = first_function(lab.name, current.code)
-        stubs = [stub for stub in stubs if stub.name == first] or stubs
-    stopped = with_state(current, State.NOT_STARTED) if current else ()
-    reached = (reached_by(promise, stubs) for promise in stopped)
-    return next(filter(None, (*reached, *stubs)), None)
+    return next(iter(stubs), None)
 
 
 def show_function_hint(stub: Stub, end: str = "that was the last one") -> None:

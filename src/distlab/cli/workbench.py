@@ -42,6 +42,7 @@ from distlab.grade.project.layout import root
 from distlab.grade.solution import load_solution
 from distlab.grader.engine import replay as replaying
 from distlab.grader.engine.grading import Grading, Progress
+from distlab.grader.engine.partial_checks import results_so_far
 from distlab.grader.engine.step_checks import StepChecks
 from distlab.grader.failures import counterexample
 from distlab.grader.failures.counterexample import Counterexample
@@ -105,15 +106,19 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     found = [finding for file in written if file.stem not in others for finding in lint(file)]
     began = time.monotonic()
     solution = load_solution(lab, part)
-    result = Grading(lab, part, solution, seed=SEED, progress=progress).grade()
+    grading = Grading(lab, part, solution, seed=SEED, progress=progress)
+    result = grading.grade()
     if part.steps and not result.is_passed:
         explainer = Explainer(lab, part, solution, SEED, "reference", lambda: None)
         steps = StepChecks(lab, part, solution).results(explainer, defers=False)
         result = msgspec.structs.replace(result, steps=steps)
+    elif result.unstarted:
+        results = results_so_far(lab, part, solution, result.unstarted, grading.so_far())
+        result = msgspec.structs.replace(result, so_far=results)
     result = msgspec.structs.replace(result, seconds=time.monotonic() - began)
     pictures = draw_pictures(result)
     passed = unit_tests_passed(result) if result.is_not_started else 0
-    so_far = f"; {passed} unit tests pass so far" if passed else ""
+    so_far = f"; tests that pass so far: {passed}" if passed else ""
     if result.current_step:
         so_far = f"; {steps_done(result)}"
     stubs = [s for s in stubs_of(lab.name) if s.part == part.code and not result.is_passed]

@@ -9,11 +9,10 @@ from types import MappingProxyType
 
 from distlab.cli.views.cause import cause_heading
 from distlab.cli.views.failure import is_program_error
-from distlab.cli.views.lab_page import unit_tests_passed
 from distlab.cli.views.step_list import advice
 from distlab.course.pages.states import WORDS, failures_to_show, with_state
 from distlab.course.prose import prose_as_html
-from distlab.course.publish.first_task import first_task
+from distlab.course.publish.first_task import first_task, is_begun, own_progress
 from distlab.course.teaching.steps import Stub
 from distlab.grader.engine.advice import ADVICE
 from distlab.grader.lints.lint import Finding
@@ -84,11 +83,18 @@ def _next_step(part: PartResult) -> str:
         if problem is not None and problem.text.startswith(ADVICE):
             return f"<h3>Write this next</h3>\n<p>{escape(problem.text)}</p>\n"
         if problem is not None and problem.frames:
-            problem = first_task(part) or problem
-            passed = unit_tests_passed(part)
-            so_far = f'<p class="good">{passed} unit tests pass so far.</p>\n' if passed else ""
-            return f"{so_far}<h3>Write this next</h3>\n{_frame(problem.frames[-1])}"
+            frames = [(first_task(part) or problem).frames[-1]]
+            if is_begun(part) and frames[0].function != problem.frames[-1].function:
+                frames.append(problem.frames[-1])
+            return f"{_so_far(part)}<h3>Write this next</h3>\n{''.join(map(_frame, frames))}"
     return ""
+
+
+def _so_far(part: PartResult) -> str:
+    so_far = own_progress(part)
+    items = [f'<li><span class="good">ok</span> {escape(name)}' for name in so_far.passed]
+    items += (f'<li><span class="bad">FAIL</span> {escape(text)}' for text in so_far.failed)
+    return f"<h3>Tests so far</h3>\n<ul>{''.join(items)}</ul>\n" if items else ""
 
 
 def _function_hints(stubs: Sequence[Stub]) -> str:

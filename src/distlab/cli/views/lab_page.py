@@ -17,24 +17,27 @@ from distlab.course.pages.states import (
     why_unknown,
     with_state,
 )
-from distlab.course.publish.first_task import first_task
+from distlab.course.publish.first_task import first_task, is_begun, own_progress
 from distlab.course.teaching.steps import stubs_of
 from distlab.grade.project.commands import adapt_commands
+from distlab.grade.solution import lab_names, load_definition
 from distlab.grader.engine.advice import ADVICE
 from distlab.grader.reports.result import (
     LabResult,
     PartResult,
+    Problem,
     PromiseResult,
     State,
     failing_together,
 )
-from distlab.grader.reports.sources import Source, found_by
+from distlab.grader.reports.sources import found_by
 
 STATE, POINTS, CODE, EVIDENCE = 9, 7, 9, 15
 """Widths of the columns next to the promise itself."""
 
 _NAMED = 2
 """The maximum number of runs that are listed for one error."""
+_NAMED_PASSES = 30
 
 
 class LabPage:
@@ -101,6 +104,8 @@ class PartPage:
             return [*lines, *steps, *self._not_started(width)]
         for promise in part.promises:
             lines += promise_lines(promise, width)
+        if part.so_far and part.unstarted:
+            lines += self._not_started(width)
         lines += self._together(width)
         if part.seen:
             lines += self._seen(width)
@@ -110,14 +115,11 @@ class PartPage:
         return [*lines, Text(), *steps] if steps else lines
 
     def _not_started(self, width: int) -> list[Text]:
-        start = first_step(self.part.promises[0], self.part)
+        waiting = with_state(self.part, State.NOT_STARTED)
+        start = first_step(waiting[0], self.part)
         where = start[0] or ", ".join(self.part.modules)
-        text = f"{plural(len(self.part.promises), 'promise')} to keep. "
-        passed = unit_tests_passed(self.part)
-        text += (
-            f"{plural(passed, 'unit test')} passed so far; continue in " if passed else "Begin in "
-        )
-        text += where
+        verb = "Continue" if is_begun(self.part) else "Begin"
+        text = f"{plural(len(waiting), 'promise')} to keep. {verb} in {where}"
         lines = wrapped(
             text + (f": {start[1]}" if start[1] else ""),
             width,
@@ -126,9 +128,23 @@ class PartPage:
         )
         if command := steps_command(self.lab, self.part):
             lines += wrapped(command, width, " " * (2 + STATE), f"  {'hint':<{STATE}}")
-        if page := self.part.promises[0].page.partition("#")[0]:
+        if page := _handout(self.lab, self.part):
             lines += wrapped(f"docs/{page}", width, " " * (2 + STATE), f"  {'read':<{STATE}}")
-        return [styled(line, "dim") for line in lines]
+        return [*self._so_far(width), *(styled(line, "dim") for line in lines)]
+
+    def _so_far(self, width: int) -> list[Text]:
+        so_far = own_progress(self.part)
+        rows = [("FAIL", "bad", text) for text in so_far.failed[:_NAMED]]
+        if so_far.passed:
+            count = len(so_far.passed)
+            more = f"; and {count - _NAMED_PASSES} more" if count > _NAMED_PASSES else ""
+            names = "; ".join(so_far.passed[:_NAMED_PASSES])
+            rows.insert(0, ("ok", "good", f"{plural(count, 'test')} so far: {names}{more}"))
+        lines: list[Text] = []
+        for word, style, text in rows:
+            row = wrapped(text, width, " " * (2 + STATE), f"  {word:<{STATE}}")
+            lines += (styled(line, style) for line in row)
+        return lines
 
     def _together(self, width: int) -> list[Text]:
         """Return the lines that show the part's result when it runs with the student's other parts."""
@@ -173,6 +189,13 @@ class PartPage:
         return [styled(line, "bad") for line in lines]
 
 
+def _handout(lab: LabResult, part: PartResult) -> str:
+    """Return the part's page. That of a promise may differ, if an earlier part has the promise too."""
+    is_known = lab.name in lab_names()
+    page = load_definition(lab.name).part(part.code).page if is_known else part.promises[0].page
+    return page.partition("#")[0]
+
+
 def _warnings(texts: Sequence[str], width: int) -> list[Text]:
     lines = []
     for text in texts:
@@ -210,17 +233,8 @@ def promise_lines(promise: PromiseResult, width: int) -> list[Text]:
 
 
 def unit_tests_passed(part: PartResult) -> int:
-    """Return how many unit tests passed, if the first simulated run stopped at an unwritten function.
-
-    Unit tests run before the simulations. A single passed test counts as 0, because it may test code of an
-    earlier part.
-    """
-    passed = sum(
-        promise.runs
-        for promise in part.promises
-        if promise.broken is not None and promise.broken.source is Source.SCHEDULE
-    )
-    return passed if part.runs == 1 and passed > 1 else 0
+    """Return how many tests pass so far in an unfinished part."""
+    return len(own_progress(part).passed)
 
 
 def steps_command(lab: LabResult, part: PartResult) -> str:
@@ -233,13 +247,18 @@ def steps_command(lab: LabResult, part: PartResult) -> str:
 def first_step(promise: PromiseResult, part: PartResult | None = None) -> tuple[str, str]:
     """Return the file and line where the student should begin, and the skeleton's comment there.
 
-    That is the first task of an untouched ``part``, or else the stub at which the promise's grading stopped.
+    That is the next function of ``part``, or else the stub at which the promise's grading stopped.
     """
-    problem = first_task(part) if part is not None else None
-    if problem is None and promise.broken is not None:
-        problem = promise.broken.problem
-    if problem is None:
-        return "", ""
+    reached = promise.broken.problem if promise.broken else None
+    task = first_task(part) if part else None
+    if not (part and task):
+        return (_place(reached), reached.text) if reached else ("", "")
+    # A student with another design may never write our next function.
+    if reached and reached.frames and _place(reached) != _place(task) and is_begun(part):
+        return _place(task), f"{task.text}. A test also needs {_place(reached)}"
+    return _place(task), task.text
+
+
+def _place(problem: Problem) -> str:
     frame = problem.frames[-1] if problem.frames else None
-    where = f"{frame.file}:{frame.line} ({frame.function})" if frame is not None else ""
-    return where, problem.text
+    return f"{frame.file}:{frame.line} ({frame.function})" if frame else ""

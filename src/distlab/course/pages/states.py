@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from distlab.course.messages import plural
+from distlab.course.publish.first_task import own_progress
 from distlab.grade.problems import ACCEPTED
 from distlab.grader.reports.result import (
     NO_ANSWER,
@@ -52,7 +53,7 @@ def steps_done(part: PartResult) -> str:
 
 
 def is_begun(part: PartResult) -> bool:
-    return part.has_begun_steps or not part.is_not_started
+    return part.has_begun_steps or bool(own_progress(part).passed) or not part.is_not_started
 
 
 def with_state(lab: LabResult | PartResult, state: State) -> list[PromiseResult]:

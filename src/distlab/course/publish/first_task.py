@@ -1,14 +1,12 @@
-"""Finds the function with which a student should begin a part.
+"""Finds the function that a student should write next.
 
-The first stub that a run reaches is usually ``on_start``, which needs most of the design. A part's first step, or
-its ``begin`` in ``listing.toml``, names an easier one. Reports name it only until the student has written any stub of
-the part, because a student with another design may never write that function, and must still learn where runs stop.
+The first stub that a run reaches is usually ``on_start``, which needs most of the design. The handout's order is
+easier: the part's ``begin`` in ``listing.toml``, then its steps or hints, and then ``Part.modules``, each from the top.
 """
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Mapping
 from itertools import takewhile
 from pathlib import Path
 
@@ -17,12 +15,13 @@ from msgspec.structs import replace
 from distlab.core.overlay import is_there
 from distlab.course.publish.skeleton import Style, skeleton_of
 from distlab.course.teaching.route import efforts_of
+from distlab.course.teaching.steps import stubs_of
 from distlab.grade.problems import ACCEPTED, Frame, Problem, State
 from distlab.grade.project.layout import lab_number, root, solutions_folder
 from distlab.grade.project.placeholders import message_of, placeholders
 from distlab.grade.solution import load_definition
 from distlab.grader.engine.advice import ADVICE
-from distlab.grader.reports.result import Break, PartResult, Report
+from distlab.grader.reports.result import Break, PartResult, Report, SoFar
 
 
 def first_function(lab: str, part: str) -> str:
@@ -37,22 +36,34 @@ def first_function(lab: str, part: str) -> str:
 
 
 def first_task(part: PartResult) -> Problem | None:
-    """Return the place and the message of the part's first function, or None if the student has begun the part."""
-    needs_other_part = any(warning.startswith(ADVICE) for warning in part.warnings)
-    if needs_other_part or not part.modules:
+    """Return the place and the message of the part's first unwritten function, in the handout's order."""
+    unwritten = _stubs_in(part)
+    if not unwritten or any(warning.startswith(ADVICE) for warning in part.warnings):
         return None
     lab = Path(part.modules[0]).parent.name
-    name = (
-        first_function(lab, part.code)
-        if (root() / "grading" / lab / "listing.toml").exists()
-        else ""
-    )
-    if not name:
-        return None
-    unwritten = _stubs_in(part)
-    if name not in unwritten or _is_begun(lab, part, unwritten):
-        return None
+    with_hints = [stub.name for stub in stubs_of(lab) if stub.part == part.code]
+    order = (first_function(lab, part.code), *with_hints, *unwritten)
+    name = next(name for name in order if name in unwritten)
     return _as_problem(lab, name, unwritten[name])
+
+
+def is_begun(part: PartResult) -> bool:
+    """Return whether the student has replaced any of the part's stubs."""
+    unwritten = _stubs_in(part)
+    for module in map(Path, part.modules):
+        reference = solutions_folder(module.parent.name) / "reference" / module.name
+        if not is_there(reference):
+            continue
+        # The student may have either style, and every stub of a bare skeleton is also in the guided one.
+        skeleton = skeleton_of(reference, Style.BARE)
+        if placeholders(skeleton, reference, part.code).keys() - unwritten.keys():
+            return True
+    return False
+
+
+def own_progress(part: PartResult) -> SoFar:
+    """Return the results so far. In an untouched part, they would only be about other parts' code."""
+    return part.so_far if part.so_far and is_begun(part) else SoFar()
 
 
 def with_untouched_parts(report: Report) -> Report:
@@ -79,7 +90,7 @@ def _not_started_if_untouched(lab: str, part: PartResult) -> PartResult:
         earlier_modules.update(earlier.modules)
     # In other parts, a student may leave all stubs alone and write the program in another file.
     extends_a_file = any(name.partition(".")[0] in earlier_modules for name in own)
-    if not extends_a_file or _is_begun(lab, part, unwritten):
+    if not extends_a_file or is_begun(part):
         return part
     problem = _as_problem(lab, own[0], unwritten[own[0]])
     stopped = Break(problem.text, "", problem=problem)
@@ -95,7 +106,7 @@ def _stubs_in(part: PartResult) -> dict[str, ast.Raise]:
     found: dict[str, ast.Raise] = {}
     try:
         for file in map(root().joinpath, part.modules):
-            found |= placeholders(file.read_bytes(), file)
+            found |= placeholders(file.read_bytes(), file, part.code)
     except (OSError, SyntaxError):  # the grading reports these
         return {}
     return found
@@ -109,15 +120,3 @@ def _as_problem(lab: str, name: str, stub: ast.Raise) -> Problem:
 
 def _belongs_to(lab: str, part: PartResult, stub: ast.Raise) -> bool:
     return message_of(stub).partition(":")[0] in (part.code, f"{lab_number(lab)}{part.code}")
-
-
-def _is_begun(lab: str, part: PartResult, unwritten: Mapping[str, ast.Raise]) -> bool:
-    for module in part.modules:
-        reference = solutions_folder(lab) / "reference" / Path(module).name
-        if not is_there(reference):
-            continue
-        # The student may have either style, and every stub of a bare skeleton is also in the guided one.
-        for name, stub in placeholders(skeleton_of(reference, Style.BARE), reference).items():
-            if _belongs_to(lab, part, stub) and name not in unwritten:
-                return True
-    return False

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import re
 import warnings
+from collections.abc import Iterator
 from pathlib import Path
 from typing import TypeGuard
 
@@ -19,16 +20,20 @@ def placeholders(source: str | bytes, file: Path, part: str = "") -> dict[str, a
             module = ast.parse(source, str(file))
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
         raise SyntaxError(f"{file.name} is not valid Python: {error}") from None
-    classes = (node for node in module.body if isinstance(node, ast.ClassDef))
-    scopes = {file.stem: module.body} | {f"{file.stem}.{node.name}": node.body for node in classes}
     found: dict[str, ast.Raise] = {}
-    for scope, body in scopes.items():
-        for node in body:
-            if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-                for statement in filter(_is_placeholder, ast.walk(node)):
-                    if not part or part_in(message_of(statement)) in ("", part):
-                        found.setdefault(f"{scope}.{node.name}", statement)
+    for name, function in _functions(module, file.stem):
+        for statement in filter(_is_placeholder, ast.walk(function)):
+            if not part or part_in(message_of(statement)) in ("", part):
+                found.setdefault(name, statement)
     return found
+
+
+def _functions(scope: ast.Module | ast.ClassDef, prefix: str) -> Iterator[tuple[str, ast.AST]]:
+    for node in scope.body:
+        if isinstance(node, ast.ClassDef):
+            yield from _functions(node, f"{prefix}.{node.name}")
+        elif isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+            yield f"{prefix}.{node.name}", node
 
 
 def _is_placeholder(node: ast.AST) -> TypeGuard[ast.Raise]:

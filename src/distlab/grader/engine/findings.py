@@ -24,6 +24,7 @@ class Findings:
         self.broken: dict[str, Found] = {}
         self.judged: Counter[str] = Counter()
         """The number of tests that have judged the promise."""
+        self.passed_unit_tests: list[str] = []
         self.unseen = {p.code: {situation.name for situation in p.needs} for p in promises}
         """The situations that the promise needs and that no test has reached."""
         self.skipped: set[str] = set()

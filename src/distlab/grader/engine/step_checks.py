@@ -86,12 +86,15 @@ class StepChecks:
         inconclusive = None
         for check in step.checks:
             assert not isinstance(check, str)
-            self._progress()
-            failure = self._test(check) if isinstance(check, UnitTest) else self._simulate(check)
+            failure = self.failure_of(check)
             if failure and failure[0].state is not State.UNKNOWN:
                 return failure
             inconclusive = inconclusive or failure
         return inconclusive
+
+    def failure_of(self, check: UnitTest | Schedule) -> _Failure | None:
+        self._progress()
+        return self._test(check) if isinstance(check, UnitTest) else self._simulate(check)
 
     def _run(self) -> dict[str, _Failure | None]:
         """Return the failures by section. Steps that would only take long to fail again are left out."""

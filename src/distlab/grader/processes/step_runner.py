@@ -9,14 +9,15 @@ from distlab.grade.lab import Lab, Part
 from distlab.grader.processes.children import Children
 from distlab.grader.processes.inputs import Inputs
 from distlab.grader.processes.request import CheckSteps, GradePart, StepsChecked
-from distlab.grader.reports.result import PartResult, StepResult
+from distlab.grader.reports.result import PartResult, SoFar, StepResult
 
 
-def shows_steps(part: Part, ask: GradePart) -> bool:
+def shows_steps(part: Part, ask: GradePart, result: PartResult) -> bool:
     """Steps are for a student who grades a whole part in the terminal, which defers the explanations."""
     is_whole = not ask.only and not ask.schedule
+    is_unfinished = not result.is_passed if part.steps else bool(result.unstarted)
     return (
-        bool(part.steps)
+        is_unfinished
         and ask.defers
         and is_whole
         and (ask.solution, ask.isolation) == ("own", "plain")
@@ -27,13 +28,19 @@ def with_steps(
     children: Children, ask: GradePart, result: PartResult
 ) -> tuple[PartResult, Inputs | None]:
     """Add the steps to a part's result. Also return the files that they depend on."""
+    known = result.so_far or SoFar()
+    check = CheckSteps(
+        ask.lab, ask.part, ask.prior, ask.records_inputs, unstarted=result.unstarted, known=known
+    )
     try:
-        answer = children.ask(CheckSteps(ask.lab, ask.part, ask.prior, ask.records_inputs), "0")
+        answer = children.ask(check, "0")
     except HarnessBug as error:
         warning = f"The steps could not be checked, which is a bug in distlab: {str(error).splitlines()[0]}"
         return replace(result, warnings=(*result.warnings, warning)), None
     if not isinstance(answer, StepsChecked):
         return result, None
+    if answer.so_far:
+        return replace(result, so_far=answer.so_far), answer.inputs
     return replace(result, steps=tuple(_shared(one, result) for one in answer.steps)), answer.inputs
 
 

@@ -223,6 +223,14 @@ def first_open(steps: Sequence[StepResult]) -> StepResult | None:
     return next((step for step in steps if step.state not in ACCEPTED), None)
 
 
+class SoFar(Struct, frozen=True):
+    """The tests that already have a result, although their promises still need unwritten functions."""
+
+    passed: tuple[str, ...] = ()
+    failed: tuple[str, ...] = ()
+    """The name of each unit test that fails, with the reason."""
+
+
 class PartResult(Struct, frozen=True):
     """The result of grading one part."""
 
@@ -255,6 +263,13 @@ class PartResult(Struct, frozen=True):
     """Whether this is the stored result of an earlier grading with the same inputs."""
     steps: tuple[StepResult, ...] | UnsetType = UNSET
     """Only a student's unfinished part has these."""
+    so_far: SoFar | UnsetType = UNSET
+    """What such a part has instead, if it declares no steps."""
+
+    @property
+    def unstarted(self) -> tuple[str, ...]:
+        """The codes of the promises whose tests have reached an unwritten function."""
+        return tuple(each.code for each in self.promises if each.state is State.NOT_STARTED)
 
     @property
     def current_step(self) -> StepResult | None:
@@ -271,7 +286,7 @@ class PartResult(Struct, frozen=True):
     @property
     def shows_only_steps(self) -> bool:
         """Whether the program is so incomplete that its broken promises say little."""
-        has_stubs = any(promise.state is State.NOT_STARTED for promise in self.promises)
+        has_stubs = bool(self.unstarted)
         current = self.current_step
         return current is not None and (
             has_stubs or bool(current.unwritten and not current.has_failed) or not self.promises
