@@ -14,6 +14,8 @@ from grading.lab5_streaming.checkpoints.judges import coordinator, cut
 from grading.lab5_streaming.checkpoints.schedules.barriers import BARRIERS
 from grading.lab5_streaming.checkpoints.schedules.coordinator import COORDINATING
 from grading.lab5_streaming.checkpoints.schedules.unaligned import UNALIGNED
+from grading.lab5_streaming.checkpoints.steps.barriers import BARRIER_STEPS
+from grading.lab5_streaming.checkpoints.steps.coordinator import COORDINATOR_STEPS
 from grading.lab5_streaming.checkpoints.unit_tests import alignment, late_replies
 from grading.lab5_streaming.own_job import WHOLE_JOB
 from labs.lab5_streaming.checkpoints import Mode
@@ -47,6 +49,7 @@ PART_D1 = Part(
         generate, modes=(Mode.ALIGNED, Mode.ALIGNED, Mode.AT_LEAST_ONCE), fault_free_share=0.1
     ),
     schedules=BARRIERS,
+    steps=BARRIER_STEPS,
     runs=80,
     smaller=SMALLER,
     record=RECORD_MESSAGES,
@@ -91,6 +94,7 @@ PART_D2 = Part(
     failure_model=failure_models.CHECKPOINTS,
     generate=partial(generate, modes=tuple(Mode), fault_free_share=0.1),
     schedules=COORDINATING,
+    steps=COORDINATOR_STEPS,
     faults=ALL_FAULTS,
     runs=55,
     stress_runs=20,

@@ -11,6 +11,7 @@ from grading.lab5_streaming.event_time.cluster import cluster
 from grading.lab5_streaming.event_time.generate import SMALLER, generate
 from grading.lab5_streaming.event_time.judges import watermarks, windows
 from grading.lab5_streaming.event_time.schedules import WATERMARKS, WINDOWS
+from grading.lab5_streaming.event_time.steps import WATERMARK_STEPS
 from grading.lab5_streaming.event_time.unit_tests import source_clock
 from grading.lab5_streaming.event_time.unit_tests import watermarks as watermark_unit_tests
 from grading.lab5_streaming.event_time.unit_tests import windows as window_unit_tests
@@ -40,6 +41,7 @@ PART_B1 = Part(
     failure_model=failure_models.CHANNELS,
     generate=generate,
     schedules=WATERMARKS,
+    steps=WATERMARK_STEPS,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
     runs=70,
     smaller=SMALLER,
