@@ -13,6 +13,7 @@ from grading.lab2_log.quorum import cluster, generate, one_node, rules, unit_tes
 from grading.lab2_log.quorum.judges import cost, liveness, promises, situations
 from grading.lab2_log.quorum.judges.safety import follows, judged
 from grading.lab2_log.quorum.schedules import clusters
+from grading.lab2_log.quorum.steps import election, persistence, replication
 from grading.lab2_log.quorum.unit_tests import election_timer, log_repair
 
 PAGE = "labs/lab2-quorum.md"
@@ -50,6 +51,7 @@ PART_D1 = Part(
     generate=generate.draw_d1,
     adversary=generate.TARGET_D1,
     schedules=clusters.PART_D1,
+    steps=election.STEPS,
     faults=ALL_FAULTS,
     runs=36,
     stress_runs=6,
@@ -109,6 +111,7 @@ PART_D2 = Part(
     generate=generate.draw_d2,
     adversary=generate.TARGET_D2,
     schedules=clusters.PART_D2,
+    steps=replication.STEPS,
     faults=ALL_FAULTS,
     runs=30,
     stress_runs=6,
@@ -202,6 +205,7 @@ PART_D3 = Part(
     generate=generate.draw_d3,
     adversary=generate.TARGET_D3,
     schedules=clusters.PART_D3,
+    steps=persistence.STEPS,
     faults=ALL_FAULTS,
     runs=42,
     stress_runs=6,

@@ -1,0 +1,149 @@
+"""The steps of part 2D2: the follower, then the leader, and then one kind of fault at a time."""
+
+from __future__ import annotations
+
+from distlab.grade.lab import Step
+from distlab.grade.unit_tests import unit_test
+from grading.lab2_log.quorum.steps import functions, servers
+
+STEPS = (
+    Step(
+        "A command is executed once",
+        "step-machine",
+        ["machine.apply", "machine.cached_result"],
+        [
+            unit_test("commands and their retries", functions.executes_once, "machine"),
+            unit_test("three lookups in the session table", functions.finds_results, "machine"),
+        ],
+        replaced_by="step-one-server",
+    ),
+    Step(
+        "A follower stores and applies entries",
+        "step-append",
+        [
+            "replication.count_matching_entries",
+            "replication.on_append_entries",
+            "replication.commit_to",
+        ],
+        [unit_test("two requests overlap", servers.stores_and_applies, "replication")],
+        calls=["election.start", "election.accept_leader"],
+    ),
+    Step(
+        "A follower replaces conflicting entries",
+        "step-conflicts",
+        ["replication.reject_hint", "replication.on_append_entries"],
+        [
+            "an AppendEntries would leave a gap",
+            "a stale commit index arrives",
+            "a follower loses power after it acknowledges entries",
+            "the entry at prev_index has another term",
+            "a follower rejects a conflicting AppendEntries",
+            "two AppendEntries arrive out of order",
+            "a follower has more entries than the leader sent",
+            "the leader's commit index is beyond the matching entries",
+            *(f"figure 7, follower {name}" for name in "abcdef"),
+            "a follower accepts the repair of every small log",
+        ],
+    ),
+    Step(
+        "A majority commits an entry",
+        "step-commit",
+        ["replication.majority_commit_index"],
+        [unit_test("six lists of match indexes", functions.finds_the_commit_index, "replication")],
+        replaced_by="step-new-leader",
+    ),
+    Step(
+        "A single server serves clients",
+        "step-one-server",
+        [
+            "replication.begin_leadership",
+            "replication.propose",
+            "replication.advance_commit",
+            "replication.on_request",
+            "replication.redirect_client",
+        ],
+        [
+            unit_test("two writes and a retry", servers.serves_alone, "replication"),
+            "a follower redirects a client to its leader",
+        ],
+        calls=["election.on_timeout", "election.become_leader"],
+    ),
+    Step(
+        "Three servers replicate commands",
+        "step-replicate",
+        [
+            "replication.send_entries",
+            "replication.broadcast",
+            "replication.on_heartbeat",
+            "replication.on_append_reply",
+            "replication.propose",
+        ],
+        [
+            "a leader uses the configured heartbeat interval",
+            "no faults",
+            "commands arrive one at a time",
+            "the cluster is idle",
+            "a leader persists an entry before it counts itself",
+        ],
+    ),
+    Step(
+        "A new leader repairs its followers' logs",
+        "step-new-leader",
+        ["replication.end_leadership", "replication.on_append_reply"],
+        [
+            "a leader repairs every small log",
+            "figure 8",
+            "entries of three terms reach a majority one by one",
+            "an entry reaches two of four servers",
+            "one follower rejects and another acknowledges",
+            "a follower rejects every AppendEntries",
+            "a leader is deposed with unsynced entries",
+            "a client retries an overwritten command",
+            "a client retries a command at a new leader",
+            "an acknowledgement arrives two terms late",
+            "a read arrives before the no-op is committed",
+            "the leader crashes before it replies (4)",
+        ],
+    ),
+    Step(
+        "Lost messages are sent again",
+        "step-loss",
+        ["replication.on_heartbeat", "replication.reject_hint"],
+        [
+            "reply 1 to a client is lost",
+            "a follower falls far behind",
+            "a deposed leader has a long uncommitted tail",
+            "sustained load (3 servers, 20% loss, seed 1)",
+        ],
+    ),
+    Step(
+        "Duplicated replies do no harm",
+        "step-duplicates",
+        ["replication.on_append_reply"],
+        [
+            "duplicates of an old rejection",
+            "one of five servers acknowledges four times",
+            "a duplicate of an old request arrives",
+            "a duplicate command follows 1,100 other sessions",
+            "messages are duplicated and reordered",
+            "replies are duplicated while followers lag",
+        ],
+    ),
+    Step(
+        "Snapshots and new members do no harm",
+        "step-compacted",
+        [
+            "replication.count_matching_entries",
+            "replication.on_append_entries",
+            "replication.reject_hint",
+            "replication.send_entries",
+            "replication.advance_commit",
+        ],
+        [
+            "a delayed AppendEntries starts before the snapshot",
+            "a follower is partitioned for a long time (snapshot after 4, batch 64)",
+            "a client writes while the leader is being removed",
+            "a lagging follower confirms a read",
+        ],
+    ),
+)

@@ -1,0 +1,205 @@
+"""The checks of one server. Each stops at its goal, before a timer reaches a later step's function."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextlib import suppress
+
+from distlab.core import MS, Address, Message
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import expect, require, sent
+from grading.lab2_log.quorum.fakes.scripted_peers import Follower
+from grading.lab2_log.quorum.unit_tests import MEMBERS
+from grading.lab2_log.quorum.unit_tests.follower import FollowerBench
+from labs.lab2_log import quorum as q
+
+_LONGEST_WAIT = 1_000 * MS
+_WRITES = (
+    q.Command("alice", 1, q.Append("k", "a")),
+    q.Command("alice", 2, q.Cas("k", "a", "b")),
+)
+
+
+class _Server(FollowerBench):
+    """Server s1, whose peers reply only to these kinds of requests."""
+
+    def __init__(
+        self,
+        solution: Solution,
+        *kinds: type[Message],
+        members: tuple[Address, ...] = MEMBERS,
+        seed: int = 0,
+    ) -> None:
+        self.kinds = kinds
+        self.followers = {"s2": Follower(), "s3": Follower()}
+        super().__init__(solution.module("raft").Raft, q.ServerConfig(members), "s1", seed=seed)
+
+    def reply(self, to: str, message: Message) -> Message | None:
+        if to in self.followers and isinstance(message, self.kinds):
+            return self.followers[to](message)
+        return None
+
+    @property
+    def status(self) -> q.Status:
+        status: q.Status = self.node.probe()
+        return status
+
+    def wait_until(self, goal: Callable[[], object], why: str) -> None:
+        deadline = self.time + _LONGEST_WAIT
+        # A leader that misses the goal runs into a later step's timer, whose stub is not the cause.
+        later_stubs = [NotImplementedError] if self.status.role == "leader" else []
+        with suppress(*later_stubs):
+            while not goal() and self.time < deadline:
+                self.advance(MS)
+        require(goal(), why)
+
+    def require_broadcast(self, wanted: q.PreVote | q.RequestVote, when: str) -> None:
+        kind = type(wanted)
+        self.wait_until(
+            lambda: self.said(kind, to="s2") and self.said(kind, to="s3"),
+            f"Server s1 must send {kind.__name__} to s2 and s3 {when}.",
+        )
+        expect(self.said(kind)[0], wanted, f"A new server's first {kind.__name__} is wrong.")
+
+    def require_reply(self, request: Message, sender: str, wanted: Message, why: str) -> None:
+        start = len(self.effects)
+        self.deliver(request, sender)
+        self.wait_until(
+            lambda: sent(self.effects[start:], type(wanted), to=sender),
+            f"Server s1 did not reply to {type(request).__name__} with {type(wanted).__name__}.",
+        )
+        expect(sent(self.effects[start:], type(wanted), to=sender)[-1], wanted, why)
+
+
+def asks_for_pre_votes(solution: Solution) -> None:
+    server = _Server(solution)
+    server.require_broadcast(q.PreVote(1, 0, 0), "after its election timeout")
+    count = len(server.said(q.PreVote))
+    server.wait_until(
+        lambda: len(server.said(q.PreVote)) > count,
+        "Server s1 got no reply to its PreVote, so it must time out and ask again.",
+    )
+    expect(server.status.term, 0, "Asking for pre-votes must not change the server's term.")
+
+
+def times_out_randomly(solution: Solution) -> None:
+    times = set()
+    for seed in range(12):
+        server = _Server(solution, seed=seed)
+        server.require_broadcast(q.PreVote(1, 0, 0), "after its election timeout")
+        times.add(server.time)
+    require(
+        len(times) > 1,
+        "Twelve new servers all had the same election timeout, which must be random.",
+    )
+
+
+def votes(solution: Solution) -> None:
+    server = _Server(solution)
+    for term, sender, wanted, why in (
+        (1, "s2", q.VoteReply(1, True), "The first candidate of a term must get the vote."),
+        (1, "s2", q.VoteReply(1, True), "The same candidate must get the vote again."),
+        (2, "s3", q.VoteReply(2, True), "A server has a new vote in each term."),
+    ):
+        server.require_reply(q.RequestVote(term, 0, 0), sender, wanted, why)
+    replies = sent(server.deliver(q.RequestVote(1, 0, 0), "s3"), q.VoteReply)
+    for reply in replies[-1:]:
+        expect(reply, q.VoteReply(2, False), "A server in term 2 must reject a request of term 1.")
+
+
+def campaigns(solution: Solution) -> None:
+    server = _Server(solution, q.PreVote)
+    server.require_broadcast(q.RequestVote(1, 0, 0), "after both have granted their pre-votes")
+    expect(server.status.role, "candidate", "A server that asks for votes must be a candidate.")
+
+
+def learns_from_a_denial(solution: Solution) -> None:
+    server = _Server(solution)
+    server.require_broadcast(q.PreVote(1, 0, 0), "after its election timeout")
+    server.deliver(q.PreVoteReply(0, 1, False), "s2")
+    expect(server.status.term, 0, "A denied pre-vote must not start a new term.")
+    server.deliver(q.PreVoteReply(5, 1, False), "s3")
+    expect(server.status.term, 5, "A server must adopt the newer term of a PreVoteReply.")
+
+
+def follows(solution: Solution) -> None:
+    server = _Server(solution, q.PreVote)
+    server.wait_until(lambda: server.said(q.RequestVote), "Server s1 did not become a candidate.")
+    why = "A candidate must follow a server that has won the same term."
+    server.require_reply(q.AppendEntries(1, 0, 0, (), 0), "s2", q.AppendReply(1, True, 0), why)
+    expect((server.status.role, server.status.leader), ("follower", "s2"), why)
+
+
+def wins(solution: Solution) -> None:
+    server = _Server(solution, q.PreVote, q.RequestVote, q.AppendEntries)
+    server.wait_until(
+        lambda: server.status.role == "leader",
+        "Server s1 got all votes, but did not become the leader.",
+    )
+    server.wait_until(
+        lambda: server.said(q.AppendEntries), "The new leader s1 did not start replication."
+    )
+    server.wait_until(
+        lambda: server.status.commit,
+        "Leader s1 did not accept its followers' replies, so it committed nothing.",
+    )
+
+
+def wins_alone(solution: Solution) -> None:
+    server = _Server(solution, members=MEMBERS[:1])
+    server.wait_until(
+        lambda: server.status.role == "leader",
+        "The only server of a cluster must become the leader without any reply.",
+    )
+
+
+def stores_and_applies(solution: Solution) -> None:
+    server = _Server(solution)
+    entries = (q.Entry(1), q.Entry(1, _WRITES[0]), q.Entry(1, _WRITES[1]))
+    why = "A follower must acknowledge the request's last entry, and repeat its round."
+    server.require_reply(
+        q.AppendEntries(1, 0, 0, entries[:2], 0, 7), "s2", q.AppendReply(1, True, 2, 7), why
+    )
+    expect(server.status.state.items, {}, "A follower must not apply uncommitted entries.")
+    server.require_reply(
+        q.AppendEntries(1, 1, 1, entries[1:], 2, 8), "s2", q.AppendReply(1, True, 3, 8), why
+    )
+    expect(
+        server.status.last_index,
+        3,
+        "The follower received entries 1 and 2, and then 2 and 3. Its last index is wrong.",
+    )
+    for _ in range(10):
+        server.advance(server.config.heartbeat)
+        server.deliver(q.AppendEntries(1, 3, 1, (), 2, 8), "s2")
+    why = "The leader's commit index is 2, so the follower must apply exactly two entries."
+    expect(server.status.applied, 2, why)
+    expect(server.status.state.items, {"k": "a"}, why)
+    server.deliver(q.AppendEntries(1, 0, 0, entries[:2], 0, 7), "s2")
+    expect(server.status.commit, 2, "A delayed request must not lower the commit index.")
+    server.crash()
+    server.start()
+    expect(server.status.last_index, 3, "A follower must persist the entries that it acknowledges.")
+
+
+def serves_alone(solution: Solution) -> None:
+    server = _Server(solution, members=MEMBERS[:1])
+    server.wait_until(
+        lambda: server.status.role == "leader", "Server s1 did not become the leader."
+    )
+    server.wait_until(
+        lambda: server.status.commit,
+        "The only server of a cluster must commit its no-op without any reply.",
+    )
+    for command, wanted, why in (
+        (_WRITES[0], q.Reply("alice", 1, None), "The reply to a write is wrong."),
+        (_WRITES[1], q.Reply("alice", 2, "a"), "The reply must have the command's result."),
+        (_WRITES[1], q.Reply("alice", 2, "a"), "A retry must get the stored result."),
+    ):
+        server.require_reply(q.Request(command), "c1", wanted, why)
+
+
+def starts_empty(solution: Solution) -> None:
+    status = _Server(solution).status
+    expect(status.term, 0, "A new server has the wrong term.")
+    expect(status.state, q.State(), "A new server's state machine must be empty.")
