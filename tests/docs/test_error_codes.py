@@ -22,7 +22,7 @@ def test_the_table_of_the_handout_has_every_code() -> None:
         said |= codes(GIVEN / f"{name}.py")
     for name in ("requests", "topics"):
         said |= codes(SHARED / f"{name}.py")
-    page = (ROOT / "docs" / "labs" / "lab2.md").read_text()
+    page = (ROOT / "docs" / "labs" / "lab2-clients.md").read_text()
     table = page.split("{#what-errors-say}")[1].split("\n## ")[0]
     rows = [line.split("|")[1] for line in table.splitlines() if line.startswith("| `")]
     explained = {code for cell in rows for code in re.findall(r"`([A-Z_]+)`", cell)}

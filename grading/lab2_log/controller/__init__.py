@@ -8,7 +8,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
 from distlab.grade.rules import with_rules
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log import failure_models
-from grading.lab2_log.controller import cluster, generate, model, schedules
+from grading.lab2_log.controller import cluster, generate, model, schedules, steps
 from grading.lab2_log.controller.judges import durability, leadership, liveness, situations
 from grading.lab2_log.controller.judges.per_partition import judged_apart, seen_somewhere
 from grading.lab2_log.controller.unit_tests import (
@@ -52,6 +52,7 @@ _PART_E = Part(
     exhaustive=(model.SMALL,),
     faults=ALL_FAULTS,
     runs=23,
+    steps=steps.CONTROLLER,
     smaller=generate.SMALLER,
     promises=(
         Promise(

@@ -10,7 +10,7 @@ from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation, UnitTes
 from distlab.grade.rules import with_rules
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log import failure_models
-from grading.lab2_log.replication import cluster, generate
+from grading.lab2_log.replication import cluster, generate, steps
 from grading.lab2_log.replication.judges import commits, elections, waiting
 from grading.lab2_log.replication.one_node.following import FollowerRulesB, FollowerRulesC
 from grading.lab2_log.replication.one_node.generate import SPEEDS
@@ -56,6 +56,7 @@ _PART_B = Part(
     schedules=(*following.PART_B, *SPEEDS),
     faults=ALL_FAULTS,
     runs=44,
+    steps=steps.FIXED_LEADER,
     smaller=generate.SMALLER,
     promises=(
         Promise(
@@ -154,6 +155,7 @@ _PART_C = Part(
     schedules=electing.PART_C,
     faults=ALL_FAULTS,
     runs=51,
+    steps=steps.LEADER_CHANGES,
     smaller=generate.SMALLER,
     promises=(
         Promise(
