@@ -49,7 +49,7 @@ STEPS = (
     Step(
         "A follower becomes a candidate",
         "step-candidate",
-        ["election.on_pre_vote_reply", "election.become_candidate"],
+        ["election.on_pre_vote_reply", "election.become_candidate", "election.on_timeout"],
         [
             unit_test("both peers grant a pre-vote", servers.campaigns, "election"),
             unit_test("a pre-vote is denied", servers.learns_from_a_denial, "election"),

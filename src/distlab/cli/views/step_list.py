@@ -75,7 +75,7 @@ def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
         )
     earlier = {name for one in part.steps[: step.number - 1] for name in one.writes}
     if extended := [name for name in part.steps[step.number - 1].writes if name in earlier]:
-        yield f"This step fails until you extend {named_functions(extended).replace('`', '')}."
+        yield f"If you have not done this step yet, extend {named_functions(extended).replace('`', '')}."
     if broken and not step.has_failed and not step.unwritten:
         yield from _about_another_stub(lab, part, broken)
     replacement = part.steps[step.number - 1].replaced_by
