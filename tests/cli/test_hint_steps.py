@@ -1,4 +1,4 @@
-"""``distlab hint`` shows the steps of the next unwritten function, or of a named one."""
+"""In a part without ``Part.steps``, ``distlab hint`` is about the next unwritten function, or a named one."""
 
 import shutil
 from pathlib import Path
@@ -18,6 +18,8 @@ def said(tmp_path, monkeypatch, capsys):
     """Run a command in a new project with lab 0, and return its output on one line."""
     for top in ("grading", "labs", "solutions"):
         shutil.copytree(ROOT / top / "lab0_rpc", tmp_path / top / "lab0_rpc")
+    part = tmp_path / "grading/lab0_rpc/frames/__init__.py"
+    part.write_text(part.read_text().replace("steps=STEPS,", ""))
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
     monkeypatch.chdir(tmp_path)
 
@@ -43,14 +45,14 @@ def test_a_written_function_is_shown_only_by_name(said):
     assert said("hint --part 0b --function server.on_start").startswith("0B: Server.on_start")
 
 
-def test_the_steps_continue_where_the_grading_stopped(said):
+def test_the_report_and_the_hint_name_the_same_function(said):
     # The part is begun, but not with its first function.
     echo = FRAMING.with_name("echo.py")
     shutil.copy(ROOT / "solutions/lab0_rpc/reference/echo.py", echo)
     report = said("grade --part 0a")
-    assert "(crc32c)" in report
+    assert "(remainders)" in report
     assert "make hint LAB=0 PART=a" in report
-    assert said("hint --lab 0 --part a").startswith("0A: crc32c")
+    assert said("hint --lab 0 --part a").startswith("0A: remainders")
 
 
 def test_a_broken_promise_comes_before_the_steps(said):

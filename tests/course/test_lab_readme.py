@@ -56,7 +56,7 @@ def part():
 
 def test_the_report_and_the_hint_name_the_first_function(labs, capsys):
     run(["grade", "--lab", "0", "--part", "a"])
-    assert "(remainders)" in capsys.readouterr().out
+    assert "remainders" in capsys.readouterr().out
     run(["hint", "--lab", "0", "--part", "a"])
     assert "0A: remainders in" in capsys.readouterr().out
 

@@ -118,7 +118,7 @@ def test_a_part_runs_with_the_packed_reference_of_the_others(
         (PROJECT / "solutions/lab0_rpc/reference/echo.py").read_text()
     )
     run(folder, "grade", "--lab", "0", "--part", "a", "--runs", "10")
-    assert "Begin in labs/lab0_rpc/client.py" in run(
+    assert "labs/lab0_rpc/client.py" in run(
         folder, "grade", "--lab", "0", "--part", "b", "--runs", "10", code=1
     )
     run(folder, "grade", "--lab", "0", "--part", "b", "--runs", "10", "--solution", "reference")

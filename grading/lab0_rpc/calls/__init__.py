@@ -10,6 +10,7 @@ from grading.lab0_rpc.calls.generate import SMALLER, generate
 from grading.lab0_rpc.calls.judges import costs, effects
 from grading.lab0_rpc.calls.judges import situations as seen
 from grading.lab0_rpc.calls.schedules import SCHEDULES
+from grading.lab0_rpc.calls.steps import STEPS
 
 PARTS = (
     Part(
@@ -21,6 +22,7 @@ PARTS = (
         failure_model=failure_models.CALLS,
         generate=generate,
         schedules=SCHEDULES,
+        steps=STEPS,
         faults=ALL_FAULTS,
         runs=180,
         stress_runs=90,

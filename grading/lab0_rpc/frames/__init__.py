@@ -7,6 +7,7 @@ from grading.lab0_rpc import failure_models
 from grading.lab0_rpc.frames import generate, judges, unit_tests
 from grading.lab0_rpc.frames.cluster import cluster
 from grading.lab0_rpc.frames.schedules import SCHEDULES
+from grading.lab0_rpc.frames.steps import STEPS
 
 PARTS = (
     Part(
@@ -18,6 +19,7 @@ PARTS = (
         failure_model=failure_models.FRAMES,
         generate=generate.generate,
         schedules=SCHEDULES,
+        steps=STEPS,
         faults=frozenset((FaultKind.MESSAGES,)),
         runs=200,
         smaller=generate.SMALLER,
