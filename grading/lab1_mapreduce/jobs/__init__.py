@@ -14,6 +14,7 @@ from grading.lab1_mapreduce.jobs.cluster import cluster, cluster_with_baseline
 from grading.lab1_mapreduce.jobs.judges import commits, liveness, outputs, reexecution, words, work
 from grading.lab1_mapreduce.jobs.judges import situations as seen
 from grading.lab1_mapreduce.jobs.schedules import core, deaths, hard, network, stragglers
+from grading.lab1_mapreduce.jobs.steps import failures
 
 _same_bytes = partial(
     Promise,
@@ -150,6 +151,7 @@ PARTS = (
         failure_model=failure_models.CRASHES,
         generate=generate.worker_faults,
         schedules=deaths.SCHEDULES,
+        steps=failures.STEPS,
         faults=ALL_FAULTS,
         runs=110,
         stress_runs=50,

@@ -122,12 +122,12 @@ class MasterBench(Bench):
         return attempt
 
 
-def missed_output_is_made_again(solution: Solution) -> None:
+def missed_output_is_made_again(solution: Solution, lease: int | None = LEASE) -> None:
     """Check that a map task is re-executed if reducers cannot fetch its output, even though its worker is alive.
 
     The master may wait until several reducers have reported the loss.
     """
-    master = MasterBench(solution, maps=1)
+    master = MasterBench(solution, maps=1, lease=lease)
     output = master.mapped("worker-1")
     for turn in range(TICKS):
         worker = f"worker-{2 + turn % 3}"

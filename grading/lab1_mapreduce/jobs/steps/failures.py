@@ -1,0 +1,145 @@
+"""The steps of part 1C: each mechanism on one node, and then one kind of failure at a time.
+
+The last steps extend only functions of part 1B, which the handout names.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+
+from distlab.grade.lab import Step
+from distlab.grade.unit_tests import unit_test
+from grading.lab1_mapreduce.jobs.steps import masters, recovery
+from grading.lab1_mapreduce.jobs.unit_tests.masters import (
+    failures_are_counted_exactly,
+    missed_output_is_made_again,
+)
+
+_WORKER_CRASH = "a worker with map output crashes permanently (Census, at RunReduce 1)"
+
+STEPS = (
+    Step(
+        "An output is committed atomically",
+        "step-commit",
+        ["commit.is_committed", "commit.write", "commit.commit"],
+        [unit_test("two attempts write one output", recovery.commits_once, "commit")],
+        replaced_by="step-zombies",
+    ),
+    Step(
+        "The master records how attempts end",
+        "step-accept",
+        ["recovery.accept", "recovery.attempt_died"],
+        [
+            unit_test("all attempts of a job complete", masters.finishes_a_job, "recovery"),
+            unit_test("a task's attempts keep failing", failures_are_counted_exactly, "recovery"),
+        ],
+    ),
+    Step(
+        "A lost map output is re-created",
+        "step-lost-output",
+        [
+            "shuffle.timed_out_output",
+            "worker.Worker.on_gone",
+            "recovery.output_lost",
+            "master.Master.on_output_lost",
+        ],
+        [
+            unit_test("a holder does not reply", recovery.reports_a_silent_holder, "worker"),
+            unit_test("a holder replies Gone", recovery.reports_a_missing_output, "worker"),
+            unit_test(
+                "reducers report a lost output",
+                partial(missed_output_is_made_again, lease=None),
+                "master",
+            ),
+        ],
+        replaced_by="step-zombies",
+    ),
+    Step(
+        "Workers send heartbeats, and obey Abandon",
+        "step-heartbeats",
+        ["worker.Worker.on_beat", "worker.Worker.on_abandon"],
+        [
+            unit_test("a worker runs long attempts", recovery.sends_heartbeats, "worker"),
+            "Abandon stops the attempt in each stage",
+            "work continues after Abandon",
+            "a late Abandon is ignored",
+            "a late Gone is ignored",
+            "a late Piece is ignored",
+        ],
+    ),
+    Step(
+        "A job survives a dead worker",
+        "step-leases",
+        [
+            "master.Master.renew_worker_lease",
+            "master.Master.renew_attempt_lease",
+            "master.Master.on_heartbeat",
+            "master.Master.on_attempt_silent",
+            "master.Master.on_worker_silent",
+            "recovery.worker_died",
+        ],
+        [
+            unit_test("no heartbeat names an attempt", recovery.expires_an_attempt, "master"),
+            unit_test("a holder falls silent", recovery.expires_a_holder, "master"),
+            "no faults",
+            "long tasks, no faults",
+            "any message renews a lease",
+            _WORKER_CRASH,
+        ],
+        replaced_by="step-zombies",
+    ),
+    Step(
+        "Workers that return do no harm",
+        "step-zombies",
+        ["master.Master.on_heartbeat"],
+        [
+            # These checks hold for every design, so they can replace those of the earlier steps.
+            _WORKER_CRASH,
+            "any message renews a lease",
+            "a lease lasts for config.lease",
+            "an unreachable map output is re-created although its worker is alive",
+            "the counters of a rejected attempt are ignored",
+            "a failure counts once despite a late heartbeat",
+            "a worker returns after many lease expiries",
+            "every worker is restarted",
+            "a worker is paused before out/",
+            "two attempts of a task write concurrently",
+            "a second incarnation of a worker starts at MapAttempt, 1 ms per step",
+            "a second incarnation of a worker starts at ReduceAttempt, 20 ms per step",
+            "a worker crashes after some outputs are committed",
+            "an old report arrives while its output is being re-created (525 ms late)",
+            "a slow worker is partitioned in the middle of a task",
+            "a map output is fetched in many small pieces",
+            "a task's lease expires twice, and then an attempt is killed",
+        ],
+    ),
+    Step(
+        "A record that crashes the program is skipped",
+        "step-poison",
+        checks=["a record crashes the program"],
+        calls=["skipping.last_gasp", "skipping.one_by_one"],
+    ),
+    Step(
+        "The master survives a restart",
+        "step-checkpoints",
+        checks=[
+            "the master crashes after accepting the job",
+            "the master crashes and restarts",
+            "the master and the worker crash twice before the commit",
+            "the master and the worker crash after all outputs are committed",
+            "late reports are acknowledged after a restart",
+            "a worker with many map outputs crashes permanently and the master restarts",
+        ],
+        calls=["checkpoint.begin_epoch", "checkpoint.restore", "checkpoint.save"],
+    ),
+    Step(
+        "A second master takes over",
+        "step-second-master",
+        checks=[
+            "the first master crashes permanently",
+            "the first master crashes permanently and tasks are long",
+            "the first master crashes permanently while the only worker is busy and messages are slow",
+            "the first master crashes permanently and the worker crashes before it commits",
+        ],
+    ),
+)

@@ -1,0 +1,93 @@
+"""The checks of part 1C's mechanisms, each without a cluster."""
+
+from __future__ import annotations
+
+from distlab.core import SECOND
+from distlab.grade.simulated import Objects
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import expect, require, skeleton_function
+from grading.lab1_mapreduce.jobs.unit_tests.masters import MASTER, TICKS, MasterBench
+from grading.lab1_mapreduce.jobs.unit_tests.workers import WorkerBench
+from labs.lab1_mapreduce import protocol as p
+
+
+def commits_once(solution: Solution) -> None:
+    is_committed = skeleton_function(solution, "commit.is_committed", 2)
+    write = skeleton_function(solution, "commit.write", 3)
+    commit = skeleton_function(solution, "commit.commit", 2)
+    store, key = Objects(), p.part_key("job", 0)
+    slow, fast = (p.Attempt("job", "reduce", 0, MASTER, 1, number) for number in (1, 2))
+    for attempt, line in ((fast, b"fast 1\n"), (slow, b"slow 1\n"), (fast, b"fast 2\n")):
+        write(store, attempt, line)
+    require(not store.exists(key), "An output must be absent until an attempt commits.")
+    require(not is_committed(store, slow), "is_committed must be false before the first commit.")
+    for attempt in (fast, slow):
+        commit(store, attempt)
+        expect(
+            store.get(key) if store.exists(key) else None,
+            b"fast 1\nfast 2\n",
+            "Two attempts wrote lines. The output must be that of the first one that committed.",
+        )
+        require(is_committed(store, slow), "is_committed must be true after any attempt's commit.")
+
+
+def reports_a_silent_holder(solution: Solution) -> None:
+    worker = WorkerBench(solution, p.WorkerConfig((MASTER,), heartbeat=None))
+    attempt = worker.begins(0, "fetching")
+    _require_lost(worker, attempt, "sends no piece for longer than config.fetch_patience")
+
+
+def reports_a_missing_output(solution: Solution) -> None:
+    config = p.WorkerConfig((MASTER,), heartbeat=None, fetch_patience=60 * SECOND)
+    worker = WorkerBench(solution, config)
+    attempt = worker.begins(0, "fetching")
+    worker.deliver(p.Gone(worker.said(p.Fetch)[0].output, 0), "worker-2")
+    _require_lost(worker, attempt, "replies Gone")
+
+
+def _require_lost(worker: WorkerBench, attempt: p.Attempt, cause: str) -> None:
+    worker.comes_to(lambda: worker.said(p.OutputLost))
+    expect(
+        worker.said(p.OutputLost, to=MASTER)[:1],
+        [p.OutputLost(attempt, worker.said(p.Fetch)[0].output)],
+        f"A reducer must report an input as lost if its holder {cause}.",
+    )
+    worker.begins(0, situation="A reducer had reported a lost input")
+
+
+def sends_heartbeats(solution: Solution) -> None:
+    for stage in ("mapping", "fetching", "reducing"):
+        worker = WorkerBench(solution, p.WorkerConfig((MASTER,), fetch_patience=60 * SECOND))
+        attempt = worker.begins(0, stage)
+        require(
+            all(worker.beats(attempt) for _ in range(3)),
+            f"A worker must keep sending heartbeats that name its attempt while it is {stage}.",
+            p.Heartbeat(attempt),
+            "no such heartbeat for a second",
+        )
+
+
+def expires_an_attempt(solution: Solution) -> None:
+    master = MasterBench(solution, maps=1)
+    master.attempt("worker-1", p.RunMap)
+    master.beats("worker-1", None)
+    _require_new_attempt(master, "No heartbeat has named the only map attempt")
+
+
+def expires_a_holder(solution: Solution) -> None:
+    master = MasterBench(solution, maps=1)
+    master.mapped("worker-1")
+    del master.saying["worker-1"]
+    _require_new_attempt(master, "The holder of the only map output has been silent")
+
+
+def _require_new_attempt(master: MasterBench, cause: str) -> None:
+    for _ in range(TICKS):
+        master.tick()
+    reply = master.answer("worker-2")
+    require(
+        isinstance(reply, p.RunMap),
+        f"{cause} for five leases, so the master must assign the map task again.",
+        "RunMap",
+        reply,
+    )
