@@ -102,10 +102,8 @@ def test_a_deferred_unit_test_gets_the_same_cause(project):
         source.replace("register ^ 0xFFFFFFFF", "register")
     )
     own = "--part", "a", "--solution", "own"
-    deferred, at_once = (
-        next(iter(failures(grade(project, *more, bug=own)[1]).values()))
-        for more in ((), ("--export", "junit:../report.xml"))
-    )
+    deferred = grade(project, bug=own)[1].current_step.failure.broken
+    at_once = failures(grade(project, "--export", "junit:../report.xml", bug=own)[1])["RPC-S1"]
     assert not deferred.counterexample
     assert deferred.cause is not None
     assert deferred == at_once

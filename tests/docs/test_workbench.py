@@ -86,7 +86,7 @@ def graded(page: Page, button: str = "#grade", **sources: str) -> str:
 def test_a_skeleton_leads_to_its_first_gap_and_given_files_can_only_be_read(tab: Page) -> None:
     page = workbench(tab, 0, "A")
     assert graded(page) == "0A: 0 of 15 points"
-    assert "Write this next" in page.inner_text("#result")
+    assert "Write remainders in" in page.inner_text("#result")
     page.select_option("#given", "protocol.py")
     page.click(".cm-content")
     page.keyboard.type("scribble")
