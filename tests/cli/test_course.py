@@ -121,7 +121,7 @@ def test_a_part_outside_the_course_is_graded_but_does_not_count(release: Toy) ->
 
 
 def test_hint_stays_within_the_assignment(release: Toy) -> None:
-    assert said(release, "hint", "--assignment", "hw2").startswith("0B: Client.on_start")
+    assert said(release, "hint", "--assignment", "hw2").startswith("0B, step 1")
     assert "is not in hw2" in said(release, "hint", "--assignment", "hw2", "--part", "0a", code=2)
 
 
