@@ -41,8 +41,10 @@ demo course grade watch replay play show trace hint warmup quiz own live combine
 	@$(run)
 
 # Only these two commands need aiohttp and matplotlib, so the others do not install them.
-# A lab needs aiohttp if its playground has HTTP endpoints. LAB may be 8, lab8 or lab8_tail.
-serves_http = $(wildcard $(patsubst %,grading/%/playground/endpoints.py,lab$(value LAB)_* $(value LAB)_* $(value LAB)))
+# LAB may be 8, lab8 or lab8_tail. A lab without a declared system needs aiohttp if it has endpoints.py.
+in_lab = $(wildcard $(patsubst %,grading/%/$1,lab$(value LAB)_* $(value LAB)_* $(value LAB)))
+http_labs = $(shell grep -ls serves_http=True grading/*/__init__.py)
+serves_http = $(filter $(http_labs),$(call in_lab,__init__.py))$(call in_lab,playground/endpoints.py)
 plot $(if $(serves_http),live): .venv/stamp-tail
 
 # BEGIN UNRELEASED before lab 2

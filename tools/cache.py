@@ -15,6 +15,7 @@ from importlib.metadata import distributions
 from pathlib import Path
 
 from distlab.atomic_files import write_atomically
+from distlab.grade.solution import lab_names, load_definition
 
 ROOT = Path(__file__).resolve().parent.parent
 FOLDERS = (
@@ -90,7 +91,15 @@ def with_changed_inputs(inputs: Mapping[str, str]) -> list[str]:
 
 def inputs_of(lab: str) -> str:
     """Return :meth:`Tree.inputs_of_lab` for the current state of the project."""
-    return Tree(ROOT).inputs_of_lab(lab)
+    return Tree(ROOT).inputs_of_lab(lab, ungraded_paths())
+
+
+def ungraded_paths() -> tuple[str, ...]:
+    """Return the prefixes of the paths that only the labs' running systems use."""
+    paths: list[str] = []
+    for name in lab_names():
+        paths += load_definition(name).ungraded_paths
+    return tuple(paths)
 
 
 class Tree:
@@ -121,14 +130,15 @@ class Tree:
             if lab := _lab_of(path):
                 self._named[lab] |= {name.decode() for name in _LAB.findall(text)}
 
-    def inputs_of_lab(self, lab: str) -> str:
+    def inputs_of_lab(self, lab: str, ungraded: tuple[str, ...] = ()) -> str:
         """Return a hash of everything that can affect this lab's grading results.
 
         The hash covers distlab except for its command-line interface, the lab, the labs that it mentions, the
         Python version and the installed packages.
         """
-        folders, commands = ("src/", "labs/", "grading/", "solutions/"), "src/distlab/cli/"
-        seen = (p for p in self._hashes if p.startswith(folders) and not p.startswith(commands))
+        folders = ("src/", "labs/", "grading/", "solutions/")
+        unused = ("src/distlab/cli/", *ungraded)
+        seen = (p for p in self._hashes if p.startswith(folders) and not p.startswith(unused))
         return self._hash(self._without_other_labs(lab.partition("_")[0], seen))
 
     def inputs_of_tests(self, test: str) -> str:

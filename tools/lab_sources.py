@@ -17,12 +17,13 @@ from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.needs import needs_of
 from distlab.grade.project.layout import grading_folder, root, solutions_folder
 from distlab.grader.planted.witnesses import witnesses_file
+from tools.cache import ungraded_paths
 
 
 def hash_of_lab(lab: Lab) -> str:
     """Return a hash of the lab's graders, solutions and skeletons, and of the code that they import from other labs."""
     files = _files(grading_folder(lab.name), solutions_folder(lab.name), root() / "labs" / lab.name)
-    return _hash(_with_imports(files), __version__)
+    return _hash(without_systems(with_imports(without_systems(files))), __version__)
 
 
 def hash_of_live_runs(lab: Lab) -> str:
@@ -43,7 +44,13 @@ def hash_of_part(lab: Lab, part: Part) -> str:
                 files |= _files_of_module(f"{lab.package}.{module}")
     witnesses = _lines_with(witnesses_file(lab), f'"part":"{part.code}"')
     recorded_needs = _lines_with(folder / "needs.json", f'"{part.code}":')
-    return _hash(_with_imports(files), *witnesses, *recorded_needs)
+    return _hash(with_imports(files), *witnesses, *recorded_needs)
+
+
+def without_systems(files: set[Path]) -> set[Path]:
+    """Leave out the modules that only a lab's running system uses."""
+    ungraded = ungraded_paths()
+    return {file for file in files if not file.relative_to(root()).as_posix().startswith(ungraded)}
 
 
 def _component(lab: Lab, part: Part) -> Path:
@@ -79,7 +86,7 @@ def _files_of_module(name: str) -> set[Path]:
     return set()
 
 
-def _with_imports(files: set[Path]) -> set[Path]:
+def with_imports(files: set[Path]) -> set[Path]:
     found = set(files)
     unread = [file for file in files if file.suffix == ".py"]
     while unread:
@@ -91,10 +98,10 @@ def _with_imports(files: set[Path]) -> set[Path]:
 
 @cache
 def _imported_by(file: Path) -> set[Path]:
-    return set[Path]().union(*map(_files_of_module, _imported_names(file)))
+    return set[Path]().union(*map(_files_of_module, imported_names(file)))
 
 
-def _imported_names(file: Path) -> Iterator[str]:
+def imported_names(file: Path) -> Iterator[str]:
     for node in ast.walk(ast.parse(file.read_bytes(), file)):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)

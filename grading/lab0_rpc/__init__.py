@@ -2,6 +2,7 @@
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import System
 from grading.lab0_rpc import calls, clocks, frames, tracing
 
 LAB = Lab(
@@ -11,4 +12,5 @@ LAB = Lab(
     parts=(*frames.PARTS, *calls.PARTS, *tracing.PARTS, *clocks.PARTS),
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
+    system=System(runs_on_hosts=True),
 )

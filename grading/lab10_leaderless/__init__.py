@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import System
 from grading.lab10_leaderless import crdts, dynamo, gossip, paxos, quorums, repair
 
 LAB = Lab(
@@ -14,4 +15,5 @@ LAB = Lab(
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={"C": "live", "F": "paxos.live"},
+    system=System(runs_on_hosts=True),
 )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import KeptCluster, System
 from grading.lab11_payments import bank, escrow, peak, reconciling
 
 LAB = Lab(
@@ -14,4 +15,5 @@ LAB = Lab(
     live={"CELLS": "playground.cells.live"},
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
+    system=System(kept=KeptCluster(), serves_http=True, modules=("playground",)),
 )

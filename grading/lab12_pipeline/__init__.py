@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in
+from distlab.grade.system import KeptCluster, System
 from grading.lab12_pipeline import audit, deployment, job, sinks
 
 LAB = Lab(
@@ -13,4 +14,5 @@ LAB = Lab(
     parts=(job.PART, sinks.PART, deployment.PART, audit.PART),
     needs=(2, 4),
     mutants=mutants_in(__name__),
+    system=System(kept=KeptCluster(), modules=("playground",)),
 )

@@ -2,6 +2,7 @@
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import System
 from grading.lab14_sockets import bids, jobs, scores, tickets
 
 LAB = Lab(
@@ -12,4 +13,5 @@ LAB = Lab(
     live={"A": "tickets.live", "B": "jobs.live", "C": "scores.live", "D": "bids.live"},
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
+    system=System(),
 )

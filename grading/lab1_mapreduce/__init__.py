@@ -2,6 +2,7 @@
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import Jobs, System
 from grading.lab1_mapreduce import jobs
 
 LAB = Lab(
@@ -12,4 +13,8 @@ LAB = Lab(
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={"B": "jobs.live"},
+    system=System(
+        jobs=Jobs(options=("args", "reduces", "skip", "check"), only_for_crashes=("C",)),
+        modules=("own_job", "shared"),
+    ),
 )

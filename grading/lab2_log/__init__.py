@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import KeptCluster, System
 from grading.lab2_log import controller, groups, producer, quorum, replication, storage
 
 LAB = Lab(
@@ -18,7 +19,6 @@ LAB = Lab(
         *producer.PARTS,
         *groups.PARTS,
     ),
-    keeps_data=True,
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={
@@ -28,4 +28,26 @@ LAB = Lab(
         "F": "producer.live",
         "G": "groups.live",
     },
+    system=System(
+        kept=KeptCluster(arguments=("data", "is_remote")),
+        runs_on_hosts=True,
+        modules=(
+            "playground",
+            "shared.client",
+            "shared.compression",
+            "shared.controllers",
+            "shared.decompressors",
+            "shared.kafka",
+            "shared.last_replica",
+            "shared.lost_votes",
+            "shared.offsets_topic",
+            "shared.planned_failover",
+            "shared.record_log",
+            "shared.requests",
+            "shared.status_table",
+            "shared.topic_broker",
+            "shared.topic_configs",
+            "shared.topics",
+        ),
+    ),
 )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import Jobs, KeptCluster, System
 from grading.lab3_scheduler.containers import PART_A, PART_E1
 from grading.lab3_scheduler.fair_shares import PART_B
 from grading.lab3_scheduler.gangs import PART_D
@@ -17,8 +18,19 @@ LAB = Lab(
     title="Cluster scheduler",
     parts=(PART_A, PART_B, PART_C, PART_D, PART_E1, PART_E2, PART_F),
     needs=(1,),
-    keeps_data=True,
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={"A": "containers.live"},
+    system=System(
+        kept=KeptCluster(
+            arguments=("data", "folder"),
+            settings="Settings",
+            # Part 3E1 shares the files of 3A.
+            optional_parts=("E1",),
+        ),
+        jobs=Jobs(
+            options=("args", "reduces", "skip", "check", "queue"), solution_of="lab1_mapreduce"
+        ),
+        modules=("playground", "own_job"),
+    ),
 )

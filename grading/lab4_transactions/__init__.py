@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import KeptCluster, System
 from grading.lab4_transactions import gateways, logtx, messages, outbox, saga, tcc, twophase, xts
 
 LAB = Lab(
@@ -20,7 +21,6 @@ LAB = Lab(
         *xts.PARTS,
         *logtx.PARTS,
     ),
-    keeps_data=True,
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={
@@ -31,4 +31,11 @@ LAB = Lab(
         "E": "messages.live",
         "F": "logtx.live",
     },
+    system=System(
+        # Losing the coordinator's log could leave a transaction half committed, so the data is always kept.
+        kept=KeptCluster(arguments=("data",), settings="Settings", default_data="sql-data"),
+        runs_on_hosts=True,
+        replaced_on_hosts={"live": "twophase.live"},
+        modules=("playground",),
+    ),
 )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import Jobs, System
 from grading.lab5_streaming import acking, checkpoints, end_to_end, event_time, flow, state
 
 LAB = Lab(
@@ -21,4 +22,9 @@ LAB = Lab(
     needs=(2, 4),
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
+    system=System(
+        jobs=Jobs(options=("follow",), resumes=True, stored_by=("sinks",)),
+        # Parts 5D2 and 5E1 run the rest of own_job in a system test.
+        modules=("own_job.launch", "own_job.live_task", "own_job.publisher"),
+    ),
 )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import KeptCluster, System
 from grading.lab6_coordination import patterns, recipes, service, tree
 
 LAB = Lab(
@@ -12,8 +13,10 @@ LAB = Lab(
     title="Coordination",
     parts=(*tree.PARTS, *service.PARTS, *recipes.PARTS, *patterns.PARTS),
     needs=(2,),
-    keeps_data=True,
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={"E2": "patterns.live"},
+    system=System(
+        kept=KeptCluster(arguments=("data",)), runs_on_hosts=True, modules=("playground",)
+    ),
 )

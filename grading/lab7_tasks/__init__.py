@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import System
 from grading.lab7_tasks import actors, lineage, objects, placement, tasks
 
 LAB = Lab(
@@ -13,4 +14,5 @@ LAB = Lab(
     parts=(tasks.PART, objects.PART, placement.PART, lineage.PART, actors.PART),
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
+    system=System(),
 )

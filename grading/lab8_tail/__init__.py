@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import KeptCluster, System
 from grading.lab8_tail import caching, hedging, measuring, overload, partitions, queues
 
 LAB = Lab(
@@ -13,4 +14,5 @@ LAB = Lab(
     parts=(measuring.PART, hedging.PART, queues.PART, overload.PART, partitions.PART, caching.PART),
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
+    system=System(kept=KeptCluster(), serves_http=True, modules=("playground",)),
 )

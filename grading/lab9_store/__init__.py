@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.system import KeptCluster, System
 from grading.lab9_store import checking, committing, merging, operations, sharding, tables
 
 LAB = Lab(
@@ -19,8 +20,12 @@ LAB = Lab(
         *operations.PARTS,
     ),
     needs=(2,),
-    keeps_data=True,
     live={"AMBASSADOR": "playground.ambassador"},
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
+    system=System(
+        kept=KeptCluster(arguments=("data", "folder", "is_remote")),
+        runs_on_hosts=True,
+        modules=("playground",),
+    ),
 )

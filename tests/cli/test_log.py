@@ -165,4 +165,4 @@ def test_a_consumer_waits_for_new_records_and_exits_on_ctrl_c(project: Project) 
 
 def test_without_a_running_log_it_says_how_to_start_one(tmp_path: Path) -> None:
     said = Project(tmp_path).log("topics", code=3)
-    assert "no log is running here. Start one in another terminal: make live LAB=2 KEEP=1" in said
+    assert "Start it in another terminal: make live LAB=2 KEEP=1" in said

@@ -13,7 +13,7 @@ from distlab.grade.playground.control import connected, crash_nodes
 from distlab.live import ControlClient
 from grading.lab12_pipeline.playground.model import CLIENT, OUTPUTS, Audit, ListTotals, Report
 
-_connected = partial(connected, "lab12_pipeline", "lab 12 is not running here. Start it")
+_connected = partial(connected, "lab12_pipeline")
 
 
 def _ask(control: ControlClient, node: str, operation: Operation) -> Any:

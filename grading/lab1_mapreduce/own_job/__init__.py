@@ -5,7 +5,3 @@ presents that to the solution as an ``App``. ``launch`` prepares the cluster, an
 """
 
 PARTS = ("A", "B", "C")
-STORED_BY = ()
-RESUMES = False
-ONLY_FOR_CRASHES = ("C",)
-OPTIONS = ("args", "reduces", "skip", "check")

@@ -11,7 +11,7 @@ from distlab.batch.protocol import MAX_TASKS
 from distlab.core import Store
 from distlab.core.codec import encode
 from distlab.jobs import JobRequest, SubmittedJob, UnusableJob
-from grading.lab1_mapreduce.own_job.driver import Driver
+from grading.lab1_mapreduce.shared.job_driver import Driver
 from grading.lab3_scheduler.own_job import PARTS
 from grading.lab3_scheduler.own_job.task import RunTask
 from labs.lab1_mapreduce.protocol import JobSpec, Phase, Split

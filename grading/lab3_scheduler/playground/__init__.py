@@ -3,6 +3,3 @@
 ``manager``, ``node`` and ``master`` extend the solution's three nodes, and rely only on the lab's protocol. The
 master turns jobs into applications (``dispatcher``), and each container runs one ``attempt`` of a task.
 """
-
-OPTIONAL_PARTS = ("E1",)
-"""The parts that are left out until the student has written them, because they share the files of part 3A."""

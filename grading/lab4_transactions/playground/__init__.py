@@ -4,6 +4,3 @@ Rows do not fit into the lab's messages, so this follows XA. A client runs its s
 one that the database's ``participant`` keeps for it (``distlab.sql.routes``). The ``teller`` then asks the
 ``coordinator`` to commit steps that only name this work.
 """
-
-DEFAULT_DATA = "sql-data"
-"""The data is always kept, because losing the coordinator's log could leave a transaction half committed."""

@@ -9,10 +9,6 @@ from distlab.check import Verdict
 from distlab.grade.lab import Solution, SystemTest, UnitTest
 
 PARTS = ("A1", "B1", "B2", "C1", "D1", "D2", "E1")
-STORED_BY = ("sinks",)
-RESUMES = True
-ONLY_FOR_CRASHES = ()
-OPTIONS = ("follow",)
 
 
 def _check(solution: Solution) -> Verdict:

@@ -27,7 +27,7 @@ def crash(nodes: tuple[str, ...], seconds: int) -> None:
     The nodes g1, s1 and q1 share a process, as do those of the other replicas. "gateway" means g1, g2 and g3.
     """
     nodes = tuple(one for node in nodes for one in (_GATEWAYS if node == "gateway" else [node]))
-    with connected("lab6_coordination", "no ensemble is running here. Start one") as control:
+    with connected("lab6_coordination") as control:
         crash_nodes(control, nodes, seconds)
 
 

@@ -17,7 +17,7 @@ from grading.lab9_store.playground.members import MACHINES
 @click.option("--for", "seconds", type=click.IntRange(0, 86_400), default=3, help="seconds down")
 def crash(machines: tuple[str, ...], seconds: int) -> None:
     """Kill these machines with SIGKILL, and restart them later."""
-    with connected("lab9_store", "no store is running here. Start one") as control:
+    with connected("lab9_store") as control:
         for machine in machines:
             control.crash(machine, seconds * SECOND)
     click.echo(f"killed {', '.join(machines)}; back in {seconds} s")

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from pathlib import Path
 
 import msgspec
 
 from distlab.cli.state_folder import own_folder, write
-from distlab.grade.project.layout import root
+from distlab.core.source import source_files
+from distlab.grade.project.layout import grading_folder, lab_names, root
+from distlab.grade.solution import load_definition
 from distlab.grader.processes.cache_files import file_digest
 from distlab.grader.reports.result import PartResult, Report
 
@@ -39,7 +44,27 @@ def _key(part: PartResult, promise: str) -> str:
 
 
 def _digest(part: PartResult) -> str:
-    return " ".join(file_digest(root() / module) for module in part.modules)
+    files = [root() / module for module in part.modules]
+    return " ".join(map(file_digest, [*files, *_helpers(files)]))
+
+
+def _helpers(files: Sequence[Path]) -> list[Path]:
+    """Return the student's additional modules that these files mention, directly or indirectly."""
+    if not files or (lab := files[0].parent.name) not in lab_names():
+        return []
+    ours = {module for part in load_definition(lab).parts for module in part.modules}
+    ours.update(file.stem for file in grading_folder(lab).glob("given/*.py"))
+    unused = [file for file in sorted(source_files(files[0].parent)) if _name(file) not in ours]
+    found = list(files)
+    for file in found if unused else ():  # the loop appends to the list
+        with suppress(OSError):
+            words = set(re.findall(r"\w+", file.read_text(errors="replace")))
+            found += [each for each in unused if _name(each) in words and each not in found]
+    return found[len(files) :]
+
+
+def _name(module: Path) -> str:
+    return module.parent.name if module.stem == "__init__" else module.stem
 
 
 def _stored() -> dict[str, str]:

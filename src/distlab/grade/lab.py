@@ -44,6 +44,7 @@ from distlab.grade.project.layout import (
 from distlab.grade.project.markers import is_unwritten
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller, smaller_shapes
+from distlab.grade.system import System
 from distlab.old_names.fields import WithOldFields
 from distlab.sim.timeline import Calls
 from distlab.trace import Event, Kind, Trace
@@ -512,7 +513,18 @@ class Lab(Struct, frozen=True, kw_only=True):
     live: Mapping[str, str] = {}
     """For each part with its own live run, the module that defines that run, such as ``{"D": "quorum.live"}``."""
     keeps_data: bool = False
-    """Whether the lab's ``playground`` function accepts ``data``, the directory that ``make live DATA=`` names."""
+    """Whether ``make live`` takes ``DATA``. Set it only in a lab without a ``system``."""
+    system: System | None = None
+    """What ``make live`` can do besides the checked runs."""
+
+    def __post_init__(self) -> None:
+        if self.system is not None:
+            force_setattr(self, "keeps_data", self.system.keeps_data)
+
+    @property
+    def ungraded_paths(self) -> tuple[str, ...]:
+        """The prefixes of the paths in the project whose code no grading runs."""
+        return self.system.paths(self.name) if self.system else ()
 
     @property
     def package(self) -> str:

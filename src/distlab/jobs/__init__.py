@@ -1,14 +1,6 @@
 """What a lab needs to run a user's own job: ``make live LAB=n JOB=job.py INPUT=path OUT=directory``.
 
-Such a lab has a package ``own_job`` with these constants:
-
-- ``PARTS``: the codes of the parts that jobs use.
-- ``ONLY_FOR_CRASHES``: the parts whose stubs may remain in other parts' files, unless the user asks for crashes.
-- ``OPTIONS``: the fields of :class:`JobOptions` that it accepts, apart from ``parallelism`` and ``crash``.
-- ``RESUMES``: whether an interrupted job continues from its stored state.
-- ``STORED_BY``: the solution's modules that decide the format of that state.
-- ``SOLUTION_OF``, optionally: another lab, to whose solution these parts and modules belong.
-
+Such a lab declares :class:`distlab.grade.system.Jobs`, and has a package ``own_job``.
 Once the solution is loaded, the command calls ``own_job.launch.prepare`` with a :class:`JobRequest`, and runs the
 :class:`PreparedJob` or :class:`SubmittedJob` that it returns.
 """

@@ -19,6 +19,8 @@ from distlab.old_names.warning import deprecated
 Function = Callable[..., Any]
 Post = Callable[[Callable[[], None]], None]
 
+OPTIONAL_PARTS = ("E1",)
+DEFAULT_DATA = "sql-data"
 GATEWAY = "g1"
 """The first of lab 6's gateways. Release 0.1.0 had only one."""
 LARGEST_DATA = 16 << 10

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import importlib
-import importlib.util
-import inspect
 import os
 import sys
 from collections.abc import Callable
@@ -15,10 +13,12 @@ from pathlib import Path
 
 import click
 
+from distlab.cli.clusters.doubts import doubts
 from distlab.cli.clusters.kept import keep_running
 from distlab.cli.clusters.preparation import forget_earlier, why_not
 from distlab.cli.clusters.screens import Head, stopped_text
 from distlab.cli.clusters.surroundings import CONNECTING, placement, status_page
+from distlab.cli.clusters.undeclared_system import system_of
 from distlab.cli.program import FAILED, INTERRUPTED, NotReady, usage
 from distlab.cli.progress import has_passed
 from distlab.cli.terminal.screen import Screen
@@ -32,6 +32,7 @@ from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.playground import Playground, with_host_ports
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.solution import Solution, load_whole
+from distlab.grade.system import KeptCluster
 from distlab.live.hosts.fleet import Fleet
 
 
@@ -55,7 +56,7 @@ class KeptLab:
         lab = self.lab
         screen = Screen()
         try:
-            optional = getattr(importlib.import_module(self._package), "OPTIONAL_PARTS", ())
+            optional = self._declared(is_loaded=False).optional_parts
             loaded, replaced = load_whole(lab, self.solution, optional=optional)
             create = self._factory(loaded, data)
             playground = create()
@@ -82,27 +83,34 @@ class KeptLab:
             screen.say(stopped_text(self.fleet))
             return INTERRUPTED
 
+    def _declared(self, *, is_loaded: bool) -> KeptCluster:
+        kept = system_of(self.lab, is_loaded=is_loaded).kept
+        assert kept is not None
+        return kept
+
     def _factory(self, loaded: Solution, data: Path | None) -> Callable[[], Playground]:
         module = importlib.import_module(f"{self._package}.cluster")
-        accepted = inspect.signature(module.playground).parameters
+        kept = self._declared(is_loaded=True)
         options: dict[str, object] = {}
         if data:
             options["data"] = data
-        if self.fleet and "is_remote" in accepted:
+        if self.fleet and "is_remote" in kept.arguments:
             options["is_remote"] = True
-        if "folder" in accepted:
+        if "folder" in kept.arguments:
             options["folder"] = self.folder
         if self.config:
-            if "settings" not in accepted:
+            if not kept.settings:
                 usage(f"the cluster of {self.lab.name} has no configuration file: remove CONFIG")
-            options["settings"] = read_toml(self.config, module.Settings, module.Settings.__doc__)
+            settings = getattr(module, kept.settings)
+            options["settings"] = read_toml(self.config, settings, settings.__doc__)
         return partial(module.playground, loaded, **options)
 
     def _authors(self, playground: Playground, replaced: list[Part]) -> list[str]:
         if self.solution != "own":
             return []
         if playground.parts:
-            return whose_parts(self.lab, playground.parts, replaced, "cluster")
+            authors = whose_parts(self.lab, playground.parts, replaced, "cluster")
+            return authors + doubts(self.lab, playground.parts, replaced)
         return whose_code(LiveRuns(self.lab), self._package, replaced)
 
     def _serve(self, playground: Playground, authors: list[str]) -> int:

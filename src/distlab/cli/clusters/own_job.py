@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import importlib
-import importlib.util
 import os
 import re
 import signal
@@ -13,11 +12,12 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from types import ModuleType
 
+from distlab.cli.clusters.doubts import doubts
 from distlab.cli.clusters.preparation import why_not
 from distlab.cli.clusters.screens import Head, painter
 from distlab.cli.clusters.surroundings import status_page
+from distlab.cli.clusters.undeclared_system import system_of
 from distlab.cli.clusters.user_file import import_file
 from distlab.cli.program import FAILED, INTERRUPTED, PASSED, USAGE, usage
 from distlab.cli.state_folder import own_folder
@@ -32,6 +32,7 @@ from distlab.grade.playground import fresh_noise
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.solution import load_definition, load_whole, unwritten
+from distlab.grade.system import Jobs
 from distlab.jobs import (
     JobFailed,
     JobFile,
@@ -67,33 +68,35 @@ class JobCommand:
 
 def run_job(lab: Lab, solution: str, command: JobCommand) -> int:
     """Run or continue the job, and return the exit code."""
-    if importlib.util.find_spec(f"grading.{lab.name}.own_job") is None:
+    if (jobs := system_of(lab).jobs) is None:
         usage(f"{lab.name} runs no jobs of your own: remove JOB")
-    package = importlib.import_module(f"grading.{lab.name}.own_job")
     for name in command.options.given():
-        if name not in ("parallelism", "crash", *package.OPTIONS):
+        if name not in ("parallelism", "crash", *jobs.options):
             usage(f"the jobs of {lab.name} have no option {name.upper()}: remove it")
-    lab = load_definition(getattr(package, "SOLUTION_OF", lab.name))
+    host = lab.name
+    lab = load_definition(jobs.solution_of or host)
     screen = Screen()
     try:
-        return _run(screen, lab, package, solution, command)
+        return _run(screen, host, jobs, solution, command)
     except (JobFailed, UnusableJob) as error:
         return _report(screen, type(error).__name__, str(error))
     except ProgramError as error:
         return _report_failure(screen, lab, error.failure)
     except KeyboardInterrupt:
-        then = "continues from the last checkpoint" if package.RESUMES else "starts the job again"
+        then = "continues from the last checkpoint" if jobs.resumes else "starts the job again"
         screen.say(f"stopped. The same command {then}.")
         return INTERRUPTED
 
 
-def _run(screen: Screen, lab: Lab, package: ModuleType, solution: str, command: JobCommand) -> int:
+def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobCommand) -> int:
+    """Run the job on the system of the lab ``host``."""
+    lab = load_definition(jobs.solution_of or host)
     files, skipped = find_files(command.source, command.out)
-    ignored = () if command.options.crash else package.ONLY_FOR_CRASHES
+    ignored = () if command.options.crash else jobs.only_for_crashes
     loaded, replaced = load_whole(lab, solution, is_prior=True, ignoring=ignored)
     try:
-        launch = importlib.import_module(f"{package.__name__}.launch")
-        stored_by = {name: loaded.module(name).__file__ or "" for name in package.STORED_BY}
+        launch = importlib.import_module(f"grading.{host}.own_job.launch")
+        stored_by = {name: loaded.module(name).__file__ or "" for name in jobs.stored_by}
     except Exception as error:
         raise JobFailed(f"{lab.name} cannot start: {why_not(error, lab)}") from None
     earlier = set(sys.modules)
@@ -108,18 +111,21 @@ def _run(screen: Screen, lab: Lab, package: ModuleType, solution: str, command: 
     )
     prepared: PreparedJob | SubmittedJob = launch.prepare(request)
     about = [*prepared.about, *input_lines(files, skipped)]
+    warnings = []
     if solution == "own":
+        warnings = [styled(f"  {line}", "odd") for line in doubts(lab, prepared.parts, replaced)]
         about += whose_parts(lab, prepared.parts, replaced, "job")
     digests = {name: digest_of(text_of(Path(file)).encode()) for name, file in stored_by.items()}
     identity = Identity(lab.name, sorted(job.digests.values()), _relative_names(files), digests)
-    with claimed(command.out, identity if package.RESUMES else None) as folder:
-        if package.RESUMES:
+    with claimed(command.out, identity if jobs.resumes else None) as folder:
+        if jobs.resumes:
             check_store(command.out)
         screen.show(Head(f"{lab.name}: {command.job}", solution, about))
+        screen.lines(warnings)
         was_complete = (command.out / SUCCESS).exists()
         began = time.monotonic()
         if isinstance(prepared, SubmittedJob):
-            cluster = own_folder() / "live" / package.__name__.split(".")[1]
+            cluster = own_folder() / "live" / host
             with contextlib.suppress(OSError):  # the cluster may belong to another project
                 screen.say(f"  status page: {(cluster / 'page').read_text()}")
             summary = _follow(screen, prepared, folder)
@@ -135,6 +141,7 @@ def _run(screen: Screen, lab: Lab, package: ModuleType, solution: str, command: 
         else f"done after {time.monotonic() - began:.1f} s"
     )
     screen.lines([styled(f"  {ending}", "good"), *(styled(f"  {line}") for line in summary)])
+    screen.lines(warnings)
     return PASSED
 
 

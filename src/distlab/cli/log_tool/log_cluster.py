@@ -9,13 +9,11 @@ import importlib
 import time
 from collections.abc import Sequence
 from importlib.util import find_spec
-from pathlib import Path
 from typing import Any, Final
 
 import msgspec
 
 from distlab.cli.program import NotReady
-from distlab.cli.state_folder import own_folder
 from distlab.core.values import SECOND, Info, Ok, Operation
 from distlab.course.assignments.loading import load_lab
 
@@ -69,7 +67,8 @@ class Cluster:
     """Connection to the running cluster."""
 
     def __init__(self) -> None:
-        from distlab.live.supervision.control_socket import ControlClient, NotRunning
+        from distlab.grade.project.kept_cluster import connect_to
+        from distlab.live.supervision.control_socket import NotRunning
 
         load_lab(_LAB)
         package = f"grading.{_LAB}.shared"
@@ -78,14 +77,10 @@ class Cluster:
         self.requests: Any = importlib.import_module(f"{package}.requests")
         self.table: Any = importlib.import_module(f"{package}.status_table")
         self.brokers: Any = importlib.import_module(f"labs.{_LAB}.brokers")
-        where = own_folder() / "live" / _LAB / "door"
-        not_running = (
-            "no log is running here. Start one in another terminal: make live LAB=2 KEEP=1"
-        )
         try:
-            self._client = ControlClient(Path(where.read_text()))
-        except (FileNotFoundError, NotRunning):
-            raise NotReady(not_running) from None
+            self._client = connect_to(_LAB)
+        except NotRunning as error:
+            raise NotReady(str(error)) from None
 
     def ask(self, operation: Operation, node: str = _GATEWAY) -> Any:
         """Send an operation to the gateway, or to ``node``; returns its result. Raises ``Refusal``."""

@@ -7,7 +7,6 @@ The run is :func:`distlab.grade.live.perform`; its workload and faults are in th
 from __future__ import annotations
 
 import contextlib
-import importlib
 import importlib.util
 import os
 from pathlib import Path
@@ -27,6 +26,7 @@ from distlab.cli.clusters.screens import fault_words as fault_words
 from distlab.cli.clusters.screens import judged_lines as judged_lines
 from distlab.cli.clusters.screens import painter, stopped_text
 from distlab.cli.clusters.surroundings import CONNECTING, placement, status_page
+from distlab.cli.clusters.undeclared_system import system_of
 from distlab.cli.extras import TAIL, require_extra
 from distlab.cli.hosts_file import hosts_option, read_hosts
 from distlab.cli.paths import Typed
@@ -47,17 +47,13 @@ from distlab.grade.live import (
 )
 from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.layout import NoSuchThing, find_lab_name, root
+from distlab.grade.project.layout import NoSuchThing, find_lab_name, lab_names, root
 from distlab.grade.solution import SOLUTIONS, Solution, load_whole
+from distlab.grade.system import System
 from distlab.grader.processes.runner import parts_of
 from distlab.jobs import JobOptions
 from distlab.live.hosts.fleet import Fleet
 from distlab.live.hosts.host import HostError
-
-_ON_HOSTS = (0, 2, 4, 6, 9, 10, 13)
-"""The labs whose nodes share no files, so that they can run on several machines."""
-_WITHOUT_LOCAL_FILES = {"grading.lab4_transactions.live": "grading.lab4_transactions.twophase.live"}
-"""The runs that replace those whose judges open the nodes' databases."""
 
 
 @click.command()
@@ -158,36 +154,28 @@ def live(
     if names := ["out"] if out else options.given():
         usage(f"{names[0].upper()} is for your own job: add JOB=job.py")
     fleet = Fleet(read_hosts(hosts), name, root()) if hosts else None
-    if fleet and load_lab(name).number not in _ON_HOSTS:
-        labs = ", ".join(map(str, _ON_HOSTS))
+    known = load_lab(name)
+    system = system_of(known)
+    if fleet and not system.runs_on_hosts:
+        others = (each for each in map(load_lab, lab_names()) if system_of(each).runs_on_hosts)
+        labs = ", ".join(str(each.number) for each in others)
         usage(f"{name} runs on one machine only: remove HOSTS, which works for labs {labs}")
     if fleet and data:
         usage("each run on HOSTS starts with empty disks: remove DATA or HOSTS")
-    if data and not load_lab(name).keeps_data:
+    if data and not system.keeps_data:
         usage(f"{name} keeps no data between runs: run it without DATA")
     keep = keep or bool(data or config)
-    if (root() / "grading" / name / "playground" / "endpoints.py").exists():
+    if system.serves_http:
         require_extra(f"running {name} live", "tail", {"aiohttp": TAIL["aiohttp"]})
     prepare_machine()
-    known = load_lab(name)
-    if part and keep:
-        usage("a kept cluster runs the whole lab: remove PART")
     if keep:
-        module = f"grading.{name}.playground"
+        default = _default_data(name, system, part, is_remote=bool(fleet))
+        data = data or default
     else:
         module = _choose_run(known, part, solution, has_input=bool(source))
-    if fleet and module in _WITHOUT_LOCAL_FILES:
-        if part:
-            usage(f"part {part} needs its databases on this machine: remove PART or HOSTS")
-        module = _WITHOUT_LOCAL_FILES[module]
-    if importlib.util.find_spec(module) is None:
-        if keep:
-            usage(f"{name} cannot be kept running: it has no service to connect to")
-        raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
-    if keep and (default := getattr(importlib.import_module(module), "DEFAULT_DATA", "")):
-        if fleet:
-            usage(f"the kept cluster of {name} needs its data on this machine: remove HOSTS")
-        data = data or str(root() / default)
+        module = _run_for_hosts(name, system, module, part) if fleet else module
+        if importlib.util.find_spec(module) is None:
+            raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
     runs = own_folder() / "live"
     with locked_folder(runs, name) as folder:
         kept = KeptLab(known, solution, folder, fleet, metrics, config, yes, port)
@@ -201,6 +189,24 @@ def live(
             return _run(module, known, solution, given, folder, fleet, metrics, port)
         except (HostError, NotFit) as error:
             raise NotReady(str(error)) from error
+
+
+def _default_data(name: str, system: System, part: str, *, is_remote: bool) -> str:
+    """Check that the lab's cluster can be kept with these options, and return its data directory or ""."""
+    if system.kept is None:
+        usage(f"{name} cannot be kept running: it has no service to connect to")
+    if part:
+        usage(f"{name} has only one kept cluster: remove PART")
+    if system.kept.default_data and is_remote:
+        usage(f"the kept cluster of {name} needs its data on this machine: remove HOSTS")
+    return system.kept.default_data and str(root() / system.kept.default_data)
+
+
+def _run_for_hosts(name: str, system: System, module: str, part: str) -> str:
+    other = system.replaced_on_hosts.get(module.removeprefix(f"grading.{name}."))
+    if other and part:
+        usage(f"part {part} needs its databases on this machine: remove PART or HOSTS")
+    return f"grading.{name}.{other}" if other else module
 
 
 def _choose_run(lab: Lab, part: str, solution: str, *, has_input: bool) -> str:

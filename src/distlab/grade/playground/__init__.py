@@ -1,12 +1,7 @@
 """Playgrounds: a lab's cluster runs as real processes for interactive use, without faults or checks, until Ctrl-C.
 
 A lab defines its playground in ``grading/labN_name/playground/cluster.py``, as ``playground(solution) ->
-Playground``. A playground that serves HTTP has a module ``endpoints.py``, and ``make live`` then installs aiohttp.
-
-The function may also take the run's ``folder``, its ``data`` directory, and ``settings``. These come from the TOML file
-that ``CONFIG`` names, as an instance of the module's Struct ``Settings``, whose docstring is shown after a mistake.
-The package's ``OPTIONAL_PARTS`` are left out while they are unwritten, so that they do not displace finished parts.
-Its ``DEFAULT_DATA`` names a directory of the project for a cluster that must always keep its data.
+Playground``. It declares any further arguments in :class:`distlab.grade.system.KeptCluster`.
 """
 
 from __future__ import annotations

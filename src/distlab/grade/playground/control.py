@@ -4,26 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from pathlib import Path
 
 import click
 
 from distlab.core.values import SECOND
-from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.layout import lab_argument, root
+from distlab.grade.project.kept_cluster import connect_to
 from distlab.live import ControlClient, NotRunning
 
 
 @contextmanager
-def connected(lab_name: str, advice: str) -> Iterator[ControlClient]:
-    """Yield a connection. If nothing is running, fail with ``advice`` and the command that starts the playground."""
-    socket_path = root() / ".distlab" / "live" / lab_name / "door"
+def connected(lab_name: str, advice: str = "") -> Iterator[ControlClient]:
+    """Yield a connection, or end the command with a message that says what to do. ``advice`` is not used."""
     try:
-        with ControlClient(Path(socket_path.read_text())) as control:
+        with connect_to(lab_name) as control:
             yield control
-    except (FileNotFoundError, NotRunning):
-        advice += f" in another terminal: make live LAB={lab_argument(lab_name)} KEEP=1"
-        raise click.ClickException(adapt_commands(advice)) from None
+    except NotRunning as error:
+        raise click.ClickException(str(error)) from None
 
 
 def crash_nodes(control: ControlClient, nodes: Sequence[str], seconds: int) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.layout import lab_number, root
+from distlab.grade.project.layout import lab_argument, root
 from distlab.live.supervision.control_socket import ControlClient, NotRunning
 
 
@@ -16,7 +16,7 @@ def connect_to(lab_name: str) -> ControlClient:
     except PermissionError:
         raise NotRunning("only the user who started this cluster can use it") from None
     except (OSError, NotRunning):
-        number = lab_number(lab_name)
+        number = lab_argument(lab_name)
         advice = adapt_commands(f"Start it in another terminal: make live LAB={number} KEEP=1")
         if not (root() / "grading").is_dir():
             advice = "Name the course's directory: export DISTLAB_ROOT=/path/to/course"

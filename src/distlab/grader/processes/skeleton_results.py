@@ -20,6 +20,7 @@ import msgspec
 
 from distlab import __version__
 from distlab.grade.project.layout import solutions_folder
+from distlab.grade.solution import load_definition
 from distlab.grader.processes.cache_files import snapshot
 from distlab.grader.reports.result import PartResult
 
@@ -77,8 +78,10 @@ def _encoded(lab: str, files: Mapping[str, bytes], results: Iterable[PartResult]
 def _header(lab: str, files: Mapping[str, bytes], body: bytes) -> bytes:
     """Return the first line of the file: a hash of the results and of what they depend on."""
     digest = hashlib.sha256(__version__.encode() + body)
-    for path in sorted(path for path in files if _is_input(lab, path)):
-        digest.update(os.fsencode(path) + hashlib.sha256(files[path]).digest())
+    ungraded = load_definition(lab).ungraded_paths
+    for path in sorted(files):
+        if _is_input(lab, path) and not path.startswith(ungraded):
+            digest.update(os.fsencode(path) + hashlib.sha256(files[path]).digest())
     return msgspec.json.encode(digest.hexdigest())
 
 
