@@ -44,6 +44,7 @@ from distlab.grade.scenario import Call, Scenario
 from distlab.grader.pytest_tests.simulation import scenarios, simulate
 from distlab.grader.pytest_tests.student_tests import Property, Schedule
 from distlab.hosted import Invoke, program
+from distlab.plain_jobs import run_job
 from distlab.sim import Simulation
 from distlab.trace import EVERYTHING, Event, Kind
 
@@ -81,6 +82,7 @@ __all__ = [  # noqa: PLE0604 - the names of the faults are strings too
     "permanent_crashes",
     "program",
     "rot",
+    "run_job",
     "scenarios",
     "simulate",
     "slow_disks",

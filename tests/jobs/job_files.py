@@ -12,6 +12,7 @@ import pytest
 import labs  # noqa: F401  # before any load_lab, as in tests/labs/conftest.py
 from distlab.core.objects import Objects
 from distlab.jobs import JobFile, JobOptions, JobRequest
+from distlab.jobs.mapreduce.commands import end_commands
 from tests.labs.solutions import modules
 
 OUT = Path("out")
@@ -41,6 +42,7 @@ def directory_fixture():
         monkeypatch.setattr(sys, "path", [str(tmp_path), *sys.path])
         with patch.dict(os.environ):  # Hadoop Streaming describes each task in the environment
             yield
+        end_commands()
         sys.modules.pop("users_job", None)
         sys.path_importer_cache.pop(str(tmp_path), None)
 

@@ -43,7 +43,7 @@ def test_the_output_and_hidden_files_are_not_input(given):
 def test_a_file_with_two_names_is_read_once():
     INPUT.touch()
     Path("link").symlink_to(INPUT)
-    assert find_files(".", OUT) == ([INPUT], [Path("link")])
+    assert find_files(".", OUT) == ([INPUT], [])
 
 
 @pytest.mark.parametrize(

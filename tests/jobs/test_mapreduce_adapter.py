@@ -8,6 +8,7 @@ import msgspec
 import pytest
 
 from distlab.jobs import JobFailed
+from distlab.jobs.mapreduce.program import Settings
 from tests.jobs.job_files import directory_fixture, mapreduce, raises, reference_fixture, write_job
 
 reference = reference_fixture("1")
@@ -20,7 +21,7 @@ UNORDERED = "has delivered keys out of order"
 @pytest.fixture
 def adapter():
     job = write_job("def map(line): yield line, 1\ndef reduce(key, values): return sum(values)")
-    settings = mapreduce("programs.program").Settings(job, (), 0, work=".", maps=2)
+    settings = Settings(job, (), 0, work=".", maps=2)
     adapter = mapreduce("adapter").Adapter([msgspec.msgpack.encode(settings)], Random(0))
     yield adapter
     if adapter._values:  # a failed attempt leaves this file open, because its process exits

@@ -5,7 +5,6 @@ import pytest
 from distlab.jobs import JobFailed, UnusableJob
 from tests.jobs.job_files import (
     directory_fixture,
-    mapreduce,
     published,
     raises,
     reference_fixture,
@@ -14,15 +13,6 @@ from tests.jobs.job_files import (
 
 reference = reference_fixture("1")
 directory = directory_fixture()
-
-
-@pytest.fixture(scope="module", autouse=True)
-def process_group(reference):
-    """End the leader of the commands' process group, which would otherwise run until pytest exits."""
-    leader = mapreduce("programs.commands")._group_leader
-    yield
-    leader().communicate()
-    leader.cache_clear()
 
 
 @pytest.mark.parametrize(

@@ -1,5 +1,6 @@
 """The driver publishes a job's output only if every task is accounted for and every requested check passes."""
 
+from itertools import count
 from types import SimpleNamespace
 
 import pytest
@@ -49,16 +50,28 @@ def test_the_order_of_the_manifests_does_not_matter():
 @pytest.mark.parametrize(
     ("runs", "message"),
     [
-        ([[1, 2], [1, 3]], r"b'2\n' where a sequential run has b'3\n'"),
-        ([[1, 2], [2, 1]], r"b'1\n' where a sequential run has b'2\n'"),
-        ([[1, 2], [1]], r"b'2\n' where a sequential run has None"),
-        ([[1], [1, 2]], r"None where a sequential run has b'2\n'"),
+        ([[1, 2], [1, 3]], "missing lines: 1, such as '3'"),
+        ([[1, 2], [2, 1]], "the same lines in another order"),
+        ([[1, 1], [1]], "wrong or repeated lines: 1, such as '1'"),
+        ([[1], [1, 2]], "missing lines: 1, such as '2'"),
     ],
 )
 def test_check_fails_if_a_sequential_run_has_other_output(runs, message):
-    with raises(JobFailed, f"the output has {message}"):
+    with raises(JobFailed, message):
         run_mapreduce(f"runs = {runs}\ndef map(line): return runs.pop(0)", check=True)
     assert not published()
+
+
+def test_check_accepts_a_result_for_each_task():
+    code = "mapper = 'cat'\nreducer = 'wc -l'"
+    assert run_mapreduce(code, b"a\nd\na\n", check=True, reduces=2).split() == ["1", "2"]
+
+
+def test_check_notices_a_partitioner_that_divides_a_key(monkeypatch):
+    tasks = count()
+    monkeypatch.setattr(mapreduce("adapter").partition, "partition_of", lambda *_: next(tasks) % 2)
+    with raises(JobFailed, "differs from that of a sequential run"):
+        run_mapreduce(COUNT, (b"a" * 999 + b"\n") * 500, check=True, reduces=2)
 
 
 def test_check_accepts_a_deterministic_job():

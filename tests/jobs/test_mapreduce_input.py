@@ -37,16 +37,16 @@ def test_files_without_read_permission_are_named(monkeypatch):
 @pytest.mark.parametrize(
     ("content", "message"),
     [
-        (b"", "contains no text"),
-        ("word".encode("utf-16")[:-1], "is damaged utf-16"),
-        ("word".encode("utf-32")[:-1], "is damaged utf-32"),
-        ("word".encode("utf-16-le"), "is UTF-16 without a byte-order mark"),
-        ("word".encode("utf-16-be"), "is UTF-16 without a byte-order mark"),
+        (b"", "text contains no text"),
+        ("word".encode("utf-16")[:-1], "text, line 1: it is not in the encoding utf-16"),
+        ("word".encode("utf-32")[:-1], "text, line 1: it is not in the encoding utf-32"),
+        ("слово\n".encode("utf-16-le"), "utf-16-le without a byte-order mark"),
+        ("слово\n".encode("utf-16-be"), "utf-16-be without a byte-order mark"),
     ],
 )
 def test_a_file_must_have_readable_text(content, message):
     INPUT.write_bytes(content)
-    with raises(BadInput, f"text {message}"):
+    with raises(BadInput, message):
         pack_input()
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from distlab.jobs import JobFailed
 from distlab.streams import read_jsonl
+from distlab.streams.encoding import late_line
 from tests.jobs.job_files import raises, reference_fixture, streaming
 
 reference = reference_fixture("5")
@@ -66,5 +67,5 @@ def test_a_value_that_cannot_reach_the_next_stage_is_reported_with_its_key():
 
 
 def test_a_late_record_that_json_cannot_hold_is_saved_as_text():
-    line = streaming("encoding").late_line("a", datetime(2030, 1, 1, tzinfo=UTC), 1j)
+    line = late_line("a", datetime(2030, 1, 1, tzinfo=UTC), 1j)
     assert json.loads(line)["record"] == "1j"

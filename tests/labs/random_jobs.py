@@ -151,18 +151,23 @@ def plain_answer(seed, files):
     return Counter(row[-1] for row in rows), Counter(late)
 
 
-def check_random_job(solution, seed):
-    """Run a random job with random faults, compare it with the plain answer, and return what the run covered."""
-    from grading.lab5_streaming.own_job.simulated import cluster_for, draw_crashes, run_to_end
-    from grading.lab5_streaming.own_job.stages import Settings
-
-    random = Random(seed)
+def draw_files(random):
     files = [[] for _ in range(random.choice([1, 1, 3]))]
     for n in range(random.choice([0, 1, 60, 60, 120, 120, 120, 120])):
         time = n - 20 - random.choice([0, 0, 0, 1, 3, 9, 30])
         random.choice(files).append(
             {"t": time, "u": random.choice("abcde"), "n": random.randrange(9)}
         )
+    return files
+
+
+def check_random_job(solution, seed):
+    """Run a random job with random faults, compare it with the plain answer, and return what the run covered."""
+    from grading.lab5_streaming.own_job.simulated import cluster_for, draw_crashes, run_to_end
+    from grading.lab5_streaming.own_job.stages import Settings
+
+    random = Random(seed)
+    files = draw_files(random)
     store = {f"in{n}": "\n".join(map(json.dumps, each)).encode() for n, each in enumerate(files)}
     pause = random.choice([0, 30 * MS])
     settings = Settings(

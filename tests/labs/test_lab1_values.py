@@ -70,7 +70,7 @@ def test_a_map_that_always_raises_fails_the_job(run):
 
 def test_keys_sort_as_in_python(lab):
     load_solution(lab, lab.parts[-1], "reference")
-    sort_key = import_module("grading.lab1_mapreduce.own_job.programs.rows").sort_key
+    sort_key = import_module("distlab.jobs.mapreduce.rows").sort_key
     numbers = st.floats(allow_nan=False) | st.integers(-(2**53), 2**53)
     kinds = (numbers, st.binary(), st.dates(), st.datetimes(), st.tuples(st.text("\0\1a"), numbers))
 
@@ -83,10 +83,10 @@ def test_keys_sort_as_in_python(lab):
 
 
 def test_a_line_end_may_span_blocks_and_a_line_has_a_limit(lab, tmp_path, monkeypatch):
-    text = import_module("grading.lab1_mapreduce.shared.text")
+    text = import_module("distlab.jobs.text")
     file = tmp_path / "in"
     file.write_bytes(b"a\r\n" * 70_000 + b"b\rlast")
     assert Counter(b"".join(text.text_of(file)).splitlines()) == {b"a": 70_000, b"b": 1, b"last": 1}
     monkeypatch.setattr(text, "MAX_LINE", 3)
-    with pytest.raises(UnusableJob, match="line of more than"):
+    with pytest.raises(UnusableJob, match="it is longer than"):
         list(text.text_of(file))

@@ -16,14 +16,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from distlab.grade.solution import load_definition
-from distlab.jobs import InputFile, UnusableJob
-from distlab.jobs.inputs import find_files
+from distlab.jobs import InputFile, UnusableJob, find_files
 from distlab.streams import read_csv, read_jsonl
 
 load_definition("lab5_streaming")
 
+from distlab.streams.times import as_datetime, parse_time  # noqa: E402
 from grading.lab5_streaming.own_job.reading.merged import MergedInput  # noqa: E402
-from grading.lab5_streaming.own_job.reading.times import as_datetime, parse_time  # noqa: E402
 
 CSV = read_csv(time="t", unit="s", types={"n": Decimal})
 JSONL = read_jsonl(time="t", unit="s", types={"n": Decimal})
@@ -239,7 +238,7 @@ def test_a_directory_is_read_in_order_without_the_output_or_a_file_twice(tmp_pat
     (tmp_path / "sub/loop").symlink_to(tmp_path)
     files, skipped = find_files(str(tmp_path), tmp_path / "out")
     assert [file.name for file in files] == ["part-2", "part-10", "a"]
-    assert {path.name for path in skipped} == {"_SUCCESS", "out", "loop"}
+    assert {path.name for path in skipped} == {"_SUCCESS", "out"}
     assert find_files(f"{tmp_path}/part-*", tmp_path / "out")[0] == files[:2]
     os.mkfifo(tmp_path / "pipe")
     with pytest.raises(UnusableJob, match="not a regular file"):

@@ -23,10 +23,11 @@ from typing import Any, BinaryIO, NamedTuple
 import msgspec
 
 from distlab.jobs import JobFailed, UnusableJob, failure_in_job
-from grading.lab1_mapreduce.own_job.programs import program_of
-from grading.lab1_mapreduce.own_job.programs.program import Program, Settings
-from grading.lab1_mapreduce.own_job.programs.rows import terminated
-from grading.lab1_mapreduce.own_job.splits import Header
+from distlab.jobs.mapreduce.kinds import program_of
+from distlab.jobs.mapreduce.program import Program, Settings
+from distlab.jobs.mapreduce.rows import terminated
+from distlab.jobs.mapreduce.splits import Header
+from labs.lab1_mapreduce import partition
 from labs.lab1_mapreduce.apps import App
 from labs.lab1_mapreduce.blocks import Group
 
@@ -116,7 +117,7 @@ class Adapter(App):
     def _slices(
         self, program: Program, task: int, encoded: dict[bytes, bytes]
     ) -> Iterator[tuple[bytes, bytes]]:
-        parts = [list(keys) for keys in program.partitions(list(encoded))]
+        parts = [list(keys) for keys in program.partitions(list(encoded), partition.partition_of)]
         if encoded.keys() != set().union(*parts):
             raise JobFailed("the partitioning function has lost or changed keys")
         if sum(map(len, parts)) > len(encoded):

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import io
 import json
-import shlex
 import time
 from collections import Counter
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
-from contextlib import closing, redirect_stdout
+from contextlib import closing
 from functools import partial
-from itertools import chain, zip_longest
+from itertools import chain
 from pathlib import Path
 
 import msgspec
@@ -18,6 +17,10 @@ from msgspec import structs
 
 from distlab.core import SECOND, Ok, Store
 from distlab.jobs import JobFailed, JobRequest, JobStatus, UnusableJob, publish, shown
+from distlab.jobs.mapreduce.kinds import prepared, program_of
+from distlab.jobs.mapreduce.program import Program, Settings, check_skipped, too_many, words_of
+from distlab.jobs.mapreduce.splits import splits_of
+from distlab.jobs.text import text_of
 from distlab.live import Live
 from grading.lab1_mapreduce.own_job.adapter import (
     MAX_REDUCES,
@@ -26,12 +29,8 @@ from grading.lab1_mapreduce.own_job.adapter import (
     runtime_bug,
     users_code,
 )
-from grading.lab1_mapreduce.own_job.programs import program_of
-from grading.lab1_mapreduce.own_job.programs.program import Settings, too_many
-from grading.lab1_mapreduce.own_job.splits import splits_of
-from grading.lab1_mapreduce.shared.text import text_of
+from grading.lab1_mapreduce.own_job.checking import check_step
 from labs.lab1_mapreduce.protocol import JobSpec, RunJob, part_key
-from labs.lab1_mapreduce.sequential import run_sequentially
 
 CLIENT = "client"
 RESULTS = "part-00000"
@@ -46,7 +45,9 @@ Runtime = Callable[[Store, JobSpec], Generator[str, None, None]]
 class Driver:
     def __init__(self, request: JobRequest, workers: int) -> None:
         self._request = request
-        self.kind, self._steps = _kind_and_steps(request)
+        program, self._steps = _program_and_steps(request)
+        self.kind = program.kind
+        self._encoding = program.encoding
         self._workers = workers
         self._statuses: Iterator[JobStatus] | None = None
         self._skipped: list[str] = []
@@ -64,7 +65,7 @@ class Driver:
             raise UnusableJob(f"the job's files cannot be written: {error}") from None
 
     def _run(self, runtime: Runtime, store: Store) -> Iterator[JobStatus]:
-        files: Files = ((str(path), text_of(path)) for path in self._request.files)
+        files: Files = ((str(path), text_of(path, self._encoding)) for path in self._request.files)
         paths = self._request.files
         for settings in self._steps:
             size = sum(path.stat().st_size for path in paths)
@@ -114,8 +115,8 @@ class Driver:
         self._count(label, manifests)
         if self._request.options.check:
             yield JobStatus([f"{label}running sequentially, for comparison"], name)
-            _compare_with_sequential_run(store, spec, manifests)
-            self._summary.append(f"{label}a sequential run has the same output")
+            verdict = check_step(store, spec, list(_lines(_files(manifests))))
+            self._summary += f"{label}{verdict}".splitlines()
         return _files(manifests)
 
     def _spec(
@@ -127,8 +128,7 @@ class Driver:
             reduces = (wanted or min(self._workers, len(inputs))) if program.has_reducer else 1
             app = f"{Adapter.__module__}:{Adapter.__name__}"
             spec = JobSpec(name, app, inputs, reduces, split_size=max(map(store.size, inputs)))
-            params = program.prepare(store, spec)
-            settings = structs.replace(settings, maps=len(inputs), reduces=reduces, params=params)
+            settings = prepared(settings, store, inputs, reduces)
             return structs.replace(spec, params=(msgspec.msgpack.encode(settings),))
 
     def _count(self, label: str, manifests: list[Manifest]) -> None:
@@ -138,8 +138,7 @@ class Driver:
         limit = self._request.options.skip
         if len(self._skipped) > limit:
             raise JobFailed(f"{too_many(limit)}. The first is {self._skipped[0]}")
-        if skipped and len(skipped) == records:
-            raise JobFailed(f"every record is bad. The first is {skipped[0]}")
+        check_skipped(skipped, records)
         counters: Counter[str] = Counter()
         for each in manifests:
             counters.update(each.counters)
@@ -148,19 +147,16 @@ class Driver:
             self._summary.append(f"  {name if name.isprintable() else shown(name)}: {count:,}")
 
 
-def _kind_and_steps(request: JobRequest) -> tuple[str, list[Settings]]:
+def _program_and_steps(request: JobRequest) -> tuple[Program, list[Settings]]:
     options = request.options
-    try:
-        first = Settings(request.job, tuple(shlex.split(options.args)), options.skip)
-    except ValueError as error:
-        raise UnusableJob(f"ARGS cannot be divided into words: {error}") from None
+    first = Settings(request.job, words_of(options.args), options.skip)
     with users_code():
         program = program_of(first)
         steps = [structs.replace(first, step=step) for step in range(program.steps)]
         for step in map(program_of, steps):  # refuses an unsupported step before any runs
             if not 0 <= (options.reduces or step.reduces or 0) <= MAX_REDUCES:
                 raise UnusableJob(f"a job has at most {MAX_REDUCES} reduce tasks: add REDUCES=8")
-    return program.kind, steps
+    return program, steps
 
 
 def _on_workers(live: Live, store: Store, spec: JobSpec) -> Generator[str, None, None]:
@@ -199,14 +195,3 @@ def _blocks(paths: Sequence[Path]) -> Iterator[bytes]:
         with path.open("rb") as file:
             while block := file.read(1 << 16) + file.readline():
                 yield block
-
-
-def _compare_with_sequential_run(store: Store, spec: JobSpec, manifests: list[Manifest]) -> None:
-    with redirect_stdout(io.StringIO()):
-        expected = _manifests(spec, run_sequentially(store, spec)[0])
-    for line, right in zip_longest(_lines(_files(manifests)), _lines(_files(expected))):
-        if line != right:
-            raise JobFailed(
-                f"the output has {shown(line)} where a sequential run has {shown(right)}. "
-                "Does the job use random numbers, the order of a set, or global variables?"
-            )

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 
 from distlab.grade.live import BadInput, NotFit
 from distlab.jobs import UnusableJob, find_files, input_lines
-from grading.lab1_mapreduce.shared.text import text_of
+from distlab.jobs.text import text_of
 from labs.lab1_mapreduce.apps import InvertedIndex, WordCount
 
 WORDS = f"{__name__}:PackedWordCount"

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
 from distlab.jobs import JobFailed, failure_in_job, key_text, shown
+from distlab.jobs.output import RESULTS
+from distlab.streams.encoding import MAX_RECORD, json_line, pickled, several
 from distlab.streams.plan import Transform
-from grading.lab5_streaming.own_job.encoding import MAX_RECORD, json_line, pickled
 from grading.lab5_streaming.own_job.stages import JobStage
 from labs.lab5_streaming.stream import records_of
 
-RESULTS, LATE, BAD = "results.jsonl", "late.jsonl", "bad-lines.jsonl"
 TO_SINK = "output"
 """The tag of the edges to the sink. The key of their records is the output file, and each value is a line."""
 _BATCH_BYTES = 1 << 20
@@ -109,17 +109,6 @@ class Chain:
         if key is not None:
             facts.insert(1, f"key: {shown(key)}")
         return failure_in_job(error, step.place if step else None, facts)
-
-
-def several(result: Any) -> Iterable[Any]:
-    """Return the values in a function's result. Iterating over a dict or a text would hide a common mistake."""
-    if result is None:
-        return ()
-    if isinstance(result, str | bytes | Mapping) or not isinstance(result, Iterable):
-        raise TypeError(
-            f"yield each result, or return a list; the function returned {shown(result)}"
-        )
-    return result
 
 
 def _within_limit(encoded: bytes) -> bytes:

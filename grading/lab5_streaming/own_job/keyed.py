@@ -12,10 +12,11 @@ from typing import Any
 import msgspec
 
 from distlab.jobs import failure_in_job, shown
+from distlab.jobs.output import LATE
 from distlab.streams import State, WindowResult
-from grading.lab5_streaming.own_job.chain import LATE, chain_for, several
-from grading.lab5_streaming.own_job.encoding import late_line, pickled
-from grading.lab5_streaming.own_job.reading.times import as_datetime
+from distlab.streams.encoding import late_line, pickled, several
+from distlab.streams.times import as_datetime
+from grading.lab5_streaming.own_job.chain import chain_for
 from labs.lab5_streaming.process import Function, Saved
 from labs.lab5_streaming.stream import Key, Records, key_group, records_of
 from labs.lab5_streaming.window_recovery import Held, RecoverableWindows, WrongWindows

@@ -11,10 +11,12 @@ from distlab.core.cluster import Cluster
 from distlab.faults import Plan
 from distlab.grade.live import killed
 from distlab.jobs import InputFile, JobRequest, JobStatus, PreparedJob, UnusableJob
+from distlab.jobs.output import BAD, LATE, RESULTS
 from distlab.live import Live
 from distlab.streams import Stream, WindowedStream
+from distlab.streams.times import as_datetime
 from grading.lab5_streaming.own_job import PARTS
-from grading.lab5_streaming.own_job.chain import BAD, LATE, RESULTS
+from grading.lab5_streaming.own_job.checking import check_output
 from grading.lab5_streaming.own_job.cluster import (
     COORDINATOR,
     SINK,
@@ -24,7 +26,6 @@ from grading.lab5_streaming.own_job.cluster import (
 )
 from grading.lab5_streaming.own_job.live_task import JobTask
 from grading.lab5_streaming.own_job.publisher import Publisher
-from grading.lab5_streaming.own_job.reading.times import as_datetime
 from grading.lab5_streaming.own_job.stages import Settings, stages_of
 from grading.lab5_streaming.own_job.task import SinkView, SourceView
 from labs.lab5_streaming.coordinator import Coordinator
@@ -36,6 +37,8 @@ MAX_TASKS = 64
 def prepare(request: JobRequest) -> PreparedJob:
     stream = _stream_in(request)
     parallelism = request.options.parallelism or 2
+    if request.options.follow and request.options.check:
+        raise UnusableJob("CHECK=1 needs the end of the input: remove it or FOLLOW=1")
     if request.options.follow:
         with closing(InputFile(request.files[0])) as file:
             if len(request.files) > 1 or file.is_compressed:
@@ -85,6 +88,7 @@ class _Monitor:
         self._publisher = Publisher(request.out)
         self._source: SourceView | None = None
         self._sink: SinkView | None = None
+        self._has_announced_check = False
 
     def poll(self, live: Live, store: Store) -> JobStatus:
         probes = live.probes(200 * MS)
@@ -102,12 +106,20 @@ class _Monitor:
                 )
             if not sink.sizes[RESULTS]:
                 (self._request.out / RESULTS).touch()
-            return JobStatus(self._summary(source, sink), None, is_done=True)
+            return self._finish(self._summary(source, sink))
         checkpoint = sink.checkpoint if self._request.options.follow else 0
         return JobStatus(
             self._progress(source, sink),
             (source.bytes_read, source.records, sink.lines, checkpoint),
         )
+
+    def _finish(self, summary: list[str]) -> JobStatus:
+        if self._request.options.check:
+            if not self._has_announced_check:
+                self._has_announced_check = True
+                return JobStatus(["running sequentially, for comparison"], "check")
+            summary.append(check_output(self._request, _stream_in(self._request)))
+        return JobStatus(summary, None, is_done=True)
 
     def _progress(self, source: SourceView, sink: SinkView) -> list[str]:
         share = (

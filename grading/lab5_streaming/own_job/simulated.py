@@ -14,9 +14,9 @@ from distlab.core.cluster import Cluster
 from distlab.faults import Crash, Doing, Fault, Noise, Plan
 from distlab.grade.solution import Solution
 from distlab.jobs import JobFile
+from distlab.jobs.output import RESULTS
 from distlab.sim import Simulation
 from distlab.streams import State, Stream, WindowResult, read_jsonl, tumbling
-from grading.lab5_streaming.own_job.chain import RESULTS
 from grading.lab5_streaming.own_job.cluster import COORDINATOR, RESTART_AFTER, SINK, members_of
 from grading.lab5_streaming.own_job.sink import COMMITTED, FILES, committed_chunks
 from grading.lab5_streaming.own_job.stages import Settings

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple, cast
 
 from distlab.core import Store
 from distlab.jobs import JobFailed
-from grading.lab5_streaming.own_job.chain import BAD, LATE, RESULTS
+from distlab.jobs.output import BAD, LATE, RESULTS
 from labs.lab5_streaming.operators import Operator, build
 from labs.lab5_streaming.outside import WORD, Transactions
 from labs.lab5_streaming.stream import Records, records_of

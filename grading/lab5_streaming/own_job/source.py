@@ -9,11 +9,13 @@ from typing import Any
 
 from distlab.core import MS
 from distlab.jobs import InputFile, UnusableJob
-from grading.lab5_streaming.own_job.chain import BAD, chain_for
-from grading.lab5_streaming.own_job.encoding import json_line
-from grading.lab5_streaming.own_job.reading.lines import START, Blocks
+from distlab.jobs.output import BAD
+from distlab.jobs.text import Blocks
+from distlab.streams.encoding import json_line
+from distlab.streams.lines import START
+from distlab.streams.records import BadLine
+from grading.lab5_streaming.own_job.chain import chain_for
 from grading.lab5_streaming.own_job.reading.merged import MergedInput
-from grading.lab5_streaming.own_job.reading.records import BadLine
 from labs.lab5_streaming.eventtime import MIN_TIME
 from labs.lab5_streaming.operators import Operator
 

@@ -16,10 +16,15 @@ PASSED_OVER = frozenset(
 _OUR_SOLUTIONS = re.compile(r"(?:^|/)solutions/lab\d+_\w+/(?:reference/|alternative/|README\.md/)")
 """The solutions in a checkout of distlab. A student's own directory may be called ``solutions``, too."""
 
-_LITTER = re.compile(
-    r"\.[^.].*|.*~|#.*#|~\$.*|.*\.(?:sw[op]|egg-info)|.*[:\uf03a]Zone\.Identifier|Icon\r"
-    r"|(?:eh)?thumbs\.db|desktop\.ini|htmlcov|nohup\.out",
+_OF_EDITORS_AND_SYSTEMS = (
+    r".*~|#.*#|~\$.*|.*\.sw[op]|.*[:\uf03a]Zone\.Identifier|Icon\r|(?:eh)?thumbs\.db|desktop\.ini"
+)
+_BYPRODUCT = re.compile(
+    rf"{_OF_EDITORS_AND_SYSTEMS}|.*\.(?:bak|orig|save)|__MACOSX|\$RECYCLE\.BIN|System Volume Information",
     re.IGNORECASE,
+)
+_LITTER = re.compile(
+    rf"{_OF_EDITORS_AND_SYSTEMS}|\.[^.].*|.*\.egg-info|htmlcov|nohup\.out", re.IGNORECASE
 )
 """Matches hidden files and folders, and temporary files of editors, tools and operating systems."""
 
@@ -36,6 +41,11 @@ def is_passed_over(path: str) -> bool:
 def is_litter(path: str) -> bool:
     """Return whether a file with this relative path is hidden or temporary, or is in such a folder."""
     return any(map(_LITTER.fullmatch, path.split("/")))
+
+
+def is_byproduct(name: str) -> bool:
+    """Return whether an editor or an operating system has put a file of this name among a user's data."""
+    return _BYPRODUCT.fullmatch(name) is not None
 
 
 def work_files(folder: Path) -> list[Path]:

@@ -6,7 +6,8 @@ Once the solution is loaded, the command calls ``own_job.launch.prepare`` with a
 """
 
 from distlab.jobs.errors import JobFailed, UnusableJob, failure_in_job, shown
-from distlab.jobs.inputs import InputFile, find_files, input_lines
+from distlab.jobs.finding import find_files, input_lines
+from distlab.jobs.inputs import InputFile
 from distlab.jobs.job_file import JobFile
 from distlab.jobs.keys import key_text
 from distlab.jobs.output import publish

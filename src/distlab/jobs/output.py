@@ -22,6 +22,8 @@ from distlab.live.system.rename import rename_if_absent
 
 STATE = "_state"
 SUCCESS = "_SUCCESS"
+RESULTS, LATE, BAD = "results.jsonl", "late.jsonl", "bad-lines.jsonl"
+"""The files of a streaming job."""
 START_AGAIN = "To start again, name another output directory, or delete this one"
 _LOCK = "distlab.lock"
 
@@ -43,6 +45,8 @@ class Identity(Struct, frozen=True):
             return "the job's code has changed"
         if names := {*self.files} ^ {*earlier.files}:
             return f"the list of input files has changed ({min(names)})"
+        if self.files != earlier.files:
+            return "the order of the input files has changed"
         for module, digest in self.stored_by.items():
             if digest != earlier.stored_by.get(module):
                 return f"another version of {module}.py wrote its checkpoints"
@@ -90,6 +94,21 @@ def publish(out: Path, files: Mapping[str, Iterable[bytes]]) -> None:
     for name in files:
         if not rename_if_absent(str(drafts / name), str(out / name)):
             raise UnusableJob(f"another program has created {out / name}. {START_AGAIN}")
+    durable.sync_path(out)
+
+
+def mark_success(out: Path) -> None:
+    (out / SUCCESS).touch()
+    durable.sync_path(out)
+    with contextlib.suppress(PermissionError):  # a directory may be writable, but not readable
+        durable.sync_path(out.absolute().parent)
+
+
+def stored_identity(out: Path) -> Identity | None:
+    try:
+        return msgspec.json.decode((out / STATE / "job.json").read_bytes(), type=Identity)
+    except (OSError, msgspec.DecodeError):
+        return None
 
 
 def _keep_only_logs(folder: Path) -> None:
@@ -105,13 +124,12 @@ def _is_content(entry: Path) -> bool:
 
 def _match_or_reset(out: Path, identity: Identity) -> None:
     file = out / STATE / "job.json"
-    try:
-        difference = identity.difference(msgspec.json.decode(file.read_bytes(), type=Identity))
-    except (FileNotFoundError, msgspec.DecodeError):
-        difference = f"{file} is missing or damaged"
+    earlier = stored_identity(out)
+    difference = identity.difference(earlier) if earlier else f"{file} is missing or damaged"
     if difference:
         _reset(out, difference)
         _write(file, [msgspec.json.encode(identity)])
+        durable.sync_path(file.parent)
 
 
 def check_store(out: Path) -> None:

@@ -1,1 +1,1 @@
-"""Turns files into events: bytes into ``lines``, lines into ``records``, and files into one ``merged`` input."""
+"""Reads a job's files from stored positions. :mod:`distlab.streams` parses their lines."""

@@ -10,20 +10,18 @@ import heapq
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from distlab.jobs import UnusableJob, failure_in_job, shown
+from distlab.jobs.text import Blocks
+from distlab.streams.events import event_of
+from distlab.streams.lines import Lines, Position
 from distlab.streams.plan import Source
-from grading.lab5_streaming.own_job.reading.lines import Blocks, Lines, Position
-from grading.lab5_streaming.own_job.reading.records import (
+from distlab.streams.records import (
     BadLine,
     Parsed,
-    convert_fields,
     records_in,
 )
-from grading.lab5_streaming.own_job.reading.times import parse_time
 
 _MAX_IDLE_FILES = 32
 """With more files, each is closed after a look at its first event, until that event's turn comes."""
-_FIRST = -(2**63)
 
 Event = tuple[int, int, Position, dict[str, Any] | BadLine]
 """The time, the index of the file, the position after the event, and the record."""
@@ -92,20 +90,8 @@ class MergedInput:
         if record is None:
             self._reach_end(index, lines)
             return None
-        position = lines.number, lines.checksum
-        if isinstance(record, dict):
-            try:
-                if self._source.types:
-                    convert_fields(record, self._source, lines.text)
-                return self._time_of(record, lines), index, position, record
-            except ValueError as error:
-                record = BadLine(lines.name, lines.number, str(error), lines.text.decode())
-        if not self._source.skip_bad_lines:
-            raise UnusableJob(
-                f"{record.file}, line {record.line}: {record.reason}\n  {shown(record.text)}\n"
-                "Correct the line and repeat the command, or start again with skip_bad_lines=True in the source"
-            )
-        return _FIRST, index, position, record
+        time, record = event_of(record, lines, self._source)
+        return time, index, (lines.number, lines.checksum), record
 
     def _reach_end(self, index: int, lines: Lines) -> None:
         if lines.number < self.positions[index][0]:
@@ -115,20 +101,3 @@ class MergedInput:
             lines.file.close()
             del self._open[index]
             self._without_head = None
-
-    def _time_of(self, record: dict[str, Any], lines: Lines) -> int:
-        field = self._source.time
-        if field is None:
-            return 0
-        if isinstance(field, str):
-            if field not in record:
-                raise ValueError(f"it has no field {field!r} with its time")
-            return parse_time(record[field], self._source)
-        try:
-            value = field(record)
-        except Exception as error:
-            if self._source.skip_bad_lines and isinstance(error, ValueError | LookupError):
-                raise ValueError(f"the function for its time raised {error!r}") from None
-            facts = [f"record: {shown(record)}", f"from: {lines.name}, line {lines.number}"]
-            raise failure_in_job(error, None, facts) from None
-        return parse_time(value, self._source)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import importlib
-import os
 import re
 import signal
 import sys
@@ -42,9 +41,10 @@ from distlab.jobs import (
     SubmittedJob,
     UnusableJob,
 )
-from distlab.jobs.inputs import find_files, input_lines
+from distlab.jobs.finding import find_files, input_lines, unread
 from distlab.jobs.job_file import digest_of
-from distlab.jobs.output import SUCCESS, Identity, check_store, claimed
+from distlab.jobs.output import SUCCESS, Identity, check_store, claimed, mark_success
+from distlab.jobs.stored_inputs import as_stored, relative_names
 from distlab.live import Failure, FolderStore, Live, ProgramError, as_event
 from distlab.live.records.follow import Follower
 from distlab.live.storage.inventory import INVENTORIES, STORE, Inventory
@@ -60,7 +60,7 @@ _SHOWN_EVENTS = frozenset((Kind.FAULT, Kind.CRASH, Kind.STOP))
 @dataclass(frozen=True)
 class JobCommand:
     job: Path
-    source: str
+    source: Sequence[str]
     out: Path
     options: JobOptions
     port: int = 0
@@ -92,6 +92,9 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
     """Run the job on the system of the lab ``host``."""
     lab = load_definition(jobs.solution_of or host)
     files, skipped = find_files(command.source, command.out)
+    if jobs.resumes:
+        files = as_stored(files, skipped, command.out)
+        skipped = unread(skipped, files)
     ignored = () if command.options.crash else jobs.only_for_crashes
     loaded, replaced = load_whole(lab, solution, is_prior=True, ignoring=ignored)
     try:
@@ -116,7 +119,7 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
         warnings = [styled(f"  {line}", "odd") for line in doubts(lab, prepared.parts, replaced)]
         about += whose_parts(lab, prepared.parts, replaced, "job")
     digests = {name: digest_of(text_of(Path(file)).encode()) for name, file in stored_by.items()}
-    identity = Identity(lab.name, sorted(job.digests.values()), _relative_names(files), digests)
+    identity = Identity(lab.name, sorted(job.digests.values()), relative_names(files), digests)
     with claimed(command.out, identity if jobs.resumes else None) as folder:
         if jobs.resumes:
             check_store(command.out)
@@ -134,7 +137,7 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
                 assert page is not None
                 screen.lines(styled(f"  {line}") for line in addresses)
                 summary = _watch(screen, lab, prepared, folder, command.options.crash, page)
-        (command.out / SUCCESS).touch()
+        mark_success(command.out)
     ending = (
         "this job had already finished"
         if was_complete
@@ -143,13 +146,6 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
     screen.lines([styled(f"  {ending}", "good"), *(styled(f"  {line}") for line in summary)])
     screen.lines(warnings)
     return PASSED
-
-
-def _relative_names(files: Sequence[Path]) -> list[str]:
-    """Return names that stay the same if the input is moved, or named from another directory."""
-    paths = [os.path.abspath(file) for file in files]  # noqa: PTH100 - links keep their names
-    top = os.path.commonpath([Path(path).parent for path in paths])
-    return [os.path.relpath(path, top) for path in paths]
 
 
 def _follow(screen: Screen, job: SubmittedJob, folder: Path) -> Sequence[str]:

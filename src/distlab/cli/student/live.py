@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import importlib.util
 import os
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -63,8 +64,8 @@ from distlab.live.hosts.host import HostError
     "--input",
     "source",
     type=Typed(),
-    default="",
-    help="input folder, for labs that read one; with --job, also a file or a pattern",
+    multiple=True,
+    help="input folder, for labs that read one; with --job, also several files or patterns",
 )
 @click.option("--solution", default="own", help="whose code to run: own, reference, alternative")
 @click.option(
@@ -116,14 +117,12 @@ from distlab.live.hosts.host import HostError
     default=0,
     help="skip up to this many bad records (lab 1)",
 )
-@click.option(
-    "--check", is_flag=True, help="compare the job's output with a sequential run (lab 1)"
-)
+@click.option("--check", is_flag=True, help="compare the job's output with a sequential run")
 @click.option("--queue", default="", help="the job's queue in the running cluster (lab 3)")
 def live(
     lab: str,
     part: str,
-    source: str,
+    source: str | Sequence[str],
     solution: str,
     keep: bool,
     data: str = "",
@@ -144,15 +143,18 @@ def live(
     require_project()
     name = find_lab_name(lab)
     options = JobOptions(**job_options)
+    sources = [each for each in ([source] if isinstance(source, str) else source) if each]
     if job:
         if part or keep or data or config or hosts or metrics:
             usage("a job takes none of PART, KEEP, DATA, CONFIG, HOSTS and METRICS")
-        if not (source and out):
+        if not (sources and out):
             usage("a job needs its input and an output directory: add INPUT=data OUT=out")
         prepare_machine()
-        return run_job(load_lab(name), solution, JobCommand(job, source, Path(out), options, port))
+        return run_job(load_lab(name), solution, JobCommand(job, sources, Path(out), options, port))
     if names := ["out"] if out else options.given():
         usage(f"{names[0].upper()} is for your own job: add JOB=job.py")
+    if len(sources) > 1:
+        usage("only your own job takes several inputs: name one directory, or add JOB=job.py")
     fleet = Fleet(read_hosts(hosts), name, root()) if hosts else None
     known = load_lab(name)
     system = system_of(known)
@@ -172,7 +174,7 @@ def live(
         default = _default_data(name, system, part, is_remote=bool(fleet))
         data = data or default
     else:
-        module = _choose_run(known, part, solution, has_input=bool(source))
+        module = _choose_run(known, part, solution, has_input=bool(sources))
         module = _run_for_hosts(name, system, module, part) if fleet else module
         if importlib.util.find_spec(module) is None:
             raise NotReady(f"{name} cannot be run live: it has no grading/{name}/live.py")
@@ -185,7 +187,7 @@ def live(
         try:
             if keep:
                 return kept.run()
-            given = Path(source) if source else None
+            given = Path(sources[0]) if sources else None
             return _run(module, known, solution, given, folder, fleet, metrics, port)
         except (HostError, NotFit) as error:
             raise NotReady(str(error)) from error

@@ -11,10 +11,9 @@ from typing import Any, BinaryIO
 
 from distlab.core import Store
 from distlab.jobs import UnusableJob, failure_in_job
-from grading.lab1_mapreduce.own_job.programs.commands import run_command
-from grading.lab1_mapreduce.own_job.programs.program import Settings
-from grading.lab1_mapreduce.own_job.programs.streaming import ROLES, StreamingProgram
-from labs.lab1_mapreduce.protocol import JobSpec
+from distlab.jobs.mapreduce.commands import run_command
+from distlab.jobs.mapreduce.program import Settings
+from distlab.jobs.mapreduce.streaming import ROLES, StreamingProgram
 
 _UNSUPPORTED = ("hadoop_input_format", "hadoop_output_format", "partitioner", "libjars", "archives")
 _CHANGES_RESULTS = re.compile(
@@ -67,9 +66,9 @@ class MRJobProgram(StreamingProgram):
             if value is not None
         }
 
-    def prepare(self, store: Store, spec: JobSpec) -> tuple[bytes, ...]:
+    def prepare(self, store: Store, inputs: tuple[str, ...]) -> tuple[bytes, ...]:
         """Link the program's FILES and DIRS into its working directory."""
-        self._directory.mkdir()
+        self._directory.mkdir(exist_ok=True)
         for file in self._files:
             path, _, name = file.partition("#")
             with contextlib.suppress(FileExistsError):

@@ -68,6 +68,20 @@ def _object(header: Header, blocks: list[bytes]) -> bytes:
     return b"".join([json.dumps(header).encode(), b"\n", *blocks])
 
 
+def segments_in(split: bytes) -> list[Segment]:
+    header, *lines, _ = split.split(b"\n")
+    return list(Header(*json.loads(header)).segments(lines))
+
+
+def joined(splits: Iterable[list[Segment]]) -> list[Segment]:
+    """Return one segment for each file."""
+    lines: dict[str, list[bytes]] = {}
+    for segments in splits:
+        for segment in segments:
+            lines.setdefault(segment.file, []).extend(segment.lines)
+    return [Segment(file, 1, lines[file]) for file in lines]
+
+
 class WithoutHeaders:
     """The splits as ``App.prepare`` reads them."""
 

@@ -1,29 +1,22 @@
-"""Programs that map a line to Python values: plain functions, and subclasses of ``App``."""
+"""Programs that map a line to Python values, such as plain functions."""
 
 from __future__ import annotations
 
 import functools
 import inspect
-import os
 import pickle
 from abc import abstractmethod
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 from operator import itemgetter
-from random import Random
 from types import ModuleType
-from typing import Any, BinaryIO, cast
+from typing import Any, BinaryIO
 
-from msgspec import structs
-
-from distlab.core import Store
 from distlab.jobs import JobFailed, UnusableJob, failure_in_job, shown
-from grading.lab1_mapreduce.own_job.programs.program import Program, Settings, refuse_names
-from grading.lab1_mapreduce.own_job.programs.rows import line_of, sort_key
-from grading.lab1_mapreduce.own_job.splits import Segment, WithoutHeaders
-from labs.lab1_mapreduce.apps import App
-from labs.lab1_mapreduce.protocol import JobSpec
+from distlab.jobs.mapreduce.program import Program, Settings, refuse_names
+from distlab.jobs.mapreduce.rows import line_of, sort_key
+from distlab.jobs.mapreduce.splits import Segment
 
 
 class FunctionProgram(Program):
@@ -111,7 +104,13 @@ class PlainProgram(FunctionProgram):
         self._map = module.map
         self._reduce: Any = getattr(module, "reduce", None)
         self._combine = getattr(module, "combine", None)
-        self._encoding = getattr(module, "encoding", "utf-8")
+        self.encoding = getattr(module, "encoding", "utf-8")
+        try:
+            "a".encode(self.encoding)
+        except (LookupError, TypeError):
+            raise UnusableJob(
+                f'there is no encoding {shown(self.encoding)}: name one such as "cp1252"'
+            ) from None
         self.has_reducer = self._reduce not in (None, functools.reduce)
         if self._combine and not self.has_reducer:
             raise UnusableJob("the file has combine, but no function called reduce: add it")
@@ -127,10 +126,10 @@ class PlainProgram(FunctionProgram):
 
     def pairs(self, file: str, line: bytes) -> list[Any]:
         try:
-            text = line.decode(self._encoding)
+            text = line.decode()
         except UnicodeError:
             raise UnicodeError(
-                f'the line is not {self._encoding}; name its encoding in the job, as in encoding = "cp1252"'
+                f'the line is not {self.encoding}; name its encoding in the job, as in encoding = "cp1252"'
             ) from None
         pairs = self._map(file, text) if self._takes_file else self._map(text)
         if pairs is None or type(pairs) in (str, bytes, tuple, dict):
@@ -159,48 +158,3 @@ def _rows(name: str, key: Any, result: Any) -> Iterable[Any]:
     if isinstance(key, str) and isinstance(result, tuple) and result[1:] and result[0] is key:
         raise TypeError(f"{name} returned its key, which would appear twice: use yield instead")
     return result if inspect.isgenerator(result) else [(key, result)]
-
-
-class AppProgram(FunctionProgram):
-    def __init__(self, settings: Settings, cls: type[App]) -> None:
-        super().__init__(settings)
-        if cls.spreads:
-            raise UnusableJob(
-                f"{cls.__name__} sets spreads, which is not supported in your own job"
-            )
-        self.kind = f"the App {cls.__name__}"
-        self.has_reducer = (cls.reduce, cls.reduce_batch) != (App.reduce, App.reduce_batch)
-        self._cls = cls
-
-    @functools.cached_property
-    def _app(self) -> App:
-        """The instance, which can be created only after ``prepare`` has computed its parameters."""
-        app = self._cls(self.settings.params, Random())
-        self.counters = app.counters
-        return app
-
-    def prepare(self, store: Store, spec: JobSpec) -> tuple[bytes, ...]:
-        params = tuple(map(os.fsencode, self.settings.args))
-        return self._cls.prepare(
-            cast(Store, WithoutHeaders(store)), structs.replace(spec, params=params)
-        )
-
-    def pairs(self, file: str, line: bytes) -> list[Any]:
-        return list(self._app.map_batch([line], file))
-
-    def sort_key(self, key: Any) -> bytes:
-        if not isinstance(key, bytes):
-            raise TypeError(f"an App's keys must be bytes, not {type(key).__name__}")
-        return key
-
-    def partitions(self, keys: list[bytes]) -> list[list[bytes]]:
-        return self._app.partitions(sorted(keys), self.settings.reduces) or super().partitions(keys)
-
-    def combined(self, key: Any, values: list[Any]) -> list[Any]:
-        return self._app.combine(key, values) if self._cls.combines else values
-
-    def rows(self, key: Any, values: list[Any]) -> Iterable[bytes]:
-        for line in self._app.reduce_batch([(key, values)]):
-            if not isinstance(line, bytes):
-                raise TypeError(f"an App's reduce must yield bytes, not {type(line).__name__}")
-            yield line + b"\n"

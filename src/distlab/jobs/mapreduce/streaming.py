@@ -15,11 +15,10 @@ from types import ModuleType
 from typing import BinaryIO
 
 from distlab.jobs import JobFailed, UnusableJob
-from grading.lab1_mapreduce.own_job.programs.commands import run_command
-from grading.lab1_mapreduce.own_job.programs.program import Program, Settings, refuse_names
-from grading.lab1_mapreduce.own_job.programs.rows import terminated
-from grading.lab1_mapreduce.own_job.splits import Segment
-from labs.lab1_mapreduce import partition
+from distlab.jobs.mapreduce.commands import run_command
+from distlab.jobs.mapreduce.program import Program, Settings, refuse_names
+from distlab.jobs.mapreduce.rows import terminated
+from distlab.jobs.mapreduce.splits import Segment
 
 ROLES = ("mapper", "combiner", "reducer")
 _COUNTER = re.compile(rb"reporter:counter:([^,]*),([^,]*),(-?\d+)\s*")
@@ -47,13 +46,8 @@ class StreamingProgram(Program):
                 groups = self._grouped([output])
         return groups
 
-    def partitions(self, keys: list[bytes]) -> list[list[bytes]]:
-        if not self.sorts_values:
-            return super().partitions(keys)
-        parts: list[list[bytes]] = [[] for _ in range(self.settings.reduces)]
-        for key in keys:
-            parts[partition.partition_of(key.partition(b"\0\0")[0], len(parts))].append(key)
-        return parts
+    def partition_key(self, key: bytes) -> bytes:
+        return key.partition(b"\0\0")[0] if self.sorts_values else key
 
     def reduce(self, task: int, values: BinaryIO, out: BinaryIO) -> None:
         self._describe_task("r", task)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import shlex
 import tempfile
 from abc import ABC, abstractmethod
-from collections import Counter
-from collections.abc import Iterable
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterable, Sequence
 from types import ModuleType
 from typing import BinaryIO, cast
 
@@ -13,9 +14,9 @@ from msgspec import Struct
 
 from distlab.core import Store
 from distlab.jobs import JobFailed, JobFile, UnusableJob, shown
-from grading.lab1_mapreduce.own_job.splits import Segment
-from labs.lab1_mapreduce import partition
-from labs.lab1_mapreduce.protocol import JobSpec
+from distlab.jobs.mapreduce.splits import Segment
+
+Partitioner = Callable[[bytes, int], int]
 
 
 class Settings(Struct, frozen=True):
@@ -41,6 +42,8 @@ class Program(ABC):
 
     kind: str
     steps = 1
+    encoding = "utf-8"
+    """That of the input files. The program always gets UTF-8."""
     has_reducer = True
     reduces: int | None = None
     """The number of reduce tasks, if the program needs a particular one."""
@@ -50,7 +53,7 @@ class Program(ABC):
         self.counters: Counter[str] = Counter()
         self.skipped: list[str] = []
 
-    def prepare(self, store: Store, spec: JobSpec) -> tuple[bytes, ...]:
+    def prepare(self, store: Store, inputs: tuple[str, ...]) -> tuple[bytes, ...]:
         """Return the step's ``Settings.params``, before any of its tasks runs."""
         return ()
 
@@ -62,8 +65,15 @@ class Program(ABC):
     def map(self, task: int, segments: Iterable[Segment]) -> dict[bytes, bytes]:
         """Return a map task's encoded values for each key."""
 
-    def partitions(self, keys: list[bytes]) -> list[list[bytes]]:
-        return partition.by_hash(keys, self.settings.reduces)
+    def partitions(self, keys: list[bytes], partition_of: Partitioner) -> list[list[bytes]]:
+        count = self.settings.reduces
+        keys_of = defaultdict[int, list[bytes]](list)
+        for key in keys:
+            keys_of[partition_of(self.partition_key(key), count)].append(key)
+        return [keys_of[task] for task in range(count)]
+
+    def partition_key(self, key: bytes) -> bytes:
+        return key
 
     @abstractmethod
     def reduce(self, task: int, values: BinaryIO, out: BinaryIO) -> None:
@@ -77,6 +87,18 @@ class Program(ABC):
             place = f"input: {file}, line {number}: {shown(line[:300].decode(errors='replace'))}"
             raise JobFailed(f"{failure}\n  {place}\n{advice}") from None
         self.skipped.append(f"{file}, line {number}: {str(failure).splitlines()[0]}")
+
+
+def words_of(args: str) -> tuple[str, ...]:
+    try:
+        return tuple(shlex.split(args))
+    except ValueError as error:
+        raise UnusableJob(f"ARGS cannot be divided into words: {error}") from None
+
+
+def check_skipped(skipped: Sequence[str], records: int) -> None:
+    if skipped and len(skipped) == records:
+        raise JobFailed(f"every record is bad. The first is {skipped[0]}")
 
 
 def too_many(limit: int) -> str:

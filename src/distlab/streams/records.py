@@ -12,8 +12,8 @@ from typing import Any
 import msgspec
 
 from distlab.jobs import UnusableJob, shown
+from distlab.streams.lines import MAX_LINE, Lines, Position
 from distlab.streams.plan import Source
-from grading.lab5_streaming.own_job.reading.lines import MAX_LINE, Lines, Position
 
 MAX_LINES_PER_ROW = 1000
 _MAX_TITLE_LINES = 20
@@ -21,7 +21,7 @@ _SEPARATORS = ",;\t|"
 _INVISIBLE = " \t\ufeff\x1a\xa0\u200b"
 """Byte order marks also occur inside files that were joined, and Ctrl-Z ends some files from Windows."""
 _TRUTH = {"true": True, "yes": True, "1": True, "false": False, "no": False, "0": False}
-_NOT_UTF8 = 'it is not UTF-8: add the encoding to the source, such as encoding="cp1252"'
+_NOT_UTF8 = 'it is not UTF-8, or not in the named encoding: give the source the right one, such as encoding="cp1252"'
 
 
 @dataclass

@@ -7,11 +7,13 @@ from __future__ import annotations
 
 import pickle
 from collections import deque
-from collections.abc import ItemsView, KeysView, ValuesView
+from collections.abc import ItemsView, Iterable, KeysView, Mapping, ValuesView
 from datetime import datetime
 from typing import Any
 
 import msgspec
+
+from distlab.jobs import shown
 
 MAX_RECORD = 8 << 20
 """The bytes of an encoded record. With the rest of its batch, it must fit in one message."""
@@ -47,3 +49,14 @@ def late_line(key: Any, moment: datetime, value: Any) -> bytes:
         return json_line({"key": key, "time": moment, "record": value})
     except (TypeError, ValueError):
         return json_line({"key": repr(key), "time": moment, "record": repr(value)})
+
+
+def several(result: Any) -> Iterable[Any]:
+    """Return the values in a function's result. Iterating over a dict or a text would hide a common mistake."""
+    if result is None:
+        return ()
+    if isinstance(result, str | bytes | Mapping) or not isinstance(result, Iterable):
+        raise TypeError(
+            f"yield each result, or return a list; the function returned {shown(result)}"
+        )
+    return result

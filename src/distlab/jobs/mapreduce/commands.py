@@ -16,6 +16,13 @@ from distlab.live.system.process_tree import start_group_leader
 _group_leader = functools.cache(start_group_leader)
 
 
+def end_commands() -> None:
+    """Kill whatever the commands have left running. A worker's attempt does that by exiting."""
+    if _group_leader.cache_info().currsize:
+        _group_leader().communicate()
+        _group_leader.cache_clear()
+
+
 def _drain(pipe: Any, file: BinaryIO) -> None:
     with pipe:
         shutil.copyfileobj(pipe, file)
@@ -35,7 +42,12 @@ def run_command(
         process_group=_group_leader().pid,
     )
     with ThreadPoolExecutor() as pool:
-        list(pool.map(_drain, (process.stdout, process.stderr), (stdout, stderr)))
+        try:
+            list(pool.map(_drain, (process.stdout, process.stderr), (stdout, stderr)))
+        except BaseException:
+            end_commands()  # Ctrl-C does not reach their group, and the pool would wait for them
+            process.wait()
+            raise
     code = process.wait()
     if code in (-signal.SIGKILL, 128 + signal.SIGKILL):  # no record is to blame
         raise ChildProcessError(f"the command {command!r} was killed, perhaps for lack of memory")
