@@ -4,6 +4,7 @@ import bz2
 import gzip
 import io
 import json
+import sys
 import zipfile
 from pathlib import Path
 
@@ -77,6 +78,7 @@ MRJOB = pytest.param("mrjob", marks=[pytest.mark.slow, pytest.mark.filterwarning
 def test_each_form_gives_the_same_records(kind, form):
     if kind == "mrjob":
         pytest.importorskip("mrjob.job")
+        sys.modules.pop("distutils", None)  # setuptools would warn about it in later tests
     assert read(kind, FORMS[form](text_for(kind, CITIES))) == CITIES
 
 
