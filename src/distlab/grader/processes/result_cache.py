@@ -94,8 +94,9 @@ class ResultCache:
         if (stored := self._skeletons[lab.name].get(ask.part)) is None:
             return None
         substituted = _solution(lab, ask).substituted(stored.substituted or ())
-        steps = stored.steps if ask.defers else msgspec.UNSET
-        return msgspec.structs.replace(stored, substituted=substituted, steps=steps)
+        if not ask.defers:
+            stored = msgspec.structs.replace(stored, steps=msgspec.UNSET, so_far=msgspec.UNSET)
+        return msgspec.structs.replace(stored, substituted=substituted)
 
     def _read_environment(self) -> None:
         """Hash the environment once, before the first child starts. Untouched labs do not need it."""

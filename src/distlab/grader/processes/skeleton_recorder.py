@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from msgspec import UNSET
 from msgspec.structs import replace
 
 from distlab.grade.lab import Lab
@@ -54,7 +53,6 @@ def record_skeleton_results(name: str) -> None:
         replace(
             part,
             seconds=0.0,
-            so_far=UNSET,
             substituted=recorder.borrowed[part.code],
         )
         for part in graded.parts
