@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
-from distlab.grade.system import System
+from distlab.grade.system import KeptCluster, System
 from grading.lab10_leaderless import crdts, dynamo, gossip, paxos, quorums, repair
 
 LAB = Lab(
@@ -15,5 +15,7 @@ LAB = Lab(
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     live={"C": "live", "F": "paxos.live"},
-    system=System(runs_on_hosts=True),
+    system=System(
+        kept=KeptCluster(arguments=("data",), part="C"), runs_on_hosts=True, modules=("playground",)
+    ),
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
 from distlab.grade.rules.own_invariants import with_own_invariants
-from distlab.grade.system import System
+from distlab.grade.system import KeptCluster, System
 from grading.lab13_design import causality, compaction, replication, sharding
 
 LAB = Lab(
@@ -20,5 +20,7 @@ LAB = Lab(
     ),
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
-    system=System(runs_on_hosts=True),
+    system=System(
+        kept=KeptCluster(arguments=("data",), part="A"), runs_on_hosts=True, modules=("playground",)
+    ),
 )

@@ -16,6 +16,7 @@ from kazoo.retry import KazooRetry
 
 from distlab import sql
 from distlab.batch.client import Client, submission
+from distlab.live.storage.inventory import INVENTORIES, Inventory
 from tests.cli.kept_log import PATIENCE, Project, until
 from tests.cli.redis_store import MACHINES, Store
 from tests.cli.zookeeper import GATEWAYS, Ensemble
@@ -231,6 +232,44 @@ class Keys(System, Store):
     def read(self):
         with self.gateway() as client:
             return [int(value) for n in self.written if (value := client.get(n))]
+
+
+class Registers(System):
+    lab = "lab10_leaderless"
+
+    def result(self, node, op, **args):
+        """Repeat the operation until it succeeds, because it may time out on a busy machine."""
+        return until(lambda: "value" in (reply := self.call(node, op, **args)) and reply)["value"]
+
+    def write(self, numbers):
+        for n in numbers:
+            self.result(f"r{n % 3 + 1}", "Put", key=str(n), value=str(n), w=3, r=2)
+
+    def read(self):
+        values = [self.result("r2", "Get", key=str(n), r=1) for n in self.written]
+        return [int(value) for value in values if value]
+
+
+class Lists(System):
+    lab = "lab13_design"
+
+    def write(self, numbers):
+        for n in numbers:
+            reply = self.call("client", "Append", key="k", value=f"number {n}", server="s1")
+            assert reply["value"][-1] == f"number {n}"
+        until(lambda: self.has_synced("s2", reply["value"][-1]))
+
+    def has_synced(self, server, value):
+        """A write needs only a majority, but the tests of lost disks need it on the server that they damage."""
+        inventory = Inventory(self.data / INVENTORIES, server, self.data / server / "disk")
+        return any(
+            value.encode() in (inventory.root / entry.path).read_bytes()[: entry.size]
+            for entry in inventory.entries()
+        )
+
+    def read(self):
+        values = self.call("client", "Get", key="k", server="s2")["value"]
+        return [int(value.split()[1]) for value in values]
 
 
 class Stream(System):

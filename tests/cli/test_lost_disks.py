@@ -12,8 +12,10 @@ from tests.cli.kept_log import PATIENCE, until
 from tests.cli.kept_systems import (
     Databases,
     Keys,
+    Lists,
     Log,
     Refused,
+    Registers,
     Scheduler,
     Stream,
     TransactionalLog,
@@ -44,6 +46,9 @@ NODES = {
     "6-server": (Znodes, "s2", RECOVERS),
     "6-others": (Znodes, "g2 client", RECOVERS),
     "9-machine": (Keys, "m2", RECOVERS),
+    "10-replica": (Registers, "r2", "r2 has lost data"),
+    "13-server": (Lists, "s2", "s2 has lost data"),
+    "13-others": (Lists, "client _tickets", RECOVERS),
 }
 ENDINGS = {"ctrl_c": "stop", "kill": "kill_all"}
 FIRST_TIER = (
@@ -53,6 +58,8 @@ FIRST_TIER = (
     "5-store-removed-kill",
     "6-log-older-kill",
     "9-machine-removed-kill",
+    "10-replica-older-kill",
+    "13-server-removed-kill",
 )
 
 

@@ -28,6 +28,8 @@ class KeptCluster(Struct, frozen=True, kw_only=True):
     """A directory of the project, for a cluster that must always keep its data."""
     optional_parts: Sequence[str] = ()
     """The parts that are left out while they are unwritten, so that they do not displace finished parts."""
+    part: str = ""
+    """The code of the part that it runs, if it runs only one. ``PART`` may then name that part."""
 
 
 class Jobs(Struct, frozen=True, kw_only=True):

@@ -171,7 +171,7 @@ def live(
         require_extra(f"running {name} live", "tail", {"aiohttp": TAIL["aiohttp"]})
     prepare_machine()
     if keep:
-        default = _default_data(name, system, part, is_remote=bool(fleet))
+        default = _default_data(known, system, part, is_remote=bool(fleet))
         data = data or default
     else:
         module = _choose_run(known, part, solution, has_input=bool(sources))
@@ -193,12 +193,15 @@ def live(
             raise NotReady(str(error)) from error
 
 
-def _default_data(name: str, system: System, part: str, *, is_remote: bool) -> str:
+def _default_data(lab: Lab, system: System, part: str, *, is_remote: bool) -> str:
     """Check that the lab's cluster can be kept with these options, and return its data directory or ""."""
+    name = lab.name
     if system.kept is None:
         usage(f"{name} cannot be kept running: it has no service to connect to")
-    if part:
+    if part and not system.kept.part:
         usage(f"{name} has only one kept cluster: remove PART")
+    if part and (only := lab.part(system.kept.part)) not in parts_of(lab, part):
+        usage(f"part {part} cannot be kept running: remove PART to run {lab.name_of(only)}")
     if system.kept.default_data and is_remote:
         usage(f"the kept cluster of {name} needs its data on this machine: remove HOSTS")
     return system.kept.default_data and str(root() / system.kept.default_data)
@@ -222,8 +225,22 @@ def _choose_run(lab: Lab, part: str, solution: str, *, has_input: bool) -> str:
         module = runs.best_for(wanted, is_own=solution == "own")
         module = module or runs.best_for(wanted, is_own=False)
     if module is None:
-        usage(f"part {part} has no live run of its own; without PART the whole lab is run")
+        usage(f"part {part} has no live run of its own; {_other_runs(runs)}")
     return module
+
+
+def _other_runs(runs: LiveRuns) -> str:
+    """Say which parts do run live, and which one can be kept running."""
+    lab = runs.lab
+    names = [lab.name_of(part) for part in lab.parts if runs.best_for(part, is_own=False)]
+    text = "remove PART for the lab's default run"
+    if names:
+        text = f"the live runs cover only {', '.join(names)}"
+    kept = system_of(lab).kept
+    if kept and kept.part:
+        command = f"make live LAB={lab.number} KEEP=1"
+        text += f". To use {lab.name_of(lab.part(kept.part))} yourself, run {command}"
+    return text
 
 
 def _load(lab: Lab, solution: str, run: str) -> tuple[Solution, list[str]]:

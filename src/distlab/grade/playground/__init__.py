@@ -18,7 +18,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from distlab.core.cluster import Cluster, Member
-from distlab.core.values import MS, Address
+from distlab.core.values import MS, Address, Operation
 from distlab.faults import QUIET, Noise
 from distlab.grade.live import STRIKING, Moment
 from distlab.grade.playground.status_page import StatusPage
@@ -70,8 +70,10 @@ class Playground(Struct, kw_only=True):
     copies: Sequence[Copies] = ()
     """The nodes whose disks are checked before they start, grouped by the data that they replicate."""
     checked_in: Path | None = None
-    """The directory for the records of those checks, if the disks outlast the run but are not in ``data``."""
+    """The directory for inventories and tickets, if the disks outlast the run but are not in ``data``."""
     pacing: Pacing | None = None
+    why_invalid: Callable[[Operation], str] = lambda operation: ""
+    """A function that returns the reason, if any, to refuse a user's operation before it reaches a node."""
 
     @property
     def live_cluster(self) -> Cluster:
@@ -146,10 +148,11 @@ def serve(
         observations=page.observations if page else None,
         disk_checks=checks,
         pacing=playground.pacing,
+        tickets_in=None if fleet else playground.checked_in or playground.data,
     )
     with live, ExitStack() as stack:
         _wait_for_nodes(live, {*playground.gateways, *playground.ports}, tell)
-        control = stack.enter_context(ControlSocket(live))
+        control = stack.enter_context(ControlSocket(live, playground.why_invalid))
         if page:
             stack.enter_context(page.serving(live))
             stack.enter_context(_written(folder / "page", page.url))

@@ -8,8 +8,9 @@ that triggers a planned fault.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
+from itertools import count
 from pathlib import Path
 from random import Random
 from typing import Any, Final
@@ -49,6 +50,7 @@ from distlab.live.storage.inventory import STORE, Inventory
 from distlab.live.storage.outbox import Outbox
 from distlab.live.storage.store import FolderStore
 from distlab.live.storage.syncer import Completed, Syncer
+from distlab.live.storage.tickets import DurableTickets
 from distlab.live.wire.child_protocol import AboutTo, Channel, Ended, Proceed, Returned, StartNode
 from distlab.live.wire.envelope import DATAGRAM, MARK, STREAM, Blob, Envelope
 from distlab.live.wire.repeats import Repeats
@@ -57,7 +59,7 @@ from distlab.live.wire.transport import Transport
 from distlab.trace import Kind
 
 _TICKETS: Final = 1 << 32
-"""The number of tickets per process. Those of process n start at ``n * _TICKETS``, and the supervisor is process 0."""
+"""In a run that keeps no data, the tickets of process n start at ``n * _TICKETS``. The supervisor is process 0."""
 
 
 class LiveContext:
@@ -100,7 +102,9 @@ class LiveContext:
         """Handles a control message that arrives while :meth:`about_to` waits for ``Proceed``."""
         self._names: dict[type, tuple[bytes, str]] = {}
         self._random: Random | None = None
-        self._tickets = spec.process * _TICKETS
+        self._tickets: Iterator[int] = count(spec.process * _TICKETS + 1)
+        if spec.tickets_in:
+            self._tickets = DurableTickets(Path(spec.tickets_in))
 
     def begin_run(self, epoch: int) -> None:
         """Open the trace, the log, the disk and the store. ``epoch`` is the run's start time, in nanoseconds."""
@@ -247,10 +251,10 @@ class LiveContext:
     def begin(self, operation: Operation) -> Ticket:
         if not isinstance(operation, Operation):
             raise BadValue(f"begin takes an Operation, not {operation!r}")
-        self._tickets += 1
-        self.recorder.note(Kind.CALL, (self._tickets, operation), self.event)
-        self.unanswered.add(self._tickets)
-        return Ticket(self._tickets)
+        ticket = Ticket(next(self._tickets))
+        self.recorder.note(Kind.CALL, (ticket, operation), self.event)
+        self.unanswered.add(ticket)
+        return ticket
 
     def finish(self, ticket: Ticket, outcome: Outcome) -> None:
         if ticket not in self.unanswered:

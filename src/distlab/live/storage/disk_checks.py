@@ -54,6 +54,15 @@ class Copies:
         remedy = "To start empty, move the data directory away."
         return cls(nodes, len(nodes) // 2 + 1, nodes, is_never_empty=True, remedy=remedy)
 
+    @classmethod
+    def irreplaceable(cls, nodes: Sequence[str]) -> Self:
+        """Describe replicas whose protocol assumes that no disk is lost, so that none may rejoin without its files."""
+        remedy = (
+            "A member without its files would count toward quorums for writes that it has lost.\n"
+            "To start empty, move the data directory away."
+        )
+        return cls(nodes, len(nodes), is_never_empty=True, remedy=remedy)
+
     def part_of(self, path: str) -> str:
         """Return the part that a file belongs to. Parts are lost and rebuilt independently."""
         return WHOLE

@@ -121,9 +121,13 @@ class ControlSocket:
     """The server. Use it in a ``with`` statement, inside that of ``live``.
 
     ``endpoint`` is the address for ZeroMQ clients, and ``path`` is the socket's path, for :class:`ControlClient`.
+    An operation is refused if ``why_invalid`` returns a reason.
     """
 
-    def __init__(self, live: Live) -> None:
+    def __init__(
+        self, live: Live, why_invalid: Callable[[Operation], str] = lambda operation: ""
+    ) -> None:
+        self._why_invalid = why_invalid
         self._live = live
         self._closing = contextlib.ExitStack()
         self.path = self._closing.enter_context(socket_folder()) / "door"
@@ -260,6 +264,8 @@ class ControlSocket:
         encode(
             operation
         )  # JSON allows values that would crash a node that sends them, such as 2**70
+        if reason := self._why_invalid(operation):
+            raise BadRequest(reason)
         finish = self._await(pending)
 
         def finish_call(outcome: Outcome) -> None:

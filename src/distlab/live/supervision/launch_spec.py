@@ -28,6 +28,7 @@ class Settings(Protocol):
     record: frozenset[str]
     observations: Observations | None
     pacing: protocol.Pacing | None
+    tickets_in: Path | None
 
     @property
     def folder(self) -> Path: ...
@@ -81,6 +82,7 @@ class LaunchSpec:
             observed_deliveries=self.observations.received if self.observations else frozenset(),
             inventories="" if slot.host else str(live.folder / INVENTORIES),
             pacing=live.pacing,
+            tickets_in=str(live.tickets_in or ""),
         )
 
     def proxy(self, process: int) -> protocol.StartProxy:

@@ -25,6 +25,7 @@ from distlab.live.records.portable import class_path, to_json
 from distlab.live.records.recorder import Recorder, merged
 from distlab.live.storage.disk_checks import DiskChecks
 from distlab.live.storage.store import FolderStore
+from distlab.live.storage.tickets import DurableTickets
 from distlab.live.supervision.launch_spec import LaunchSpec
 from distlab.live.supervision.observations import Observations
 from distlab.live.supervision.probes import Roles
@@ -87,6 +88,7 @@ class Live:
     - ``observations`` collects what the status page draws.
     - ``disk_checks`` examines the disk of each node that restarts. The caller checks all disks before the run.
     - ``pacing`` protects a run without the fault proxy against stalls and overload.
+    - ``tickets_in`` is a directory on the nodes' machine. The runs that share it never repeat a ticket.
 
     Each process imports its program by name, using this process's overlays and search path.
     """
@@ -110,6 +112,7 @@ class Live:
         observations: Observations | None = None,
         disk_checks: DiskChecks | None = None,
         pacing: protocol.Pacing | None = None,
+        tickets_in: Path | None = None,
     ) -> None:
         self.cluster = cluster
         self.plan = plan or Plan()
@@ -133,7 +136,8 @@ class Live:
         self._restart_killed = restart_killed
         self._disk_checks = disk_checks
         self._kept = folder
-        self._tickets = count(1)
+        self.tickets_in = tickets_in.absolute() if tickets_in else None
+        self._tickets = DurableTickets(self.tickets_in) if self.tickets_in else count(1)
         self._trace: Trace | None = None
         self._closing = contextlib.ExitStack()
         self._rows: dict[Address, Row] = {}

@@ -112,6 +112,8 @@ class StartNode(ControlMessage, frozen=True, metaclass=WithOldFields):
     inventories: str = ""
     """The run's folder of inventories, which need not exist."""
     pacing: Pacing | None = None
+    tickets_in: str = ""
+    """The data directory in which to reserve tickets, if they must be unique across runs."""
 
 
 class StartProxy(ControlMessage, frozen=True, metaclass=WithOldFields):
