@@ -31,6 +31,8 @@ def solution(fresh_playgrounds):
 
 
 def test_every_old_name_and_member_leads_to_one_that_exists(solution):
+    load_lab("3")
+    load_lab("4")
     for module in (name for name in NAMES if name.startswith("grading.")):
         for name in NAMES[module]:
             with pytest.warns(DeprecationWarning, match=name):

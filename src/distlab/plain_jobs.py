@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import io
 import json
 import os
@@ -9,7 +10,7 @@ import sys
 import tempfile
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
@@ -25,6 +26,7 @@ from distlab.jobs.text import text_of
 from distlab.streams import Stream, WindowedStream
 from distlab.streams.encoding import json_line
 from distlab.streams.plain import PlainRun
+from distlab.streams.plan import Source
 
 _LIST = "the list"
 _MODULE = "_distlab_job"
@@ -40,6 +42,8 @@ class Results(list[Any]):
         """The values of ``late.jsonl``."""
         self.skipped: list[str] = []
         """The place and the reason of each bad record that was skipped."""
+        self.unread: list[Path] = []
+        """The entries of ``files`` that were left out because of their names."""
         self.counters: Counter[str] = Counter()
 
 
@@ -47,15 +51,15 @@ def run_job(
     job: Stream[Any] | ModuleType | type | _Path,
     records: Iterable[Any] | None = None,
     *,
-    files: _Path | Sequence[_Path] = (),
-    args: str = "",
+    files: _Path | Iterable[_Path] = (),
+    args: str | Sequence[str] = "",
     skip: int = 0,
 ) -> Results:
     """Run a job without a cluster or a course, and return its results. All data is held in memory.
 
     Args:
         job: The job's file or module, or else its stream, ``MRJob`` class or ``App`` class.
-        records: The lines of the input. A streaming job also takes dicts.
+        records: The lines of the input. A streaming job also takes dicts, and reads them as it would from its file.
         files: Instead of ``records``, whatever ``INPUT`` may name.
         args: A MapReduce job's ``ARGS``.
         skip: Its ``SKIP``.
@@ -64,11 +68,19 @@ def run_job(
         JobFailed: The job's code has raised an exception.
         UnusableJob: The job or its input cannot be used.
     """
-    if (records is None) == (not files) or isinstance(records, str | bytes | dict | os.PathLike):
+    patterns = [files] if isinstance(files, str | os.PathLike) else list(files)
+    if (records is None) == (not patterns) or isinstance(records, str | bytes | dict | os.PathLike):
         raise UnusableJob('give either a list of records, or files as in files="data.csv"')
-    patterns = [files] if isinstance(files, str | os.PathLike) else files
-    paths, _ = find_files([os.fspath(each) for each in patterns], Path(os.devnull))
-    listed = [] if records is None else list(records)
+    paths, unread = find_files([os.fspath(each) for each in patterns], Path(os.devnull))
+    words = words_of(args) if isinstance(args, str) else tuple(args)
+    results = _run(job, [] if records is None else list(records), paths, words, skip)
+    results.unread = unread
+    return results
+
+
+def _run(
+    job: object, listed: list[Any], paths: Sequence[Path], args: tuple[str, ...], skip: int
+) -> Results:
     with _as_module(job) as module:
         stream = getattr(module, "job", None)
         if isinstance(stream, WindowedStream):
@@ -84,29 +96,53 @@ def run_job(
 def _as_module(job: object) -> Iterator[ModuleType]:
     """Register the job under a name of ours, so that two tests may each have a file ``job.py``."""
     module = job if isinstance(job, ModuleType) else ModuleType(_MODULE)
-    search_path = list(sys.path)
-    sys.modules[_MODULE] = module
-    try:
+    with ExitStack() as stack:
+        sys.modules[_MODULE] = module
+        stack.callback(sys.modules.pop, _MODULE, None)
         if isinstance(job, str | os.PathLike):
-            file = Path(job).absolute()
+            file = Path(job).resolve()
             if file.suffix != ".py" or not file.is_file():
                 raise UnusableJob(f"there is no Python file {file}")
+            top = next(each for each in file.parents if not (each / "__init__.py").is_file())
+            stack.enter_context(_importing_from(top))
             module.__file__ = str(file)
-            sys.path.append(str(file.parent))
+            module.__package__ = ".".join(file.parent.relative_to(top).parts)
             exec(compile(file.read_bytes(), file, "exec", dont_inherit=True), vars(module))
         elif module is not job:
             vars(module)["job"] = job
         yield module
+
+
+@contextmanager
+def _importing_from(directory: Path) -> Iterator[None]:
+    """Afterward, forget the job's helpers, because the next job may have others with the same names."""
+    search_path, earlier = list(sys.path), set(sys.modules)
+    sys.path.append(str(directory))
+    importlib.invalidate_caches()
+    try:
+        yield
     finally:
         sys.path[:] = search_path
-        del sys.modules[_MODULE]
+        new = sys.modules.keys() - earlier
+        own = {name for name in new - {"labs", "grading"} if _is_in(directory, name)}
+        for name in new:
+            if name.partition(".")[0] in own:
+                del sys.modules[name]
+
+
+def _is_in(directory: Path, name: str) -> bool:
+    spec = getattr(sys.modules[name], "__spec__", None)
+    if "." in name or spec is None:
+        return False
+    places = spec.submodule_search_locations or [spec.origin or ""]
+    return any(Path(place).parent == directory for place in places)
 
 
 def _run_stream(stream: Stream[Any], records: list[Any], paths: Sequence[Path]) -> Results:
     source = stream.source if paths else replace(stream.source, encoding="utf-8")
     if not paths and all(isinstance(each, dict) for each in records):
+        records = [_as_line(each, source).decode() for each in records]
         source = replace(source, format="jsonl")
-        records = list(map(json_line, records))
     plain = PlainRun(source, stream.steps)
     if paths:
         plain.run(map(str, paths), lambda name: InputFile(Path(name)))
@@ -118,8 +154,23 @@ def _run_stream(stream: Stream[Any], records: list[Any], paths: Sequence[Path]) 
     return results
 
 
-def _run_mapreduce(records: list[Any], paths: Sequence[Path], args: str, skip: int) -> Results:
-    job, words = JobFile(_MODULE), words_of(args)
+def _as_line(record: dict[str, Any], source: Source) -> bytes:
+    """A test must not pass with values that the job's file could not have."""
+    if source.format == "csv":
+        return json_line({name: "" if cell is None else str(cell) for name, cell in record.items()})
+    try:
+        json.dumps([record[name] for name in record if name not in (source.time, *source.types)])
+        return json_line(record)
+    except (TypeError, ValueError) as error:
+        raise UnusableJob(
+            f"JSON cannot hold {shown(record)} ({error}): use text, and convert it with types="
+        ) from None
+
+
+def _run_mapreduce(
+    records: list[Any], paths: Sequence[Path], words: tuple[str, ...], skip: int
+) -> Results:
+    job = JobFile(_MODULE)
     program = program_of(Settings(job, words, skip))
     files: list[tuple[str, Iterable[bytes]]] = [(_LIST, [_text(records)])]
     if paths:
@@ -146,8 +197,7 @@ def _run_mapreduce(records: list[Any], paths: Sequence[Path], args: str, skip: i
 def _text(records: Iterable[Any]) -> bytes:
     lines = []
     for record in records:
-        if not isinstance(record, str | bytes):
+        if not isinstance(record, str):
             raise UnusableJob(f"each record must be a line of text, not {shown(record)}")
-        data = record.encode(errors="surrogateescape") if isinstance(record, str) else record
-        lines += data.splitlines() or [b""]
+        lines += record.encode(errors="surrogateescape").splitlines() or [b""]
     return b"\n".join([*lines, b""])

@@ -52,7 +52,7 @@ def test_random_jobs_have_the_answers_with_which_the_runtime_is_tested():
 
 def test_lines_give_lines_with_counters_and_skipped_records():
     Path("job.py").write_text(SUMS)
-    results = run_job("job.py", ["1", "2\n", "x", b"3"], skip=1)
+    results = run_job("job.py", ["1", "2\n", "x", "3"], skip=1)
     assert (results, results.counters) == (["0\t2", "1\t4"], {"lines": 4})
     assert results.skipped[0].startswith("the list, line 3: ValueError")
     assert run_job("job.py", []) == []
@@ -71,6 +71,7 @@ def test_a_csv_job_takes_lines_or_dicts():
     job = read_csv(types={"n": int}, encoding="cp1252")
     expected = [{"é": "a", "n": 1}]
     assert run_job(job, ["é;n", "a;1"]) == run_job(job, [{"é": "a", "n": "1"}]) == expected
+    assert run_job(read_csv(), [{"n": 1}]) == [{"n": "1"}]
 
 
 def test_a_result_keeps_the_value_that_its_state_had():
@@ -88,6 +89,8 @@ def test_a_result_keeps_the_value_that_its_state_had():
     ("job", "options", "message"),
     [
         (COUNTS, {}, "give either"),
+        (COUNTS, {"files": iter(())}, "give either"),
+        (COUNTS, {"records": [{"t": 1, "n": {1}}]}, "JSON cannot hold"),
         (COUNTS, {"records": "data.csv"}, "give either"),
         (COUNTS, {"records": [1]}, "must be a line"),
         (COUNTS, {"records": [], "skip": 1}, "neither args nor skip"),
@@ -122,11 +125,25 @@ def test_it_works_from_pytest_outside_a_course():
 )
 def test_check_notices_any_difference_and_removes_the_mark_of_success(file, text):
     request = request_for("", b'{"t": 1}\n{"t": 2}\n{"t": 60}')
-    OUT.mkdir()
+    (OUT / "_state").mkdir(parents=True)
     (OUT / "_SUCCESS").touch()
     (OUT / "results.jsonl").write_text("1\n2\n")
     assert "the same output" in streaming("checking").check_output(request, COUNTS)
+    assert not streaming("checking").needs_check(request)
     (OUT / file).write_text(text)
     with raises(JobFailed, f"{file} differs"):
         streaming("checking").check_output(request, COUNTS)
     assert not (OUT / "_SUCCESS").exists()
+    assert streaming("checking").needs_check(request)
+
+
+@pytest.mark.parametrize("package", ["", "jobs"])
+def test_each_job_gets_its_own_helper(package):
+    for name in ("first", "second"):
+        folder = Path(name, package)
+        folder.mkdir(parents=True)
+        if package:
+            (folder / "__init__.py").touch()
+        (folder / "helper.py").write_text(f"def map(line): yield {name!r}")
+        (folder / "job.py").write_text(f"from {'.' * bool(package)}helper import map")
+        assert run_job(folder / "job.py", ["a"]) == [name]

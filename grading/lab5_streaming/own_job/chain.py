@@ -8,7 +8,7 @@ from typing import Any
 
 from distlab.jobs import JobFailed, failure_in_job, key_text, shown
 from distlab.jobs.output import RESULTS
-from distlab.streams.encoding import MAX_RECORD, json_line, pickled, several
+from distlab.streams.encoding import json_line, pickled, several, within_limit
 from distlab.streams.plan import Transform
 from grading.lab5_streaming.own_job.stages import JobStage
 from labs.lab5_streaming.stream import records_of
@@ -61,7 +61,7 @@ class Chain:
 
     def _to_output(self, key: Any, value: Any) -> None:
         try:
-            line = _within_limit(json_line(value))
+            line = within_limit(json_line(value))
         except Exception as error:
             raise self.failure(error, self._last_step, key, value) from None
         self.write(RESULTS, line)
@@ -76,7 +76,7 @@ class Chain:
                 fields = key, self._select(value)
                 if self.watermark is not None:  # it may be late, and is then saved whole
                     fields += (value,)
-            blob = _within_limit(pickled(fields))
+            blob = within_limit(pickled(fields))
         except (Exception, SystemExit) as error:
             raise self.failure(error, step, key, value) from None
         self._rows[""].append((text, self.time, (blob, self.watermark)))
@@ -109,14 +109,6 @@ class Chain:
         if key is not None:
             facts.insert(1, f"key: {shown(key)}")
         return failure_in_job(error, step.place if step else None, facts)
-
-
-def _within_limit(encoded: bytes) -> bytes:
-    if len(encoded) > MAX_RECORD:
-        raise ValueError(
-            f"a record may have at most {MAX_RECORD >> 20} MiB: split it with flat_map"
-        )
-    return encoded
 
 
 def chain_for(context: Any) -> Chain:

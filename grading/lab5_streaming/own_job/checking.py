@@ -11,10 +11,17 @@ from typing import Any
 
 from distlab.jobs import InputFile, JobFailed, JobRequest
 from distlab.jobs.comparison import difference
-from distlab.jobs.output import BAD, LATE, RESULTS, SUCCESS
+from distlab.jobs.output import BAD, LATE, RESULTS, START_AGAIN, STATE, SUCCESS
 from distlab.streams import Stream
 from distlab.streams.encoding import json_line
 from distlab.streams.plain import PlainRun
+
+_REJECTED = f"{STATE}/rejected"
+"""This file marks an output that has failed the check, so that a repeated command cannot call it a success."""
+
+
+def needs_check(request: JobRequest) -> bool:
+    return request.options.check or (request.out / _REJECTED).exists()
 
 
 def check_output(request: JobRequest, stream: Stream[Any]) -> str:
@@ -28,12 +35,13 @@ def check_output(request: JobRequest, stream: Stream[Any]) -> str:
         lines = file.read_bytes().splitlines(keepends=True) if file.exists() else []
         found = difference(lines, right)
         if found and difference(_comparable(name, lines, plain), _comparable(name, right, plain)):
+            (request.out / _REJECTED).touch()
             (request.out / SUCCESS).unlink(missing_ok=True)
             order = "" if plain.has_fixed_order else " the order of values after its second key_by,"
             raise JobFailed(
                 f"{file} differs from the output of a sequential run:\n{found}\n"
                 f"Does the job use random numbers, the order of a set,{order} or global variables? "
-                "If not, run make grade LAB=5"
+                f"If not, run make grade LAB=5. {START_AGAIN}"
             )
     return "a sequential run has the same output"
 

@@ -16,7 +16,7 @@ from distlab.live import Live
 from distlab.streams import Stream, WindowedStream
 from distlab.streams.times import as_datetime
 from grading.lab5_streaming.own_job import PARTS
-from grading.lab5_streaming.own_job.checking import check_output
+from grading.lab5_streaming.own_job.checking import check_output, needs_check
 from grading.lab5_streaming.own_job.cluster import (
     COORDINATOR,
     SINK,
@@ -114,7 +114,7 @@ class _Monitor:
         )
 
     def _finish(self, summary: list[str]) -> JobStatus:
-        if self._request.options.check:
+        if needs_check(self._request):
             if not self._has_announced_check:
                 self._has_announced_check = True
                 return JobStatus(["running sequentially, for comparison"], "check")

@@ -49,7 +49,7 @@ def unread(skipped: Sequence[Path], files: Sequence[Path]) -> list[Path]:
 
 def _patterns(texts: Sequence[str]) -> Iterator[str]:
     """As in Hadoop, commas separate inputs. A name that exists may contain them."""
-    for text in texts:
+    for text in map(os.path.expanduser, texts):
         pieces = [os.path.expanduser(each.strip()) for each in text.split(",") if each.strip()]  # noqa: PTH111
         yield from pieces if "," in text and pieces and not _matches(text) else [text]
 

@@ -89,7 +89,8 @@ def _decompressed(path: Path, raw: BinaryIO) -> Any:
     if not start.startswith(b"PK\x03\x04"):
         return raw
     archive = zipfile.ZipFile(raw)
-    names = [name for name in archive.namelist() if _is_data(name)]
+    files = [name for name in archive.namelist() if not re.search("^__MACOSX/|/$", name)]
+    names = list(filter(_is_data, files)) or files
     if len(names) != 1:
         raise UnusableJob(
             f"{path} is a workbook or has several files: save it as CSV, or unpack it"
@@ -98,7 +99,7 @@ def _decompressed(path: Path, raw: BinaryIO) -> Any:
 
 
 def _is_data(member: str) -> bool:
-    return not member.endswith(("/", ".DS_Store")) and not any(map(is_byproduct, member.split("/")))
+    return not member.endswith(".DS_Store") and not any(map(is_byproduct, member.split("/")))
 
 
 @contextmanager

@@ -60,3 +60,11 @@ def several(result: Any) -> Iterable[Any]:
             f"yield each result, or return a list; the function returned {shown(result)}"
         )
     return result
+
+
+def within_limit(encoded: bytes) -> bytes:
+    if len(encoded) > MAX_RECORD:
+        raise ValueError(
+            f"a record may have at most {MAX_RECORD >> 20} MiB: split it with flat_map"
+        )
+    return encoded

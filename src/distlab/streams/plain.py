@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 
 from distlab.jobs import JobFailed, failure_in_job, key_text, shown
 from distlab.jobs.text import Blocks
-from distlab.streams.encoding import json_line, late_line, pickled, several
+from distlab.streams.encoding import json_line, late_line, pickled, several, within_limit
 from distlab.streams.events import FIRST, event_of
 from distlab.streams.lines import START, Lines
 from distlab.streams.plain_windows import FixedWindows, Member, Sessions
@@ -62,7 +62,7 @@ class PlainRun:
                 rows = _transformed(step, rows)
         for row in rows:
             with _users_code(self._steps[-1] if self._steps else None, row.value):
-                self.results.append(json_line(row.value))
+                self.results.append(within_limit(json_line(row.value)))
 
     def _read(self, name: str, file: Blocks) -> list[tuple[int, Any]]:
         with closing(file):
@@ -87,7 +87,7 @@ class PlainRun:
             with _users_code(step, row.value):
                 text = key_text(row.key)
                 value = step.select(row.value) if step.select else row.value
-                member = Member(row.time, arrival, pickled((row.key, value)))
+                member = Member(row.time, arrival, within_limit(pickled((row.key, value))))
             if text not in by_key:
                 by_key[text] = kind(step.windows)
             if (is_strict and row.time < row.closed) or not by_key[text].add(member, row.closed):
@@ -124,7 +124,9 @@ def _processed(step: Transform, rows: Iterable[_Row]) -> Iterator[_Row]:
             state = states.setdefault(key_text(row.key), State(row.key, None))
             if state.value is None:
                 state.value = copy.deepcopy(step.initial)
-            for result in several(step.function(pickle.loads(pickled(row.value)), state)):
+            for result in several(
+                step.function(pickle.loads(within_limit(pickled(row.value))), state)
+            ):
                 yield row._replace(value=result)
     for state in states.values():
         with _users_code(step, state.value):

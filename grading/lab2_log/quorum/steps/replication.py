@@ -61,6 +61,7 @@ STEPS = (
             "replication.advance_commit",
             "replication.on_request",
             "replication.redirect_client",
+            "replication.commit_to",
         ],
         [
             unit_test("two writes and a retry", servers.serves_alone, "replication"),
@@ -77,6 +78,7 @@ STEPS = (
             "replication.on_heartbeat",
             "replication.on_append_reply",
             "replication.propose",
+            "replication.begin_leadership",
         ],
         [
             "a leader uses the configured heartbeat interval",
@@ -138,6 +140,7 @@ STEPS = (
             "replication.reject_hint",
             "replication.send_entries",
             "replication.advance_commit",
+            "replication.commit_to",
         ],
         [
             "a delayed AppendEntries starts before the snapshot",
