@@ -2,7 +2,7 @@
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
-from distlab.grade.system import System
+from distlab.grade.project.system import System
 from grading.lab0_rpc import calls, clocks, frames, tracing
 
 LAB = Lab(

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
+from distlab.grade.project.system import KeptCluster, System
 from distlab.grade.rules.own_invariants import with_own_invariants
-from distlab.grade.system import KeptCluster, System
 from grading.lab13_design import causality, compaction, replication, sharding
 
 LAB = Lab(

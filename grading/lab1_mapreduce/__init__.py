@@ -2,7 +2,7 @@
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
-from distlab.grade.system import Jobs, System
+from distlab.grade.project.system import Jobs, System
 from grading.lab1_mapreduce import jobs
 
 LAB = Lab(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
-from distlab.grade.system import KeptCluster, System
+from distlab.grade.project.system import KeptCluster, System
 from grading.lab2_log import controller, groups, producer, quorum, replication, storage
 
 LAB = Lab(

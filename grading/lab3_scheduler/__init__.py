@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
-from distlab.grade.system import Jobs, KeptCluster, System
+from distlab.grade.project.system import Jobs, KeptCluster, System
 from grading.lab3_scheduler.containers import PART_A, PART_E1
 from grading.lab3_scheduler.fair_shares import PART_B
 from grading.lab3_scheduler.gangs import PART_D

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
-from distlab.grade.system import Jobs, System
+from distlab.grade.project.system import Jobs, System
 from grading.lab5_streaming import acking, checkpoints, end_to_end, event_time, flow, state
 
 LAB = Lab(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Lab
 from distlab.grade.mutants import mutants_in, variants_in
-from distlab.grade.system import System
+from distlab.grade.project.system import System
 from grading.lab7_tasks import actors, lineage, objects, placement, tasks
 
 LAB = Lab(

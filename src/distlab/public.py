@@ -117,7 +117,7 @@ FOR_LAB_AUTHORS = (
     "distlab.grade.solution",
     "distlab.grade.sqlite_bench",
     "distlab.grade.stability",
-    "distlab.grade.system",
+    "distlab.grade.project.system",
     "distlab.grade.unit_tests",
     "distlab.grade.uptime",
     "distlab.trace.picture",

@@ -4,7 +4,7 @@ import sys
 
 from distlab.cli.clusters.undeclared_system import system_of
 from distlab.grade.lab import Lab
-from distlab.grade.system import Jobs, KeptCluster, System
+from distlab.grade.project.system import Jobs, KeptCluster, System
 
 FILES = {
     "playground/__init__.py": "OPTIONAL_PARTS = ('B',)\nDEFAULT_DATA = 'queue-data'",

@@ -42,9 +42,9 @@ from distlab.grade.project.layout import (
     TUTORIAL,
 )
 from distlab.grade.project.markers import is_unwritten
+from distlab.grade.project.system import System
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller, smaller_shapes
-from distlab.grade.system import System
 from distlab.old_names.fields import WithOldFields
 from distlab.sim.timeline import Calls
 from distlab.trace import Event, Kind, Trace

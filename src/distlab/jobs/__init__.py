@@ -1,6 +1,6 @@
 """What a lab needs to run a user's own job: ``make live LAB=n JOB=job.py INPUT=path OUT=directory``.
 
-Such a lab declares :class:`distlab.grade.system.Jobs`, and has a package ``own_job``.
+Such a lab declares :class:`distlab.grade.project.system.Jobs`, and has a package ``own_job``.
 Once the solution is loaded, the command calls ``own_job.launch.prepare`` with a :class:`JobRequest`, and runs the
 :class:`PreparedJob` or :class:`SubmittedJob` that it returns.
 """

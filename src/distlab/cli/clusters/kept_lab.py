@@ -31,8 +31,8 @@ from distlab.grade.live import (
 from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.playground import Playground, with_host_ports
 from distlab.grade.project.commands import adapt_commands
+from distlab.grade.project.system import KeptCluster
 from distlab.grade.solution import Solution, load_whole
-from distlab.grade.system import KeptCluster
 from distlab.live.hosts.fleet import Fleet
 
 

@@ -30,8 +30,8 @@ from distlab.grade.live import Moment
 from distlab.grade.playground import fresh_noise
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands
+from distlab.grade.project.system import Jobs
 from distlab.grade.solution import load_definition, load_whole, unwritten
-from distlab.grade.system import Jobs
 from distlab.jobs import (
     JobFailed,
     JobFile,

@@ -9,7 +9,7 @@ from types import ModuleType
 
 from distlab.grade.lab import Lab
 from distlab.grade.project.layout import grading_folder
-from distlab.grade.system import ClusterArgument, Jobs, KeptCluster, System
+from distlab.grade.project.system import ClusterArgument, Jobs, KeptCluster, System
 
 _ON_HOSTS = (0, 2, 4, 6, 9, 10, 13)
 _BY_PARAMETER: tuple[ClusterArgument, ...] = ("folder", "is_remote")

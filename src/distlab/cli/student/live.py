@@ -49,8 +49,8 @@ from distlab.grade.live import (
 from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, find_lab_name, lab_names, root
+from distlab.grade.project.system import System
 from distlab.grade.solution import SOLUTIONS, Solution, load_whole
-from distlab.grade.system import System
 from distlab.grader.processes.runner import parts_of
 from distlab.jobs import JobOptions
 from distlab.live.hosts.fleet import Fleet

@@ -1,7 +1,7 @@
 """Playgrounds: a lab's cluster runs as real processes for interactive use, without faults or checks, until Ctrl-C.
 
 A lab defines its playground in ``grading/labN_name/playground/cluster.py``, as ``playground(solution) ->
-Playground``. It declares any further arguments in :class:`distlab.grade.system.KeptCluster`.
+Playground``. It declares any further arguments in :class:`distlab.grade.project.system.KeptCluster`.
 """
 
 from __future__ import annotations
