@@ -147,3 +147,13 @@ def test_the_skeleton_command_records_skeletons_but_not_edited_files(tmp_path):
     toy.write(reference())
     (code, _), was_graded = graded(toy)
     assert (code, was_graded) == (0, True)
+
+
+def test_a_change_to_a_server_outdates_no_result_but_one_to_a_grader_does(tmp_path):
+    lab = "lab4_transactions"
+    for top in ("grading", "labs", "solutions"):
+        shutil.copytree(root() / top / lab, tmp_path / top / lab)
+    (tmp_path / "grading" / lab / "playground/cluster.py").write_text("")
+    assert read_results(tmp_path, lab)
+    (tmp_path / "grading" / lab / "twophase/cluster.py").write_text("")
+    assert not read_results(tmp_path, lab)
