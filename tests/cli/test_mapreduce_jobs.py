@@ -170,7 +170,7 @@ def test_an_mrjob_program_has_steps_files_arguments_and_sorted_values(project):
         ("def map(line): yield 1, 1\ndef reduce(k, v): sum(v)", [], FAILED, "returned nothing"),
         ("def map(line): yield 'a\\nb'", [], FAILED, "line break"),
         ("import os\ndef map(line): os._exit(3)", [], FAILED, "aborted"),
-        ("import os\ndef map(line): yield os.getpid()", ["--check"], FAILED, "sequential run has"),
+        ("import os\ndef map(line): yield os.getpid()", ["--check"], FAILED, "output differs"),
         ("mapper = 'no-such-command | cat'", [], FAILED, "also fails without input"),
         ("def map(line): yield 1, 1\nreducer = max", [], USAGE, "call it reduce"),
         ("mapper = 'cat'\nreducer = 'aggregate'", [], USAGE, "aggregate is not supported"),

@@ -232,7 +232,7 @@ def test_the_pages_are_served(student: Student) -> None:
             time.sleep(0.2)  # the server responds once the pages are built
             with contextlib.suppress(OSError):
                 page = urlopen(f"http://127.0.0.1:{port}/labs/lab0.html").read().decode()
-        assert "own_test.py" in page
+        assert "framing.py" in page
     finally:
         os.killpg(serving.pid, signal.SIGTERM)
         serving.wait()

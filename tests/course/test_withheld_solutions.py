@@ -137,7 +137,7 @@ def test_no_solution_is_in_the_release_or_in_its_site(
     shutil.rmtree(tmp_path / "site/workbench/pyodide")  # Python itself, as npm installed it
     files |= files_below(tmp_path, tmp_path / "site")
     assert FILE in zipfile.ZipFile(tmp_path / "site/workbench/lab0_rpc.zip").namelist()
-    assert b"Part 0C needs your code for 0B" in files["site/labs/lab0.html"]
+    assert b"Part 0C needs your code for 0B" in files["site/labs/lab0-tracing.html"]
     assert solutions_in(files, LABS) == set()
     assert closed.secrets.in_files(files) == []
 
