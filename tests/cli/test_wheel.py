@@ -177,7 +177,9 @@ def test_the_handouts_are_served(venv, course):
             for _ in range(1200):
                 assert server.poll() is None
                 try:
-                    with build_opener(ProxyHandler({})).open(f"{address}labs/lab0.html") as page:
+                    with build_opener(ProxyHandler({})).open(
+                        f"{address}labs/own-tests.html"
+                    ) as page:
                         assert "<code>distlab own --lab 0" in page.read().decode()
                     return
                 except OSError:
