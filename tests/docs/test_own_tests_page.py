@@ -7,8 +7,8 @@ import pytest
 
 from distlab import testing
 from distlab.core import MS
-from distlab.grade.runs.perform import judge, perform
-from distlab.grade.solution import load_lab, load_solution, root
+from distlab.grade.solution import load_lab, root
+from distlab.grader.pytest_tests import student_tests
 
 PAGE = (root() / "docs/labs/own-tests.md").read_text()
 EXAMPLES = re.findall(r"In this scenario for (\d+)(\w+),.*?```python\n(.*?)```", PAGE, re.DOTALL)
@@ -21,8 +21,18 @@ def test_a_scenario_runs(number, code, source):
     *definitions, last = map(ast.unparse, ast.parse(source).body)
     names = {name: getattr(testing, name) for name in testing.__all__} | {"MS": MS}
     exec("\n".join([*definitions, f"scenario = {last}"]), names)
+    assert not objection(number, [testing.Schedule("an example", code, names["scenario"])])
+
+
+def test_the_complete_example_passes():
+    names = {}
+    exec(re.search(r"```python\n(.*?)```", PAGE, re.DOTALL)[1], names)
+    assert not objection("0", names["SCHEDULES"])
+    assert set("12345") <= {number for number, _, _ in EXAMPLES}
+
+
+def objection(number, schedules):
     lab = load_lab(number)
-    part = lab.part(code)
-    performance = perform(part, load_solution(lab, part, "reference"), names["scenario"])
-    assert performance.problem is None
-    assert not [p.code for p in part.promises if p.judge and judge(p, performance).is_broken]
+    return student_tests._first_objection(
+        lab, lab.part(schedules[0].part), "reference", schedules, ()
+    )

@@ -9,22 +9,6 @@ import pytest
 from tests.grade.toygrader import tree
 
 PROJECT = Path(__file__).resolve().parents[2]
-OBJECTIONS = """
-import re
-import sys
-from pathlib import Path
-from distlab.grader.pytest_tests import student_tests
-from distlab.grade.solution import load_lab, load_solution
-for page in sorted(Path("docs/labs").glob("lab*.md")):
-    for text in re.findall(r"```python\\n(.*?)```", page.read_text(), re.DOTALL):
-        if "SCHEDULES = " in text:
-            lab = load_lab(re.match(r"lab[0-9]+", page.name)[0])
-            load_solution(lab, lab.parts[0], "reference")
-            found = {}
-            exec(text, found)
-            part = lab.part(found["SCHEDULES"][0].part)
-            print(page.name, student_tests._first_objection(lab, part, "reference", found["SCHEDULES"], ()))
-"""
 
 
 def own(root: Path, text: str | None = None) -> subprocess.CompletedProcess[str]:
@@ -90,16 +74,6 @@ def test_without_a_test_it_says_where_one_belongs(tmp_path: Path) -> None:
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=60)
     assert done.returncode == 1
     assert "there is no labs/lab9_toy/own_test.py; docs/labs/own-tests.md explains" in done.stdout
-
-
-def test_each_handouts_example_passes_on_correct_solutions() -> None:
-    """Run only the schedules, on one solution. The full check on both takes a minute, and ``make own`` runs it
-    first.
-    """
-    said = subprocess.check_output([sys.executable, "-c", OBJECTIONS], cwd=PROJECT, text=True)
-    pages = [line.partition(" ") for line in said.splitlines()]
-    assert {f"lab{n}.md" for n in range(6)} <= {page for page, _, _ in pages}
-    assert [objection for _, _, objection in pages if objection] == []
 
 
 def test_or_kept_gets_a_warning_with_its_line_and_the_fix(tmp_path: Path) -> None:

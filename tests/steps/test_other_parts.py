@@ -24,7 +24,12 @@ def test_a_first_file_is_acknowledged_and_the_second_comes_next(tmp_path):
     assert "Continue in labs/lab1_mapreduce/records.py" in text
     assert "A test also needs labs/lab1_mapreduce/" in text
     assert "docs/labs/lab1-sorting.md" in text
-    assert "parts B, C, D, E not started" in report(student, ["partition"], "--seed=1")
+
+
+@pytest.mark.nightly
+def test_the_overview_counts_such_a_part_as_begun(tmp_path):
+    overview = report(Student(tmp_path, "1A"), ["partition"], "--seed=1")
+    assert "parts B, C, D, E not started" in overview
 
 
 def test_tests_behind_an_unwritten_function_still_get_a_result(tmp_path):

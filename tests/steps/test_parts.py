@@ -53,6 +53,7 @@ def test_a_broken_function_fails_its_step_and_no_earlier_one(tmp_path, name, bod
             assert (found.number, bool(found.failure)) == (number, True), function
 
 
+@pytest.mark.repetitive
 def test_a_typical_mistake_fails_its_step_and_no_earlier_one(tmp_path, name):
     """For a step that extends functions, the mistake is the code as it was before that step."""
     mistakes = tomllib.loads((Path(__file__).parent / f"mistakes/{name}.toml").read_text())
