@@ -85,7 +85,7 @@ def graded(page: Page, button: str = "#grade", **sources: str) -> str:
 @pytest.mark.nightly
 def test_a_skeleton_leads_to_its_first_gap_and_given_files_can_only_be_read(tab: Page) -> None:
     page = workbench(tab, 0, "A")
-    assert graded(page) == "0A: 0 of 15 points"
+    assert graded(page) == "0A: 0 of 15 points; 0 of 4 steps"
     assert "Write remainders in" in page.inner_text("#result")
     page.select_option("#given", "protocol.py")
     page.click(".cm-content")
@@ -102,7 +102,7 @@ def test_a_wrong_program_is_shown_with_its_line_and_its_run(page: Page) -> None:
     careless = echo.replace("if frame is None:", "if False:")
     assert careless != echo
     said = graded(page, framing=(REFERENCE / "framing.py").read_text(), echo=careless)
-    assert said == "0A: 4 of 15 points"
+    assert said.startswith("0A: 4 of 15 points;")
     lines = "th => { const r = new Range(); r.selectNodeContents(th); return r.getClientRects().length }"
     assert page.locator("#result .events th").first.evaluate(lines) == 1
     page.click("#result .frame a >> nth=0")
@@ -125,8 +125,8 @@ def test_a_broken_promise_is_shown_with_what_was_printed_in_its_run_or_unit_test
 ) -> None:
     sources = {name: (REFERENCE / f"{name}.py").read_text() for name in ("framing", "echo")}
     deaf = sources["echo"].replace("if frame is None:", "print('<received>')\n        if True:")
-    assert graded(page, **sources | {"echo": deaf}).endswith("of 15 points")
-    assert "FAIL" in page.inner_text("#result h3")
+    assert graded(page, **sources | {"echo": deaf}).endswith("2 of 4 steps")
+    assert "FAIL" in page.inner_text("#result h3 >> nth=1")
     assert "echo: <received>" in page.inner_text("#result")
     wrong = (
         sources["framing"]
@@ -141,7 +141,7 @@ def test_an_endless_loop_ends_at_its_line(page: Page) -> None:
     framing = (REFERENCE / "framing.py").read_text()
     endless = f"{framing}\n\ndef seal(frame: Frame) -> bytes:\n    while True:\n        pass\n"
     echo = (REFERENCE / "echo.py").read_text()
-    assert graded(page, framing=endless, echo=echo) == "0A: 0 of 15 points"
+    assert graded(page, framing=endless, echo=echo) == "0A: 0 of 15 points; 1 of 4 steps"
     assert "A handler did not return" in page.inner_text("#result")
     assert "in seal" in page.inner_text("#result")
 
