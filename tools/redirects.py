@@ -64,13 +64,14 @@ def redirects(source: Path, pages: Path) -> Iterator[tuple[Path, str]]:
 
 def moved_sections(source: Path, page: str) -> str:
     """Return the HTML to append to a page, which forwards the anchors of sections that are now on other pages."""
+    # A course that has edited the page may still have the section there.
+    present = anchors((source / page).read_text("utf-8-sig"))
     links = []
     for old, new in moved_pages(source).items():
         file, _, anchor = old.partition("#")
         if file != page or not anchor or not (source / new.partition("#")[0]).is_file():
             continue
-        # A course that has edited the page may still have the section there.
-        if anchor not in anchors((source / page).read_text("utf-8-sig")):
+        if anchor not in present:
             links.append(f'<a id="{anchor}" class="moved" href="{_address(old, new)}" hidden></a>')
     return f"\n\n{''.join(links)}\n\n{_FOLLOW}" if links else ""
 
