@@ -23,7 +23,12 @@ LAB = Lab(
     mutants=mutants_in(__name__),
     variants=variants_in(__name__),
     system=System(
-        jobs=Jobs(options=("follow", "check"), resumes=True, stored_by=("sinks",)),
+        jobs=Jobs(
+            options=("follow", "check", "topic"),
+            resumes=True,
+            stored_by=("sinks",),
+            named_inputs=True,
+        ),
         # Parts 5D2 and 5E1 run the rest of own_job in a system test.
         modules=("own_job.checking", "own_job.launch", "own_job.live_task", "own_job.publisher"),
     ),

@@ -9,7 +9,7 @@ import os
 import sys
 import tempfile
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -22,10 +22,12 @@ from distlab.jobs.mapreduce.kinds import prepared, program_of
 from distlab.jobs.mapreduce.plain import PlainStep
 from distlab.jobs.mapreduce.program import Settings, check_skipped, words_of
 from distlab.jobs.mapreduce.splits import joined, segments_in, splits_of
+from distlab.jobs.named_inputs import find_inputs
 from distlab.jobs.text import text_of
 from distlab.streams import Stream, WindowedStream
 from distlab.streams.encoding import json_line
-from distlab.streams.plain import PlainRun
+from distlab.streams.graph import Graph
+from distlab.streams.plain import PlainRun, require_inputs
 from distlab.streams.plan import Source
 
 _LIST = "the list"
@@ -49,7 +51,7 @@ class Results(list[Any]):
 
 def run_job(
     job: Stream[Any] | ModuleType | type | _Path,
-    records: Iterable[Any] | None = None,
+    records: Iterable[Any] | Mapping[str, Iterable[Any]] | None = None,
     *,
     files: _Path | Iterable[_Path] = (),
     args: str | Sequence[str] = "",
@@ -60,6 +62,7 @@ def run_job(
     Args:
         job: The job's file or module, or else its stream, ``MRJob`` class or ``App`` class.
         records: The lines of the input. A streaming job also takes dicts, and reads them as it would from its file.
+            For named inputs, give a dict with the list of each.
         files: Instead of ``records``, whatever ``INPUT`` may name.
         args: A MapReduce job's ``ARGS``.
         skip: Its ``SKIP``.
@@ -69,27 +72,34 @@ def run_job(
         UnusableJob: The job or its input cannot be used.
     """
     patterns = [files] if isinstance(files, str | os.PathLike) else list(files)
-    if (records is None) == (not patterns) or isinstance(records, str | bytes | dict | os.PathLike):
+    lists = records if isinstance(records, Mapping) else {"": records}
+    are_lists = all(
+        isinstance(each, Iterable) and not isinstance(each, str | bytes | Mapping)
+        for each in lists.values()
+    )
+    if (records is None) == (not patterns) or not (records is None or (lists and are_lists)):
         raise UnusableJob('give either a list of records, or files as in files="data.csv"')
-    paths, unread = find_files([os.fspath(each) for each in patterns], Path(os.devnull))
+    listed = {name: list(each or ()) for name, each in lists.items()}
+    texts = [os.fspath(each) for each in patterns]
     words = words_of(args) if isinstance(args, str) else tuple(args)
-    results = _run(job, [] if records is None else list(records), paths, words, skip)
-    results.unread = unread
-    return results
-
-
-def _run(
-    job: object, listed: list[Any], paths: Sequence[Path], args: tuple[str, ...], skip: int
-) -> Results:
     with _as_module(job) as module:
         stream = getattr(module, "job", None)
         if isinstance(stream, WindowedStream):
             raise UnusableJob("the job ends with window(...): add count, sum, reduce or apply")
         if not isinstance(stream, Stream):
-            return _run_mapreduce(listed, paths, args, skip)
-        if args or skip:
+            if "" not in listed:
+                raise UnusableJob("only a streaming job has named inputs: give a list of records")
+            paths, unread = find_files(texts, Path(os.devnull))
+            results = _run_mapreduce(listed[""], paths, words, skip)
+        elif words or skip:
             raise UnusableJob("a streaming job takes neither args nor skip")
-        return _run_stream(stream, listed, paths)
+        else:
+            inputs, unread = find_inputs(texts, Path(os.devnull))
+            if any(each.topics for each in inputs):
+                raise UnusableJob("run_job cannot read a topic: give its messages as a list")
+            results = _run_stream(stream, listed, {each.name: each.files for each in inputs})
+    results.unread = unread
+    return results
 
 
 @contextmanager
@@ -138,20 +148,40 @@ def _is_in(directory: Path, name: str) -> bool:
     return any(Path(place).parent == directory for place in places)
 
 
-def _run_stream(stream: Stream[Any], records: list[Any], paths: Sequence[Path]) -> Results:
-    source = stream.source if paths else replace(stream.source, encoding="utf-8")
-    if not paths and all(isinstance(each, dict) for each in records):
-        records = [_as_line(each, source).decode() for each in records]
-        source = replace(source, format="jsonl")
-    plain = PlainRun(source, stream.steps)
+def _run_stream(
+    stream: Stream[Any], records: Mapping[str, list[Any]], paths: Mapping[str, Sequence[Path]]
+) -> Results:
+    graph = Graph(stream.source, stream.steps)
+    plain = PlainRun(graph)
     if paths:
-        plain.run(map(str, paths), lambda name: InputFile(Path(name)))
+        files = {name: list(map(str, each)) for name, each in paths.items()}
+        plain.run(files, lambda name: InputFile(Path(name)))
     else:
-        plain.run([_LIST], lambda _: io.BytesIO(_text(records)))
+        _run_on_lists(plain, graph, records)
     results = Results(map(json.loads, plain.results))
     results.late = list(map(json.loads, plain.late))
     results.skipped = [f"{each.file}, line {each.line}: {each.reason}" for each in plain.bad]
     return results
+
+
+def _run_on_lists(plain: PlainRun, graph: Graph, records: Mapping[str, list[Any]]) -> None:
+    require_inputs(graph, list(records))
+    has_dicts = {
+        name: all(isinstance(each, dict) for each in listed) for name, listed in records.items()
+    }
+    texts = {}
+    for source in graph.sources:
+        listed = records[source.name]
+        if has_dicts[source.name] and source.format != "lines":
+            listed = [_as_line(each, source).decode() for each in listed]
+        texts[source.name or _LIST] = _text(listed)
+
+    def adapt(source: Source) -> Source:
+        is_json = has_dicts[source.name] and source.format == "csv"
+        return replace(source, encoding="utf-8", format="jsonl" if is_json else source.format)
+
+    files = {name: [name or _LIST] for name in records}
+    plain.run(files, lambda name: io.BytesIO(texts[name]), adapt)
 
 
 def _as_line(record: dict[str, Any], source: Source) -> bytes:

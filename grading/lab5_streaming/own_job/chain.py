@@ -1,117 +1,154 @@
-"""Runs the stateless steps of a stage, and collects their results into batches."""
+"""Runs the stateless steps of a stage, and collects their results for the next stages and for the sink."""
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
-from functools import partial
+from itertools import count
 from typing import Any
 
-from distlab.jobs import JobFailed, failure_in_job, key_text, shown
+from distlab.jobs import JobFailed
 from distlab.jobs.output import RESULTS
-from distlab.streams.encoding import json_line, pickled, several, within_limit
+from distlab.streams.encoding import json_line, pickled, within_limit
+from distlab.streams.event_time import BEGINNING, NO_TIME, NO_TIME_ADVICE
+from distlab.streams.graph import Node, Push, failure, linked
 from distlab.streams.plan import Transform
-from grading.lab5_streaming.own_job.stages import JobStage
+from distlab.streams.sums import NUMBERS
+from grading.lab5_streaming.own_job.context import JobContext
+from grading.lab5_streaming.own_job.rounds import AFTER_RECORDS, Outlet, Round
 from labs.lab5_streaming.stream import records_of
 
 TO_SINK = "output"
-"""The tag of the edges to the sink. The key of their records is the output file, and each value is a line."""
+"""The tag of the edges to the sink. The key of their records is the output file, and each value has whole lines."""
 _BATCH_BYTES = 1 << 20
 
-Push = Callable[[Any, Any], None]
+Encode = Callable[[Any, Any], Any]
+"""Returns a row's value, given the key and the user's value."""
 
 
 class Chain:
-    """Set ``time`` and ``watermark``, and call ``push`` with a key and a value. Finally, call :meth:`flush`."""
+    """Set ``time`` and the stamp, and call a function of ``pushes`` with a key and a value. Then end the round."""
 
-    def __init__(self, stage: JobStage, emit: Callable[..., None]) -> None:
-        self.time = 0
-        self.watermark: int | None = None
-        """If the current record is behind the input's watermark: that watermark, which travels with the record.
-
-        Tasks get a watermark only after each batch, and lateness must not depend on where batches end.
-        """
+    def __init__(self, context: JobContext) -> None:
+        self.time = NO_TIME
+        self.watermark = BEGINNING
+        self.number = 0
+        self.path: tuple[Any, ...] = ()
         self.origin: Callable[[], list[str]] = list
         """Returns the lines that say where the current record comes from."""
-        self.has_filled_a_batch = False
-        self._emit = emit
-        self._rows: dict[str, list[tuple[str, int, Any]]] = {"": [], TO_SINK: []}
+        self._stage = context.stage
+        self._emit = context.emit
+        self._counter = count()
+        self._lines: dict[str, list[bytes]] = {}
         self._size = 0
-        self._last_step = stage.steps[-1] if stage.steps else stage.head
-        self._following = stage.following
-        self._select = stage.following.select if stage.following else None
-        self.push: Push = self._to_next_stage if stage.following else self._to_output
-        for step in reversed(stage.steps):
-            self.push = partial(self._apply, step, self.push)
+        self._outlets = {
+            node: Outlet(*context.partitioner(target.name))
+            for node, target in self._stage.targets.items()
+        }
+        self.pushes = [linked(node, self, self.failure) for node in self._stage.starts]
 
-    def _apply(self, step: Transform, push: Push, key: Any, value: Any) -> None:
-        try:
-            result = step.function(value)
-            if step.kind == "map":
-                push(key, result)
-            elif step.kind == "key_by":
-                push(result, value)
-            elif step.kind == "filter":
-                if result:
-                    push(key, value)
+    def stamp_timer(self, time: int, text: str) -> None:
+        """Prepare for the results of the timer or window that a key has at this time."""
+        self.watermark = time - 1
+        self.number = AFTER_RECORDS
+        self.path = self._stage.number, text
+
+    def to_output(self, step: Transform | None) -> Push:
+        def write(key: Any, value: Any) -> None:
+            try:
+                line = within_limit(json_line(value))
+            except Exception as error:
+                raise self.failure(error, step, key, (value,)) from None
+            self.write(RESULTS, line)
+
+        return write
+
+    def to_state(self, node: Node, step: Transform | None, is_fresh: bool) -> Push:
+        assert node.step is not None
+        outlet = self._outlets[node]
+        routes, counter, stage = outlet.routes, self._counter, self._stage.number
+        encode = self._encoder(node.step, is_fresh)
+
+        def send(key: Any, value: Any) -> None:
+            try:
+                text, append = routes[key]
+            except (KeyError, TypeError):
+                try:
+                    text, append = outlet.route(key)
+                except Exception as error:
+                    raise self.failure(error, step, key, (value,)) from None
+            try:
+                encoded = encode(key, value)
+            except (Exception, SystemExit) as error:
+                raise self.failure(error, node.step, key, (value,)) from None
+            if stage:
+                path = *self.path, stage, next(counter)
+                append((self.watermark, self.number, path, text, key, self.time, encoded))
             else:
-                for item in several(result):
-                    push(key, item)
-        except (Exception, SystemExit) as error:
-            raise self.failure(error, step, key, value) from None
+                append((self.watermark, next(counter), (), text, key, self.time, encoded))
 
-    def _to_output(self, key: Any, value: Any) -> None:
-        try:
-            line = within_limit(json_line(value))
-        except Exception as error:
-            raise self.failure(error, self._last_step, key, value) from None
-        self.write(RESULTS, line)
+        return send
 
-    def _to_next_stage(self, key: Any, value: Any) -> None:
-        step = self._last_step
-        try:
-            text = key_text(key)
-            fields: tuple[Any, ...] = key, value
-            if self._select:
-                step = self._following
-                fields = key, self._select(value)
-                if self.watermark is not None:  # it may be late, and is then saved whole
-                    fields += (value,)
-            blob = within_limit(pickled(fields))
-        except (Exception, SystemExit) as error:
-            raise self.failure(error, step, key, value) from None
-        self._rows[""].append((text, self.time, (blob, self.watermark)))
-        self._grow(len(blob) + len(text))
+    def _encoder(self, step: Transform, is_fresh: bool) -> Encode:
+        """A value is pickled immediately, unless nothing can modify it until its whole parcel is pickled."""
+        if step.kind == "process":
+            if is_fresh:
+                return lambda key, value: value
+            return lambda key, value: within_limit(pickled(value))
+        if step.select is None:
+            return self._whole_record
+        assert step.windows is not None
+        select, offset = step.select, step.windows.offset
+        pane = math.gcd(step.windows.size, step.windows.slide)
+
+        def term(key: Any, value: Any) -> Any:
+            number = select(value)
+            time = self.time
+            if time > self.watermark and type(number) in NUMBERS:
+                return number
+            if time == NO_TIME:
+                raise ValueError(NO_TIME_ADVICE)
+            # Only a record whose pane has ended can be late, and it must then be saved whole.
+            if time - (time - offset) % pane + pane - 1 <= self.watermark:
+                return within_limit(pickled((key, number, value)))
+            return number if type(number) in NUMBERS else within_limit(pickled((key, number)))
+
+        return term
+
+    def _whole_record(self, key: Any, value: Any) -> bytes:
+        if self.time == NO_TIME:
+            raise ValueError(NO_TIME_ADVICE)
+        return within_limit(pickled((key, value)))
 
     def write(self, file: str, line: bytes) -> None:
-        self._rows[TO_SINK].append((file, self.time, line))
-        self._grow(len(line))
-
-    def _grow(self, size: int) -> None:
-        self._size += size + 32  # the other columns of its record
+        self._lines.setdefault(file, []).append(line)
+        self._size += len(line)
         if self._size > _BATCH_BYTES:
-            self.has_filled_a_batch = True
-            self.flush()
+            self.flush_lines()
 
-    def flush(self) -> None:
-        self._size = 0
-        for tag, rows in self._rows.items():
-            if rows:
-                self._emit(records_of(rows), tag)
-                rows.clear()
+    def flush_lines(self) -> None:
+        if self._lines:
+            texts = ((file, 0, b"".join(lines)) for file, lines in self._lines.items())
+            self._emit(records_of(texts), TO_SINK)
+            self._lines.clear()
+            self._size = 0
+
+    def end_round(self, header: Round) -> None:
+        self.flush_lines()
+        for node, outlet in self._outlets.items():
+            try:
+                batches = outlet.batches(header)
+            except (TypeError, RecursionError) as error:  # a key, or a result of ``types``
+                raise failure(error, node.step, None, ()) from None
+            for batch in batches:
+                self._emit(batch, self._stage.targets[node].name)
 
     def failure(
-        self, error: BaseException, step: Transform | None, key: Any, value: Any, *more: str
+        self,
+        error: BaseException,
+        step: Transform | None,
+        key: Any,
+        value: tuple[Any, ...],
+        *facts: str,
     ) -> JobFailed:
-        """Return the error that ends the run, unless a later step has already described it."""
-        if isinstance(error, JobFailed):
-            return error
-        facts = [f"record: {shown(value)}", *more, *self.origin()]
-        if key is not None:
-            facts.insert(1, f"key: {shown(key)}")
-        return failure_in_job(error, step.place if step else None, facts)
-
-
-def chain_for(context: Any) -> Chain:
-    """Return the chain of the stage that the context's task runs."""
-    task = context.task
-    return Chain(task.job_stage, context.emit)
+        return failure(error, step, key, value, *facts, *self.origin())

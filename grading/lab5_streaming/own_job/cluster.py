@@ -3,39 +3,44 @@
 from __future__ import annotations
 
 import dataclasses
-from itertools import pairwise
 
 from msgspec.structs import asdict
 
 from distlab.core import MS, Address, Node
 from distlab.core.cluster import Member
 from grading.lab5_streaming.own_job.chain import TO_SINK
+from grading.lab5_streaming.own_job.context import CHECKPOINT_TIMEOUT, JobTaskConfig
 from grading.lab5_streaming.own_job.stages import JobStage, Settings, stages_of
-from grading.lab5_streaming.own_job.task import CHECKPOINT_TIMEOUT, JobTaskConfig
 from labs.lab5_streaming.checkpoints import Mode, with_checkpoints
 from labs.lab5_streaming.graph import Edge, Job, Vertex
 
-SOURCE, SINK, COORDINATOR = Address("source-0"), Address("sink-0"), Address("coordinator")
+SINK, COORDINATOR = Address("sink-0"), Address("coordinator")
 RESTART_AFTER = 20 * MS
+_OPERATORS = {
+    "process": "keyed_function:JobFunction",
+    "window": "keyed_windows:JobWindows",
+    "interval_join": "keyed_join:JobJoin",
+}
+_BUFFERS = 4
+"""A barrier waits for this many rounds on each channel of its path."""
 
 
 def graph_of(stages: list[JobStage], parallelism: int) -> Job:
     """Return a graph with a vertex for each stage, followed by the sink."""
-    vertices = [_vertex(stage, number, parallelism) for number, stage in enumerate(stages)]
-    edges = [Edge(vertex.name, "sink", "global", TO_SINK) for vertex in vertices]
-    for stage, (vertex, following) in zip(stages, pairwise(vertices), strict=False):
-        partitioner = "key_by" if stage.changes_key else "forward"
-        edges.append(Edge(vertex.name, following.name, partitioner))
+    edges = [Edge(stage.name, "sink", "global", TO_SINK) for stage in stages]
+    for stage in stages:
+        for target in stage.targets.values():
+            partitioner = "key_by" if target in stage.reshuffled else "forward"
+            edges.append(Edge(stage.name, target.name, partitioner, target.name))
+    vertices = [_vertex(stage, parallelism) for stage in stages]
     return Job((*vertices, Vertex("sink", f"{__package__}.sink:FileSink")), tuple(edges))
 
 
-def _vertex(stage: JobStage, number: int, parallelism: int) -> Vertex:
-    if stage.head is None:
-        return Vertex("source", f"{__package__}.source:FileSource")
-    if stage.head.windows is None:
-        return Vertex(f"state{number}", f"{__package__}.keyed:JobFunction", parallelism)
-    shape = dataclasses.asdict(stage.head.windows)
-    return Vertex(f"window{number}", f"{__package__}.keyed:JobWindows", parallelism, shape)
+def _vertex(stage: JobStage, parallelism: int) -> Vertex:
+    if not stage.number:
+        return Vertex(stage.name, f"{__package__}.source:FileSource")
+    shape = dataclasses.asdict(stage.head.windows) if stage.head.windows else {}
+    return Vertex(stage.name, f"{__package__}.{_OPERATORS[stage.head.kind]}", parallelism, shape)
 
 
 def members_of(
@@ -45,15 +50,19 @@ def members_of(
     coordinator: type[Node],
     timeout: int = CHECKPOINT_TIMEOUT,
 ) -> dict[str, Member]:
-    stages = stages_of(settings.load_stream())
-    graph = graph_of(stages, parallelism)
-    numbers = {vertex.name: number for number, vertex in enumerate(graph.vertices[:-1])}
+    stages = stages_of(settings.load_graph())
+    numbers = {stage.name: stage.number for stage in stages}
     schedule, configs = with_checkpoints(
-        graph, Mode.ALIGNED, buffers=8, interval=20 * MS, timeout=timeout
+        graph_of(stages, parallelism),
+        Mode.ALIGNED,
+        buffers=_BUFFERS,
+        interval=20 * MS,
+        timeout=timeout,
     )
+    keyed = tuple(address for address, config in configs.items() if numbers.get(config.name))
     members = {str(COORDINATOR): Member(coordinator, schedule, restart_after=RESTART_AFTER)}
     for address, config in configs.items():
         stage = numbers.get(config.name)
-        extended = JobTaskConfig(**asdict(config), settings=settings, stage=stage)
+        extended = JobTaskConfig(**asdict(config), settings=settings, stage=stage, paced_by=keyed)
         members[address] = Member(task, extended, config.name, restart_after=RESTART_AFTER)
     return members

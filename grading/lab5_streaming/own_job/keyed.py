@@ -1,186 +1,95 @@
-"""The operators that run a job's windows on part 5B2, and its process functions on part 5C1."""
+"""The base class of the operators that run a step with state."""
 
 from __future__ import annotations
 
-import copy
-import pickle
-import traceback
+from collections.abc import Callable
 from dataclasses import dataclass
-from operator import itemgetter
-from typing import Any
+from typing import Any, Generic, TypeVar
 
-import msgspec
-
-from distlab.jobs import failure_in_job, shown
-from distlab.jobs.output import LATE
-from distlab.streams import State, WindowResult
-from distlab.streams.encoding import late_line, pickled, several
-from distlab.streams.times import as_datetime
-from grading.lab5_streaming.own_job.chain import chain_for
-from labs.lab5_streaming.process import Function, Saved
-from labs.lab5_streaming.stream import Key, Records, key_group, records_of
-from labs.lab5_streaming.window_recovery import Held, RecoverableWindows, WrongWindows
+from distlab.jobs import JobFailed
+from distlab.streams.event_time import END
+from grading.lab5_streaming.own_job.chain import Chain
+from grading.lab5_streaming.own_job.context import job_context
+from grading.lab5_streaming.own_job.rounds import Inbox, Round, Row
+from labs.lab5_streaming.operators import Context, Operator
+from labs.lab5_streaming.stream import Key, Records
 
 _CACHED_KEYS = 10_000
-_GROUP_WATERMARKS = "group watermarks"
+_T = TypeVar("_T")
 
 
 @dataclass
-class JobWindows(RecoverableWindows):
-    def open(self, context: Any) -> None:
+class KeyedOperator(Operator):
+    """Handles the rows of each round in order. List it before the class that provides the state."""
+
+    events: int = 0
+    """The source's events in the rounds that this operator has handled since its task last reset this number."""
+
+    def open(self, context: Context) -> None:
         super().open(context)
-        self._stage = context.task.job_stage
-        self._chain = chain_for(context)
+        job = job_context(context)
+        self.step = job.stage.head
+        self.chain = Chain(job)
+        (self.push,) = self.chain.pushes
+        self._inbox = Inbox(job.channels)
+        self._feeds_state = bool(job.stage.targets)
 
-    def on_records(self, context: Any, records: Records, edge: int) -> None:
-        rows: list[Held] = []
-        for key, time, (blob, watermark) in zip(
-            records.keys, records.times, records.values, strict=True
-        ):
-            if watermark is not None:
-                if not self._stage.has_input_order:
-                    # Whether its window is still open would depend on the speed of other tasks.
-                    self.emit_late(context, (key, time, blob))
-                    continue
-                if watermark > self.inner_context.watermark:
-                    self.add(records_of(rows))
-                    rows.clear()
-                    self.move_to(watermark)
-            rows.append((key, time, blob))
-        self.add(records_of(rows))
-        if any(watermark is not None for _, watermark in records.values):
-            # An operator may hold late records until a watermark, and a replay would lose them.
-            self.move_to(self.inner_context.watermark)
-        self.pass_on(context)
+    def on_records(self, context: Context, records: Records, edge: int) -> None:
+        self._inbox.put((edge, context.sender), records.values)
+        for header, rows in self._inbox.complete_rounds():
+            self.take(context, header, rows)
+            # The solution's watermarks may come later than the round. That is soon enough for the
+            # output, but the next stage needs all results of a round in that round.
+            if header.is_last or self._feeds_state:
+                self.advance(context, END if header.is_last else header.watermark)
+            self.chain.end_round(header)
+            self.events += header.events
 
-    def pass_on(self, context: Any) -> None:
-        super().pass_on(context)
-        self._chain.flush()
+    def on_watermark(self, context: Context, time: int) -> None:
+        if time < END:  # the last round has ended event time
+            self.advance(context, time)
+        self.chain.flush_lines()
 
-    def on_end(self, context: Any) -> None:
-        super().on_end(context)
-        if self.held:
-            raise WrongWindows(
-                f"the input has ended, but no window has emitted {len(self.held):,} records"
+    def snapshot(self, context: Context) -> Any:
+        if not self._inbox.is_empty:
+            raise JobFailed(
+                "part 5D1 took a snapshot after a record that follows the barrier, or before one that precedes it"
             )
-
-    def snapshot(self, context: Any) -> Any:
-        saved = super().snapshot(context)
-        watermark = self.inner_context.watermark
-        saved.union[_GROUP_WATERMARKS] = [[number, watermark] for number in saved.groups]
-        return saved
-
-    def restore(self, context: Any, kept: Any) -> None:
-        """Continue at the highest watermark of the old subtasks, and fire the windows that the others had not reached.
-
-        They differ if the source's watermarks are periodic, because one that travels with a record reaches only that
-        record's subtask. It holds for all of them, since the job has a single source.
-        """
-        saved = msgspec.convert(kept or {}, Saved)
-        # Snapshots of earlier releases lack the groups' watermarks.
-        if _GROUP_WATERMARKS not in saved.union or len(set(saved.union["watermarks"])) == 1:
-            super().restore(context, kept)
-            return
-        fired_until = dict(saved.union[_GROUP_WATERMARKS])
-        for group in saved.groups.values():
-            for held in group.cells.get("records", {}).values():
-                self.add(records_of(held))
-        self.move_to(max(saved.union["watermarks"]))
-        replayed = self.inner_context.emitted
-        self.inner_context.emitted = []
-        for results, tag in replayed:
-            rows = zip(results.keys, results.times, results.values, strict=True)
-            new = [
-                (key, time, ids) for key, time, ids in rows if time > fired_until[key_group(key)]
-            ]
-            self.inner_context.emit(records_of(new), tag)
-        self.pass_on(context)
-
-    def emit_window(self, context: Any, start: int, end: int, records: list[Held]) -> None:
-        step = self._stage.head
-        key = pickle.loads(records[0][2])[0]
-        bounds = as_datetime(start), as_datetime(end)
-        if step.function is len:
-            result = len(records)
-        else:
-            records.sort(key=itemgetter(1))
-            values = [pickle.loads(blob)[1] for _, _, blob in records]
-            try:
-                result = step.function(values)
-            except (Exception, SystemExit) as error:
-                where = f"window: {bounds[0]} to {bounds[1]}"
-                raise self._chain.failure(
-                    error, step, key, _culprit(error, values), where
-                ) from None
-        self._chain.time = end - 1
-        self._chain.push(key, WindowResult(key, *bounds, result))
-
-    def emit_late(self, context: Any, record: Held) -> None:
-        _, time, blob = record
-        key, *_, value = pickle.loads(blob)
-        self._chain.write(LATE, late_line(key, as_datetime(time), value))
-
-
-def _culprit(error: BaseException, values: list[Any]) -> Any:
-    """Return the last of a window's values that the failed function had in a variable, or else all of them."""
-    variables: set[int] = set()
-    for frame, _ in list(traceback.walk_tb(error.__traceback__))[1:]:
-        variables.update(map(id, frame.f_locals.values()))
-    return next((value for value in reversed(values) if id(value) in variables), values)
-
-
-@dataclass
-class JobFunction(Function):
-    """Keeps each key's state in the solution's store, as text.
-
-    The states in use are cached as objects until the next snapshot. Encoding a growing set for each record would
-    take quadratic time.
-    """
-
-    def open(self, context: Any) -> None:
-        super().open(context)
-        self._step = context.task.job_stage.head
-        self._chain = chain_for(context)
-        self._cache: dict[Key, State[Any, Any]] = {}
-
-    def on_records(self, context: Any, records: Records, edge: int) -> None:
-        chain, step = self._chain, self._step
-        for text, time, (blob, watermark) in zip(
-            records.keys, records.times, records.values, strict=True
-        ):
-            key, value = pickle.loads(blob)
-            state = self._cache.get(text) or self._load(text, key)
-            chain.time = time
-            chain.watermark = watermark
-            try:
-                if state.value is None:
-                    state.value = copy.deepcopy(step.initial)
-                for result in several(step.function(value, state)):
-                    chain.push(key, result)
-            except (Exception, SystemExit) as error:
-                raise chain.failure(
-                    error, step, key, value, f"state: {shown(state.value)}"
-                ) from None
-        chain.flush()
-        if len(self._cache) > _CACHED_KEYS:
-            self._write_back()
-
-    def snapshot(self, context: Any) -> Any:
-        self._write_back()
         return super().snapshot(context)
 
-    def _load(self, text: Key, key: Any) -> State[Any, Any]:
-        stored = self.store.read("state", text)
-        value = None if stored is None else pickle.loads(stored.encode("latin-1"))
-        self._cache[text] = State(key, value)
-        return self._cache[text]
+    def take(self, context: Context, header: Round, rows: list[Row]) -> None:
+        raise NotImplementedError
 
-    def _write_back(self) -> None:
-        for text, state in self._cache.items():
-            try:
-                stored = None if state.value is None else pickled(state.value).decode("latin-1")
-            except Exception as error:
-                facts = [f"key: {shown(state.key)}", f"state: {shown(state.value)}"]
-                raise failure_in_job(error, self._step.place, facts) from None
-            self.store.write("state", text, stored)
-        self._cache.clear()
+    def advance(self, context: Context, watermark: int) -> None:
+        """Emit everything that is due at this watermark, which may be lower than an earlier one."""
+        raise NotImplementedError
+
+
+class Cache(dict[Key, _T], Generic[_T]):
+    """The decoded state of the keys in use. Encoding a growing set for each record would take quadratic time."""
+
+    def __init__(self, load: Callable[[Key], _T], save: Callable[[Key, _T], None]) -> None:
+        self._load = load
+        self._save = save
+
+    def __missing__(self, key: Key) -> _T:
+        self[key] = self._load(key)
+        return self[key]
+
+    def write_back(self) -> None:
+        for key, value in self.items():
+            self._save(key, value)
+        self.clear()
+
+    def limit(self) -> None:
+        if len(self) > _CACHED_KEYS:
+            self.write_back()
+
+
+def as_text(blob: bytes) -> str:
+    """The solution's store gets text, which every correct store can hold."""
+    return blob.decode("latin-1")
+
+
+def as_bytes(text: str) -> bytes:
+    return text.encode("latin-1")

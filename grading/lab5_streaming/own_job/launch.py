@@ -1,76 +1,130 @@
-"""Prepares a live run of a user's job, and reports its progress. Import it only after the solution is loaded."""
+"""Prepares a live run of a user's job. Import it only after the solution is loaded."""
 
 from __future__ import annotations
 
+import importlib
+from collections.abc import Iterator
 from contextlib import closing
 from itertools import cycle
-from typing import Any
+from types import ModuleType
 
-from distlab.core import MS, Store
+from distlab.core import MS
 from distlab.core.cluster import Cluster
 from distlab.faults import Plan
 from distlab.grade.live import killed
-from distlab.jobs import InputFile, JobRequest, JobStatus, PreparedJob, UnusableJob
-from distlab.jobs.output import BAD, LATE, RESULTS
-from distlab.live import Live
-from distlab.streams import Stream, WindowedStream
-from distlab.streams.times import as_datetime
+from distlab.jobs import InputFile, JobRequest, PreparedJob, UnusableJob, shown
+from distlab.jobs.output import was_followed
+from distlab.streams import ConnectedStreams, Stream, WindowedStream
+from distlab.streams.graph import Graph
+from distlab.streams.plain import require_inputs
+from distlab.streams.preview import header_of, refuse_hours
 from grading.lab5_streaming.own_job import PARTS
-from grading.lab5_streaming.own_job.checking import check_output, needs_check
-from grading.lab5_streaming.own_job.cluster import (
-    COORDINATOR,
-    SINK,
-    SOURCE,
-    graph_of,
-    members_of,
-)
+from grading.lab5_streaming.own_job.cluster import COORDINATOR, graph_of, members_of
 from grading.lab5_streaming.own_job.live_task import JobTask
-from grading.lab5_streaming.own_job.publisher import Publisher
+from grading.lab5_streaming.own_job.monitor import Monitor
 from grading.lab5_streaming.own_job.stages import Settings, stages_of
-from grading.lab5_streaming.own_job.task import SinkView, SourceView
 from labs.lab5_streaming.coordinator import Coordinator
-from labs.lab5_streaming.eventtime import MAX_TIME, MIN_TIME
 
 MAX_TASKS = 64
+_SHOWN_HEADERS = 5
 
 
 def prepare(request: JobRequest) -> PreparedJob:
-    stream = _stream_in(request)
-    parallelism = request.options.parallelism or 2
-    if request.options.follow and request.options.check:
-        raise UnusableJob("CHECK=1 needs the end of the input: remove it or FOLLOW=1")
-    if request.options.follow:
-        with closing(InputFile(request.files[0])) as file:
-            if len(request.files) > 1 or file.is_compressed:
-                raise UnusableJob("FOLLOW=1 needs a single file that is not compressed")
-    settings = Settings(request.job, tuple(map(str, request.files)), request.options.follow)
+    graph = _graph_in(request)
+    options, inputs = request.options, request.named_inputs
+    parallelism = options.parallelism or 2
+    require_inputs(graph, [each.name for each in inputs])
+    _check_options(request, graph)
+    partitions = {}
+    for each in inputs:
+        found = (_topics("connection").partitions_of(topic) for topic in each.topics)
+        partitions[each.name] = tuple(name for names in found for name in names)
+    settings = Settings(
+        job=request.job,
+        files={each.name: tuple(map(str, each.files)) for each in inputs},
+        partitions=partitions,
+        follow=options.follow,
+        may_rotate=options.follow or was_followed(request.out),
+    )
     members = members_of(settings, parallelism, JobTask, Coordinator)
     tasks = [address for address in members if address != COORDINATOR]
     if len(tasks) > MAX_TASKS:
         raise UnusableJob(
             f"the job needs {len(tasks)} tasks, and the limit is {MAX_TASKS}: lower its parallelism"
         )
-    vertices = graph_of(stages_of(stream), parallelism).vertices
-    has_state = any(step.kind == "process" for step in stream.steps)
+    vertices = graph_of(stages_of(graph), parallelism).vertices
+    about = " -> ".join(f"{vertex.name} x{vertex.parallelism}" for vertex in vertices)
+    writer = _topics("writer").TopicWriter(request.out, options.topic) if options.topic else None
     return PreparedJob(
-        about=[" -> ".join(f"{vertex.name} x{vertex.parallelism}" for vertex in vertices)],
-        parts=[code for code in PARTS if code != "C1" or has_state],
+        about=[about, *_preview(request, graph)],
+        parts=_parts(graph),
         cluster=Cluster(members),
         crashes=_crashes(tasks),
-        poll=_Monitor(request, has_times=stream.source.time is not None).poll,
+        poll=Monitor(request, graph, writer).poll,
     )
 
 
-def _stream_in(request: JobRequest) -> Stream[Any]:
+def _graph_in(request: JobRequest) -> Graph:
     job = getattr(request.job.load(), "job", None)
     if isinstance(job, WindowedStream):
         raise UnusableJob("the job ends with window(...): add count, sum, reduce or apply")
+    if isinstance(job, ConnectedStreams):
+        raise UnusableJob("the job ends with connect(...): add process")
     if not isinstance(job, Stream):
         raise UnusableJob(
             "the file must put a stream in the variable job, as in job = read_jsonl().map(...); "
             "see docs/labs/lab5-jobs.md"
         )
-    return job
+    return Graph(job.source, job.steps)
+
+
+def _check_options(request: JobRequest, graph: Graph) -> None:
+    options = request.options
+    if options.follow and options.check:
+        raise UnusableJob("CHECK=1 needs the end of the input: remove it or FOLLOW=1")
+    for each in request.named_inputs:
+        if options.check and each.topics:
+            raise UnusableJob("CHECK=1 needs input that cannot change: remove it, or read files")
+        if options.topic in each.topics:
+            raise UnusableJob("the job would read its own results: name another TOPIC")
+        tables = [one for one in graph.sources if one.name == each.name and one.format == "csv"]
+        if each.topics and not all(table.columns for table in tables):
+            raise UnusableJob(
+                "a topic has no header: name its columns, as in read_csv(columns=[...])"
+            )
+        for path in filter(lambda path: options.follow and path.exists(), each.files):
+            with closing(InputFile(path)) as file:
+                if len(each.files) > 1 or file.is_compressed:
+                    raise UnusableJob(
+                        "FOLLOW=1 needs a single file that is not compressed for each input"
+                    )
+
+
+def _topics(module: str) -> ModuleType:
+    """Import a client of lab 2 only for a job that uses a topic."""
+    return importlib.import_module(f"{__package__}.topics.{module}")
+
+
+def _parts(graph: Graph) -> list[str]:
+    kinds = {node.step.kind for node in graph.stateful if node.step}
+    parts = [code for code in PARTS if code != "C1" or kinds - {"window"}]
+    return sorted([*parts, "C2"]) if "interval_join" in kinds else parts
+
+
+def _preview(request: JobRequest, graph: Graph) -> Iterator[str]:
+    """Refuse times that would be misread, and yield a line for each different header."""
+    files = {each.name: each.files for each in request.named_inputs}
+    headers: dict[tuple[str, ...], str] = {}
+    for source in graph.sources:
+        for path in filter(lambda path: path.exists(), files[source.name]):
+            refuse_hours(source, str(path), InputFile(path))
+            line, names = header_of(source, str(path), InputFile(path))
+            if line:
+                text = f"header of {path}, line {line}: {shown(', '.join(names))}"
+                headers.setdefault(tuple(names), text)
+    yield from list(headers.values())[:_SHOWN_HEADERS]
+    if len(headers) > _SHOWN_HEADERS:
+        yield f"and {len(headers) - _SHOWN_HEADERS:,} other headers"
 
 
 def _crashes(tasks: list[str]) -> Plan:
@@ -78,77 +132,3 @@ def _crashes(tasks: list[str]) -> Plan:
     victims = cycle([*tasks[1:], tasks[0]])
     faults = [killed(next(victims), "send", "Acknowledge", n**2, 100 * MS) for n in range(1, 30)]
     return Plan((killed(COORDINATOR, "send", "Complete", 1, 100 * MS), *faults))
-
-
-class _Monitor:
-    def __init__(self, request: JobRequest, has_times: bool) -> None:
-        self._request = request
-        self._has_times = has_times
-        self._size = sum(file.stat().st_size for file in request.files)
-        self._publisher = Publisher(request.out)
-        self._source: SourceView | None = None
-        self._sink: SinkView | None = None
-        self._has_announced_check = False
-
-    def poll(self, live: Live, store: Store) -> JobStatus:
-        probes = live.probes(200 * MS)
-        # A busy task misses probes, so its last reply is kept.
-        source = self._source = probes.get(SOURCE) or self._source
-        sink = self._sink = probes.get(SINK) or self._sink
-        self._publisher.publish(store, has_sink_replied=probes.get(SINK) is not None)
-        if source is None or sink is None:
-            return JobStatus(["starting the tasks"], None)
-        if sink.is_done and source.has_ended:
-            self._publisher.require_sizes(sink.sizes)
-            if sink.lines[BAD] and not source.records:
-                raise UnusableJob(
-                    f"no line could be read; {self._request.out / BAD} has the reasons"
-                )
-            if not sink.sizes[RESULTS]:
-                (self._request.out / RESULTS).touch()
-            return self._finish(self._summary(source, sink))
-        checkpoint = sink.checkpoint if self._request.options.follow else 0
-        return JobStatus(
-            self._progress(source, sink),
-            (source.bytes_read, source.records, sink.lines, checkpoint),
-        )
-
-    def _finish(self, summary: list[str]) -> JobStatus:
-        if needs_check(self._request):
-            if not self._has_announced_check:
-                self._has_announced_check = True
-                return JobStatus(["running sequentially, for comparison"], "check")
-            summary.append(check_output(self._request, _stream_in(self._request)))
-        return JobStatus(summary, None, is_done=True)
-
-    def _progress(self, source: SourceView, sink: SinkView) -> list[str]:
-        share = (
-            "following"
-            if self._request.options.follow
-            else f"{source.bytes_read / max(1, self._size):.0%}"
-        )
-        counts = f"read {source.records:,} ({share})  results {sink.lines[RESULTS]:,}  late {sink.lines[LATE]:,}"
-        if sink.lines[BAD]:
-            counts += f"  bad lines {sink.lines[BAD]:,}"
-        times = f"checkpoint {sink.checkpoint}"
-        if source.restored:
-            times += f" (continued from {source.restored})"
-        if self._has_times and MIN_TIME < sink.watermark < MAX_TIME:
-            times += f"  watermark {as_datetime(sink.watermark):%Y-%m-%d %H:%M:%S}"
-        return [counts, times]
-
-    def _summary(self, source: SourceView, sink: SinkView) -> list[str]:
-        out = self._request.out
-        lines = [
-            f"records read: {source.records:,}",
-            f"results: {sink.lines[RESULTS]:,} in {out / RESULTS}",
-        ]
-        if source.restored and not (out / "_SUCCESS").exists():
-            lines.insert(0, f"continued from checkpoint {source.restored}")
-        if sink.lines[LATE]:
-            lines.append(
-                f"late records: {sink.lines[LATE]:,} in {out / LATE}; a larger max_delay would include them"
-            )
-        if sink.lines[BAD]:
-            lines.append(f"bad lines: {sink.lines[BAD]:,} in {out / BAD}")
-        return lines

@@ -20,6 +20,19 @@ class Publisher:
         self._out = out
         self._markers: deque[str] = deque()
         self._after_gap: Chunk | None = None
+        self._counted: dict[str, tuple[int, int]] = {}
+        """For each file, a number of bytes and the lines in them."""
+
+    def lines(self, name: str) -> int:
+        """Return the number of lines that a file has, including those of earlier runs."""
+        size, lines = self._counted.get(name, (0, 0))
+        if self._size(name) > size:
+            with (self._out / name).open("rb") as file:
+                file.seek(size)
+                while block := file.read(1 << 20):
+                    lines += block.count(b"\n")
+                self._counted[name] = file.tell(), lines
+        return lines
 
     def publish(self, store: Store, has_sink_replied: bool) -> None:
         """Append what has been committed. Raises ``JobFailed`` if it does not fit the files."""

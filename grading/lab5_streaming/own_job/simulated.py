@@ -103,7 +103,12 @@ def _check_run(solution: Solution, seed: int) -> Verdict:
     ]
     files = {"clicks": "\n".join(map(json.dumps, clicks)).encode()}
     settings = Settings(
-        JobFile(__name__), tuple(files), batch=4, pace=10 * MS, checkpoint_pause=0, seed=seed
+        job=JobFile(__name__),
+        files={"": tuple(files)},
+        batch=4,
+        pace=10 * MS,
+        checkpoint_pause=0,
+        seed=seed,
     )
     cluster = cluster_for(solution, settings, 2, files)
     faults = draw_crashes(random, cluster, min(seed, 3))

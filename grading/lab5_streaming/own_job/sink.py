@@ -89,14 +89,10 @@ class FileSink(Operator):
         self._inner.outside = ChunkTransactions(context.store, context.now, self.unwritten)
 
     def on_records(self, context: Any, records: Records, edge: int) -> None:
-        by_file: dict[Any, list[bytes]] = {}
-        for file, line in zip(records.keys, records.values, strict=True):
-            by_file.setdefault(file, []).append(line)
-        for file, lines in by_file.items():
-            text = b"".join(lines)
+        for file, text in zip(map(str, records.keys), records.values, strict=True):
             chunk = _HEADER.pack(FILES.index(file), self.sizes[file], len(text)) + text
             self.sizes[file] += len(text)
-            self.lines[file] += len(lines)
+            self.lines[file] += text.count(b"\n")
             number = sum(self.lines.values())
             self.unwritten[number] = chunk
             self._inner.on_records(context, records_of([(0, records.times[0], number)]), 0)

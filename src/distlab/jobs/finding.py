@@ -115,7 +115,7 @@ def _is_matched_by_chance(pattern: str, path: Path, hidden: tuple[str, ...]) -> 
 
 def input_lines(files: Sequence[Path], skipped: Sequence[Path]) -> list[str]:
     """Describe the result of :func:`find_files`."""
-    size = sum(file.stat().st_size for file in files)
+    size = sum(file.stat().st_size for file in files if file.exists())
     lines = (
         [f"input: {files[0]}, {size:,} bytes"]
         if len(files) == 1

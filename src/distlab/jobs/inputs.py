@@ -27,6 +27,10 @@ _UNREADABLE = {
 }
 
 
+class ReplacedInput(UnusableJob):
+    """A file was truncated, renamed or replaced while it was open, as in the rotation of a log."""
+
+
 class InputFile:
     """An open input file. All of its errors are ``UnusableJob``."""
 
@@ -61,9 +65,14 @@ class InputFile:
         """Notice a log rotation, which truncates or replaces the file."""
         fileno = self._raw.fileno()
         size = len(self._last_block)
-        is_same = os.path.samestat(os.fstat(fileno), self.path.stat())
+        try:
+            is_same = os.path.samestat(os.fstat(fileno), self.path.stat())
+        except FileNotFoundError:
+            is_same = False
         if not is_same or os.pread(fileno, size, end - size) != self._last_block:
-            raise UnusableJob(f"{self.path} was rewritten or replaced while the job was reading it")
+            raise ReplacedInput(
+                f"{self.path} was rewritten or replaced while the job was reading it"
+            )
 
     def tell(self) -> int:
         """Return the number of bytes read from the disk."""

@@ -26,6 +26,7 @@ RESULTS, LATE, BAD = "results.jsonl", "late.jsonl", "bad-lines.jsonl"
 """The files of a streaming job."""
 START_AGAIN = "To start again, name another output directory, or delete this one"
 _LOCK = "distlab.lock"
+_FOLLOWED = "followed"
 
 
 class Identity(Struct, frozen=True):
@@ -37,16 +38,27 @@ class Identity(Struct, frozen=True):
     stored_by: dict[str, str]
     """The digests of the solution's modules that decide the format of the state."""
     format: int = 1
+    named: dict[str, list[str]] = {}
+    """The files of each input that has a name."""
+    topics: list[str] = []
+    """The topics that the job reads and writes."""
+
+    def files_of(self, name: str) -> list[str]:
+        return self.named.get(name, []) if name else self.files
 
     def difference(self, earlier: Identity) -> str:
         if (self.lab, self.format) != (earlier.lab, earlier.format):
             return "it belongs to another lab or to a newer release"
         if self.code != earlier.code:
             return "the job's code has changed"
-        if names := {*self.files} ^ {*earlier.files}:
-            return f"the list of input files has changed ({min(names)})"
-        if self.files != earlier.files:
-            return "the order of the input files has changed"
+        for name in sorted({"", *self.named, *earlier.named}):
+            files, earlier_files = self.files_of(name), earlier.files_of(name)
+            if names := {*files} ^ {*earlier_files}:
+                return f"the list of input files has changed ({min(names)})"
+            if files != earlier_files:
+                return "the order of the input files has changed"
+        if self.topics != earlier.topics:
+            return f"it had other topics ({', '.join(earlier.topics) or 'none'})"
         for module, digest in self.stored_by.items():
             if digest != earlier.stored_by.get(module):
                 return f"another version of {module}.py wrote its checkpoints"
@@ -104,6 +116,16 @@ def mark_success(out: Path) -> None:
         durable.sync_path(out.absolute().parent)
 
 
+def mark_followed(out: Path) -> None:
+    (out / STATE / _FOLLOWED).touch()
+    durable.sync_path(out / STATE)
+
+
+def was_followed(out: Path) -> bool:
+    """Return whether a run of this job has followed its files, which may therefore be logs that are rotated."""
+    return (out / STATE / _FOLLOWED).exists()
+
+
 def stored_identity(out: Path) -> Identity | None:
     try:
         return msgspec.json.decode((out / STATE / "job.json").read_bytes(), type=Identity)
@@ -149,7 +171,7 @@ def _reset(out: Path, reason: str) -> None:
     if any(entry.name != STATE for entry in out.iterdir()):
         raise UnusableJob(f"{out} has the output of an earlier run, and {reason}. {START_AGAIN}")
     # Nothing was published, which is usual while a user corrects the first mistakes in a job.
-    for file in (out / STATE / "job.json", *(out / STATE).glob("*.log")):
+    for file in (out / STATE / "job.json", out / STATE / _FOLLOWED, *(out / STATE).glob("*.log")):
         file.unlink(missing_ok=True)
     with contextlib.suppress(FileNotFoundError):
         shutil.rmtree(cluster_folder(out))

@@ -11,6 +11,7 @@ from distlab.core.cluster import Cluster
 from distlab.core.store import Store
 from distlab.faults import Plan
 from distlab.jobs.job_file import JobFile
+from distlab.jobs.named_inputs import Input
 from distlab.jobs.output import cluster_folder
 
 if TYPE_CHECKING:  # every task imports this package, and needs no supervisor
@@ -29,6 +30,7 @@ class JobOptions:
     skip: int = 0
     check: bool = False
     queue: str = ""
+    topic: str = ""
 
     def given(self) -> list[str]:
         return [name for name, value in vars(self).items() if value]
@@ -43,6 +45,12 @@ class JobRequest:
     cores: int
     unwritten: Sequence[str]
     """The codes of the parts that the student has not written."""
+    inputs: Sequence[Input] = ()
+    """The same files by the name of their input, and any topics, if the lab declares ``named_inputs``."""
+
+    @property
+    def named_inputs(self) -> Sequence[Input]:
+        return self.inputs or [Input("", self.files)]
 
     @property
     def folder(self) -> Path:

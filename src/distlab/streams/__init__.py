@@ -7,19 +7,13 @@
 Importing a job runs nothing. docs/labs/lab5-jobs.md explains the steps.
 """
 
-from distlab.streams.builder import (
-    KeyedStream,
-    Stream,
-    WindowedStream,
-    read_csv,
-    read_jsonl,
-    session,
-    sliding,
-    tumbling,
-)
+from distlab.streams.builder import ConnectedStreams, KeyedStream, Stream, WindowedStream
 from distlab.streams.plan import State, WindowResult
+from distlab.streams.sources import read_csv, read_jsonl, read_lines
+from distlab.streams.window_shapes import session, sliding, tumbling
 
 __all__ = [
+    "ConnectedStreams",
     "KeyedStream",
     "State",
     "Stream",
@@ -27,6 +21,7 @@ __all__ = [
     "WindowedStream",
     "read_csv",
     "read_jsonl",
+    "read_lines",
     "session",
     "sliding",
     "tumbling",

@@ -1,66 +1,107 @@
-"""The typed builder of streaming jobs. Each method returns a new stream, and checks its arguments immediately."""
+"""The typed builder of streaming jobs. Each method returns a new stream, and checks its arguments immediately.
+
+The examples use ``run_job`` from :mod:`distlab.testing`.
+"""
 
 from __future__ import annotations
 
-import codecs
 import copy
 import functools
 import inspect
-import traceback
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
-from typing import TYPE_CHECKING, Any, Generic, Literal, NoReturn, TypedDict, TypeVar, Unpack
-from zoneinfo import ZoneInfo
+import itertools
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, replace
+from datetime import datetime
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Generic, NoReturn, TypeVar, overload
 
-from distlab.streams.plan import UNITS, Source, State, Transform, WindowResult, Windows
+from distlab.streams.arguments import Duration, microseconds, require_function
+from distlab.streams.encoding import copied
+from distlab.streams.graph import Graph
+from distlab.streams.plan import Branch, Source, State, Transform, WindowResult, Windows
+from distlab.streams.sums import total
 
 _K = TypeVar("_K")
 _T = TypeVar("_T")
 _U = TypeVar("_U")
+_V = TypeVar("_V")
 _S = TypeVar("_S")
-
-Duration = float | timedelta
-"""A number is in seconds."""
-MAX_WINDOWS_PER_RECORD = 1000
-_MAX_DURATION = timedelta(days=36_525)
 
 
 @dataclass(frozen=True)
 class Stream(Generic[_T]):
-    """A stream of values. The stream in a job file's variable ``job`` is written to the output."""
+    """A stream of values. The stream in a job file's variable ``job`` is written to the output.
+
+    Several steps may read one stream. Each of them gets every value.
+    """
 
     source: Source
     steps: tuple[Transform, ...] = ()
 
     def map(self, function: Callable[[_T], _U]) -> Stream[_U]:
-        """Replace each value with the function's result."""
+        """Replace each value with the function's result.
+
+        >>> run_job(read_lines().map(len), ["a", "bcd"])
+        [1, 3]
+        """
         return Stream(self.source, self._and("map", function))
 
     def filter(self, predicate: Callable[[_T], object]) -> Stream[_T]:
-        """Keep the values for which the predicate is true."""
+        """Keep the values for which the predicate is true.
+
+        >>> run_job(read_lines().filter(str.isdigit), ["12", "twelve"])
+        ['12']
+        """
         return Stream(self.source, self._and("filter", predicate))
 
     def flat_map(self, function: Callable[[_T], Iterable[_U]]) -> Stream[_U]:
-        """Replace each value with all values that the function returns or yields."""
+        """Replace each value with all values that the function returns or yields.
+
+        >>> run_job(read_lines().flat_map(str.split), ["to be", "or"])
+        ['to', 'be', 'or']
+        """
         return Stream(self.source, self._and("flat_map", function))
 
     def key_by(self, key: Callable[[_T], _U]) -> KeyedStream[_U, _T]:
-        """Give each value a key. Windows and state are separate for each key."""
+        """Give each value a key. Windows, state and joins are separate for each key.
+
+        >>> run_job(read_lines().key_by(len).reduce(max), ["b", "zz", "a"])
+        ['b', 'zz', 'b']
+        """
         return KeyedStream(self.source, self._and("key_by", key))
 
+    def union(self, *others: Stream[_U]) -> Stream[_T | _U]:
+        """Merge streams, in the order in which the job reads their records. If all have keys, the result keeps them.
+
+        >>> web, app = read_jsonl(name="web", time="t", unit="s"), read_jsonl(name="app", time="t", unit="s")
+        >>> run_job(web.union(app), {"web": [{"t": 1}, {"t": 3}], "app": [{"t": 2}]})
+        [{'t': 1}, {'t': 2}, {'t': 3}]
+        """
+        if not all(isinstance(other, Stream) for other in others):
+            raise TypeError("union takes streams, as in first.union(second, third)")
+        branches = tuple(Branch(other.source, other.steps) for other in others)
+        is_keyed = all(isinstance(each, KeyedStream) for each in (self, *others))
+        kind = KeyedStream if is_keyed else Stream
+        return kind(self.source, self._and("union", _unchanged, others=branches))
+
     def _and(self, kind: Any, function: Any, **options: Any) -> tuple[Transform, ...]:
-        _require_function(kind, function)
-        frames = [frame for frame in traceback.extract_stack() if frame.filename != __file__]
-        place = frames[-1].filename, frames[-1].lineno or 0
+        require_function(kind, function)
+        frame = inspect.currentframe()
+        while frame and Path(frame.f_code.co_filename).parent == Path(__file__).parent:
+            frame = frame.f_back
+        place = (frame.f_code.co_filename, frame.f_lineno) if frame else ("", 0)
         return *self.steps, Transform(kind, function, place, **options)
+
+    def _require_times(self, step: str) -> None:
+        if all(source.time is None for source in Graph(self.source, self.steps).sources):
+            raise TypeError(f'{step} need event times: read_{self.source.format}(time="FIELD")')
 
     if not TYPE_CHECKING:  # a type checker should report these names as missing
 
         def _needs_a_key(self, *arguments: object, **options: object) -> NoReturn:
             raise TypeError('call key_by first; for all values together, key_by(lambda _: "all")')
 
-        window = process = reduce = _needs_a_key
+        window = process = reduce = connect = interval_join = join = co_group = _needs_a_key
 
 
 class KeyedStream(Stream[_T], Generic[_K, _T]):
@@ -75,32 +116,179 @@ class KeyedStream(Stream[_T], Generic[_K, _T]):
     def flat_map(self, function: Callable[[_T], Iterable[_U]]) -> KeyedStream[_K, _U]:
         return KeyedStream(self.source, self._and("flat_map", function))
 
+    @overload
+    def union(self, *others: KeyedStream[_K, _U]) -> KeyedStream[_K, _T | _U]: ...
+    @overload
+    def union(self, *others: Stream[_U]) -> Stream[_T | _U]: ...
+    def union(self, *others: Stream[_U]) -> Stream[_T | _U]:
+        return super().union(*others)
+
     def window(self, windows: Windows) -> WindowedStream[_K, _T]:
-        """Group each key's values by event time."""
+        """Group each key's values by event time. Each window gives one :class:`WindowResult`.
+
+        >>> clicks = read_jsonl(time="t").key_by(lambda click: click["page"])
+        >>> run_job(clicks.window(tumbling(3600)).count(), [{"t": "2030-01-01T09:15", "page": "/"}])
+        [{'key': '/', 'start': '2030-01-01T09:00:00Z', 'end': '2030-01-01T10:00:00Z', 'value': 1}]
+        """
         if not isinstance(windows, Windows):
             raise TypeError("window takes tumbling(...), sliding(...) or session(...)")
-        if self.source.time is None:
-            raise TypeError(f'windows need event times: read_{self.source.format}(time="FIELD")')
+        self._require_times("windows")
         return WindowedStream(self, windows)
 
     def process(
         self,
         function: Callable[[_T, State[_K, _S]], Iterable[_U] | None],
         initial: _S | None = None,
+        *,
+        on_timer: Callable[[datetime, State[_K, _S]], Iterable[_U] | None] | None = None,
+        on_end: Callable[[State[_K, _S]], Iterable[_U] | None] | None = None,
     ) -> KeyedStream[_K, _U]:
-        """Like ``flat_map``, but the function also gets the key's state, which starts as a copy of ``initial``."""
-        return KeyedStream(self.source, self._and("process", function, initial=initial))
+        """Like ``flat_map``, but the function also gets the key's state, which starts as a copy of ``initial``.
 
-    def reduce(self, function: Callable[[_T, _T], _T]) -> KeyedStream[_K, _T]:
-        """Combine each value with the key's previous result, and emit every new result."""
-        _require_function("reduce", function)
+        ``on_timer`` is called for each timer that was set with :meth:`State.set_timer`. After the end of the input
+        and the last timer, ``on_end`` is called for each key that has a state. Both may yield values too.
 
-        def combine(value: _T, state: State[_K, Any]) -> Iterator[_T]:
+        >>> def count(word, state):
+        ...     state.value += 1
+        >>> words = read_lines().key_by(str.lower)
+        >>> run_job(words.process(count, 0, on_end=lambda state: [(state.key, state.value)]), ["a", "b", "A"])
+        [['a', 2], ['b', 1]]
+        """
+        for name, callback in (("on_timer", on_timer), ("on_end", on_end)):
+            if callback is not None:
+                require_function(name, callback)
+        if on_timer:
+            self._require_times("timers")
+        steps = self._and("process", function, initial=initial, on_timer=on_timer, on_end=on_end)
+        return KeyedStream(self.source, steps)
+
+    def reduce(
+        self, function: Callable[[_T, _T], _T], *, final: bool = False
+    ) -> KeyedStream[_K, _T]:
+        """Combine each value with the key's previous result. Emit every result or, if ``final``, only the last.
+
+        >>> numbers = read_lines().map(int).key_by(lambda number: "all")
+        >>> run_job(numbers.reduce(max), ["1", "3", "2"])
+        [1, 3, 3]
+        >>> run_job(numbers.reduce(max, final=True), ["1", "3", "2"])
+        [3]
+        """
+        require_function("reduce", function)
+
+        def combine(value: _T, state: State[_K, Any]) -> list[_T]:
             result = function(state.value[0], value) if state.value else value
             state.value = (result,)
-            yield copy.deepcopy(result)  # a later step may modify it
+            return [] if final else [copy.deepcopy(result)]  # a later step may modify it
 
-        return self.process(combine, ())
+        return self.process(combine, (), on_end=(lambda state: state.value) if final else None)
+
+    def connect(self, other: KeyedStream[_K, _U]) -> ConnectedStreams[_K, _T, _U]:
+        """Let two streams share each key's state and timers. This can express any join.
+
+        >>> def remember(user, state):
+        ...     state.value = user["name"]
+        >>> users = read_csv(name="users").key_by(lambda user: user["id"])
+        >>> clicks = read_jsonl(name="clicks", time="t", unit="s").key_by(lambda click: click["user"])
+        >>> job = users.connect(clicks).process(remember, lambda click, state: [state.value])
+        >>> run_job(job, {"users": ["id,name", "u1,Zoë"], "clicks": [{"t": 1, "user": "u1"}]})
+        ['Zoë']
+        """
+        return ConnectedStreams(self._with_sides("connect", other))
+
+    def interval_join(
+        self, other: KeyedStream[_K, _U], lower: Duration, upper: Duration
+    ) -> KeyedStream[_K, tuple[_T, _U]]:
+        """Emit each pair with one key for which ``left time + lower <= right time <= left time + upper``.
+
+        A pair has the later of the two times. A value that is behind the watermark is late, and joins nothing.
+
+        >>> events = read_jsonl(time="t", unit="s").key_by(lambda event: "all")
+        >>> orders, payments = events.filter(lambda e: "order" in e), events.filter(lambda e: "paid" in e)
+        >>> pairs = orders.interval_join(payments, 0, 60)
+        >>> run_job(pairs, [{"t": 0, "order": 1}, {"t": 60, "paid": 5}, {"t": 61, "paid": 7}])
+        [[{'t': 0, 'order': 1}, {'t': 60, 'paid': 5}]]
+        """
+        both = self._with_sides("interval_join", other)
+        for side in (self, other):
+            side._require_times("both sides of an interval join")
+        bounds = microseconds("lower", lower), microseconds("upper", upper)
+        if bounds[0] > bounds[1]:
+            raise ValueError("lower must not exceed upper")
+        return KeyedStream(self.source, both._and("interval_join", _unchanged, bounds=bounds))
+
+    def co_group(
+        self, other: KeyedStream[_K, _U], windows: Windows
+    ) -> KeyedStream[_K, WindowResult[_K, tuple[list[_T], list[_U]]]]:
+        """Emit the lists of both streams' values for each key and window. One of them may be empty.
+
+        >>> ads, clicks = (read_jsonl(name=name, time="t", unit="s").key_by(len) for name in ("ads", "clicks"))
+        >>> groups = ads.co_group(clicks, tumbling(60)).map(lambda window: window.value)
+        >>> run_job(groups, {"ads": [{"t": 1}, {"t": 61}], "clicks": [{"t": 2}]})
+        [[[{'t': 1}], [{'t': 2}]], [[{'t': 61}], []]]
+        """
+        both = self._with_sides("co_group", other)
+        for side in (self, other):
+            side._require_times("both sides of a window join")
+        return both.window(windows).apply(_by_side)
+
+    def join(
+        self, other: KeyedStream[_K, _U], windows: Windows
+    ) -> KeyedStream[_K, WindowResult[_K, tuple[_T, _U]]]:
+        """Emit a result for each pair of values that have the same key and window.
+
+        >>> ads, clicks = (read_jsonl(name=name, time="t", unit="s").key_by(len) for name in ("ads", "clicks"))
+        >>> pairs = ads.join(clicks, tumbling(60)).map(lambda window: window.value)
+        >>> run_job(pairs, {"ads": [{"t": 1}, {"t": 61}], "clicks": [{"t": 2}]})
+        [[{'t': 1}, {'t': 2}]]
+        """
+        _require_keyed("join", other)
+        return self.co_group(other, windows).flat_map(_pairs)
+
+    def _with_sides(self, step: str, other: KeyedStream[_K, _U]) -> KeyedStream[_K, Any]:
+        """Return the union of both streams, as pairs of "left" or "right" and the value."""
+        _require_keyed(step, other)
+        return self.map(lambda value: ("left", value)).union(
+            other.map(lambda value: ("right", value))
+        )
+
+
+@dataclass(frozen=True)
+class ConnectedStreams(Generic[_K, _T, _U]):
+    """Two streams with the same keys."""
+
+    both: KeyedStream[_K, tuple[str, Any]]
+
+    def process(
+        self,
+        on_left: Callable[[_T, State[_K, _S]], Iterable[_V] | None],
+        on_right: Callable[[_U, State[_K, _S]], Iterable[_V] | None],
+        initial: _S | None = None,
+        *,
+        on_timer: Callable[[datetime, State[_K, _S]], Iterable[_V] | None] | None = None,
+        on_end: Callable[[State[_K, _S]], Iterable[_V] | None] | None = None,
+    ) -> KeyedStream[_K, _V]:
+        """Like :meth:`KeyedStream.process`, with one function for each stream.
+
+        >>> def meet(value, state):
+        ...     if state.value is None:
+        ...         state.value = value
+        ...     else:
+        ...         yield state.value | value
+        ...         state.value = None
+        >>> rides, fares = (read_jsonl(name=name).key_by(lambda e: e["id"]) for name in ("rides", "fares"))
+        >>> job = rides.connect(fares).process(meet, meet)
+        >>> run_job(job, {"rides": [{"id": 7, "km": 3}], "fares": [{"id": 7, "tip": 2}]})
+        [{'id': 7, 'km': 3, 'tip': 2}]
+        """
+        functions: dict[str, Callable[[Any, State[_K, _S]], Iterable[_V] | None]]
+        functions = {"left": on_left, "right": on_right}
+        for function in functions.values():
+            require_function("process", function)
+
+        def dispatch(value: tuple[str, Any], state: State[_K, _S]) -> Iterable[_V] | None:
+            return functions[value[0]](value[1], state)
+
+        return self.both.process(dispatch, initial, on_timer=on_timer, on_end=on_end)
 
 
 @dataclass(frozen=True)
@@ -111,23 +299,46 @@ class WindowedStream(Generic[_K, _T]):
     windows: Windows
 
     def apply(self, function: Callable[[list[_T]], _U]) -> KeyedStream[_K, WindowResult[_K, _U]]:
-        """Compute each window's result from the list of its values."""
-        _require_function("apply", function)
+        """Compute each window's result from the list of its values.
+
+        >>> events = read_jsonl(time="t", unit="s", max_delay=5).key_by(lambda event: "all")
+        >>> firsts = events.window(tumbling(60)).apply(lambda values: values[0])
+        >>> run_job(firsts.map(lambda window: window.value), [{"t": 9}, {"t": 7}])
+        [{'t': 7}]
+        """
+        require_function("apply", function)
         return self._result(function, None)
 
     def count(self) -> KeyedStream[_K, WindowResult[_K, int]]:
-        return self._result(len, lambda value: None)
+        """Count the window's values, without holding them.
+
+        >>> counts = read_jsonl(time="t", unit="s").key_by(lambda event: "all").window(tumbling(60)).count()
+        >>> run_job(counts.map(lambda window: window.value), [{"t": 7}, {"t": 9}])
+        [2]
+        """
+        return self._result(len, lambda value: 1)
 
     def sum(
         self, number: Callable[[_T], Any] = lambda value: value
     ) -> KeyedStream[_K, WindowResult[_K, Any]]:
-        """Add up the window's values, or the number that a function takes from each."""
-        _require_function("sum", number)
-        return self._result(sum, number)
+        """Add up the window's values, or the number that a function takes from each. The sum is rounded only once.
+
+        >>> events = read_jsonl(time="t", unit="s").key_by(lambda event: "all")
+        >>> sums = events.window(tumbling(60)).sum(lambda event: event["n"])
+        >>> run_job(sums.map(lambda window: window.value), [{"t": 7, "n": 0.1}] * 10)
+        [1.0]
+        """
+        require_function("sum", number)
+        return self._result(total, number)
 
     def reduce(self, function: Callable[[_T, _T], _T]) -> KeyedStream[_K, WindowResult[_K, _T]]:
-        """Combine the window's values, two at a time."""
-        _require_function("reduce", function)
+        """Combine the window's values, two at a time.
+
+        >>> times = read_jsonl(time="t", unit="s").map(lambda event: event["t"]).key_by(lambda time: "all")
+        >>> run_job(times.window(tumbling(60)).reduce(max).map(lambda window: window.value), [{"t": 7}, {"t": 9}])
+        [9]
+        """
+        require_function("reduce", function)
         return self.apply(functools.partial(functools.reduce, function))
 
     def _result(
@@ -137,115 +348,23 @@ class WindowedStream(Generic[_K, _T]):
         return KeyedStream(self.stream.source, steps)
 
 
-def _require_function(step: str, function: object) -> None:
-    if not callable(function) or inspect.iscoroutinefunction(function):
-        raise TypeError(f'{step} takes a plain function, such as lambda record: record["user"]')
+def _unchanged(value: _T) -> _T:
+    return value
 
 
-# -- windows ------------------------------------------------------------------------------------------------------
+def _require_keyed(step: str, other: object) -> None:
+    if not isinstance(other, KeyedStream):
+        raise TypeError(f"{step} takes a stream with keys: call key_by on both streams first")
 
 
-def tumbling(size: Duration, offset: Duration = 0) -> Windows:
-    """Windows that follow each other. They start at ``offset`` plus multiples of ``size`` after 1970-01-01 UTC."""
-    length = _positive("size", size)
-    return Windows("tumbling", length, length, _microseconds("offset", offset) % length)
+def _by_side(values: list[tuple[str, Any]]) -> tuple[list[Any], list[Any]]:
+    left = [value for side, value in values if side == "left"]
+    return left, [value for side, value in values if side == "right"]
 
 
-def sliding(size: Duration, slide: Duration, offset: Duration = 0) -> Windows:
-    """Overlapping windows, one of which starts after each ``slide``."""
-    length = _positive("size", size)
-    step = _positive("slide", slide)
-    if not step <= length <= step * MAX_WINDOWS_PER_RECORD:
-        raise ValueError(f"the size must be 1 to {MAX_WINDOWS_PER_RECORD:,} times the slide")
-    return Windows("sliding", length, step, _microseconds("offset", offset) % step)
-
-
-def session(gap: Duration) -> Windows:
-    """Windows that end when their key has had no value for ``gap``."""
-    length = _positive("gap", gap)
-    return Windows("session", length, length)
-
-
-def _positive(name: str, duration: Duration) -> int:
-    microseconds = _microseconds(name, duration)
-    if microseconds <= 0:
-        raise ValueError(f"{name} must be positive")
-    return microseconds
-
-
-def _microseconds(name: str, duration: Duration) -> int:
-    if isinstance(duration, int | float) and abs(duration) <= _MAX_DURATION.total_seconds():
-        duration = timedelta(seconds=duration)
-    if not isinstance(duration, timedelta) or abs(duration) > _MAX_DURATION:
-        raise ValueError(f"{name} must be a number of seconds or a timedelta, of at most 100 years")
-    return duration // timedelta(microseconds=1)
-
-
-# -- sources ------------------------------------------------------------------------------------------------------
-
-
-class ReadOptions(TypedDict, total=False):
-    time: str | Callable[[Any], datetime | str | float]
-    """The field with the event time, or a function that returns it."""
-    unit: Literal["s", "ms", "us", "ns"]
-    """The unit of numeric times. Without it, they must be Unix times from 1980 on, whose size shows the unit."""
-    timezone: str
-    """The zone of times that name none, such as "Europe/Paris". The default is UTC."""
-    max_delay: Duration
-    """How much older than an earlier record a record may be, and still never be late."""
-    types: Mapping[str, Callable[[str], Any]]
-    """For some fields, a function that converts their text, such as ``{"amount": float}``."""
-    encoding: str
-    """The encoding of files without a byte order mark. The default is UTF-8."""
-    skip_bad_lines: bool
-    """Whether to save unreadable lines and continue."""
-
-
-def read_jsonl(*path: NoReturn, **options: Unpack[ReadOptions]) -> Stream[dict[str, Any]]:
-    """Read the input as JSON Lines: one object on each line."""
-    return Stream(_source("jsonl", path, None, options))
-
-
-def read_csv(
-    *path: NoReturn,
-    separator: str | None = None,
-    **options: Unpack[ReadOptions],
-) -> Stream[dict[str, Any]]:
-    """Read the input as CSV with a header. Cells are text, unless ``types`` has a function for their column."""
-    if separator is not None and (len(separator) != 1 or separator in '"\r\n'):
-        raise ValueError('the separator must be one character, such as ";"')
-    return Stream(_source("csv", path, separator, options))
-
-
-def _source(
-    form: Literal["jsonl", "csv"],
-    path: tuple[object, ...],
-    separator: str | None,
-    options: ReadOptions,
-) -> Source:
-    if path:
-        raise TypeError(f"read_{form} takes only named options; the command names the input")
-    known = ReadOptions.__annotations__
-    if unknown := options.keys() - known:
-        raise TypeError(f"there is no option {min(unknown)}; there are {', '.join(known)}")
-    if options.get("unit", "s") not in UNITS:
-        raise ValueError(f"the unit must be one of {', '.join(UNITS)}")
-    if not isinstance(options.get("time"), str | None):
-        _require_function("time", options["time"])
-    types = options.get("types", {})
-    if not isinstance(types, Mapping) or not all(map(callable, types.values())):
-        raise TypeError('types maps fields to functions, as in {"amount": float}')
-    max_delay = _microseconds("max_delay", options.get("max_delay", 0))
-    if max_delay < 0:
-        raise ValueError("max_delay must not be negative")
-    return Source(
-        format=form,
-        time=options.get("time"),
-        unit=options.get("unit"),
-        zone=ZoneInfo(options["timezone"]) if "timezone" in options else UTC,
-        max_delay=max_delay,
-        encoding=codecs.lookup(options.get("encoding", "utf-8")).name,
-        skip_bad_lines=options.get("skip_bad_lines", False),
-        types=types,
-        separator=separator,
-    )
+def _pairs(
+    window: WindowResult[_K, tuple[list[_T], list[_U]]],
+) -> Iterator[WindowResult[_K, Any]]:
+    for pair in itertools.product(*window.value):
+        # A value is in several pairs, and a later step may modify it.
+        yield replace(window, value=copied(pair))

@@ -5,10 +5,12 @@ The solution sees a key as text and a value as pickled bytes. It then works for 
 
 from __future__ import annotations
 
+import copy
 import pickle
 from collections import deque
 from collections.abc import ItemsView, Iterable, KeysView, Mapping, ValuesView
 from datetime import datetime
+from types import GeneratorType
 from typing import Any
 
 import msgspec
@@ -16,7 +18,7 @@ import msgspec
 from distlab.jobs import shown
 
 MAX_RECORD = 8 << 20
-"""The bytes of an encoded record. With the rest of its batch, it must fit in one message."""
+"""The bytes of an encoded record. With the rest of its batch, a result must fit in one message."""
 
 
 def pickled(value: Any) -> bytes:
@@ -26,6 +28,13 @@ def pickled(value: Any) -> bytes:
         raise TypeError(
             f"this value cannot be saved ({error}); values and state must not hold a lambda, a generator or a file"
         ) from None
+
+
+def copied(value: Any) -> Any:
+    try:
+        return pickle.loads(pickled(value))  # several times faster than deepcopy
+    except TypeError:
+        return copy.deepcopy(value)
 
 
 def _as_json(value: Any) -> Any:
@@ -55,6 +64,8 @@ def several(result: Any) -> Iterable[Any]:
     """Return the values in a function's result. Iterating over a dict or a text would hide a common mistake."""
     if result is None:
         return ()
+    if type(result) is GeneratorType or type(result) is list:  # the tests below are slow
+        return result
     if isinstance(result, str | bytes | Mapping) or not isinstance(result, Iterable):
         raise TypeError(
             f"yield each result, or return a list; the function returned {shown(result)}"

@@ -1,144 +1,125 @@
-"""Computes a streaming job's output as a batch, in the calling process and without any code of the lab.
+"""Computes a streaming job's output in the calling process, without any code of the lab.
 
-Each step is a generator of rows. Values are copied wherever the runtime sends them to another process, so that a job
-which modifies its values or its state has the same results in both.
+This run defines a job's results. It takes the inputs' records in the order of time. Before each record, it raises
+the watermark, and fires the timers and windows up to it: by time, then in the order of the steps, and then by key.
+Each value passes through all later steps before the next one starts.
 """
 
 from __future__ import annotations
 
-import copy
 import heapq
-import pickle
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import closing, contextmanager
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing
+from itertools import chain
 from operator import itemgetter
-from typing import Any, NamedTuple
+from typing import Any
 
-from distlab.jobs import JobFailed, failure_in_job, key_text, shown
+from distlab.jobs import UnusableJob, key_text
 from distlab.jobs.text import Blocks
-from distlab.streams.encoding import json_line, late_line, pickled, several, within_limit
-from distlab.streams.events import FIRST, event_of
+from distlab.streams.bad_lines import BadLine
+from distlab.streams.encoding import json_line, within_limit
+from distlab.streams.event_time import END, NO_TIME
+from distlab.streams.events import Event, event_runs
+from distlab.streams.graph import Graph, Node, Push, failure, linked
 from distlab.streams.lines import START, Lines
-from distlab.streams.plain_windows import FixedWindows, Member, Sessions
-from distlab.streams.plan import Source, State, Transform, WindowResult
-from distlab.streams.records import BadLine, records_in
-from distlab.streams.times import as_datetime
-
-
-class _Row(NamedTuple):
-    key: Any
-    value: Any
-    time: int
-    closed: int
-    """The windows that end by this time had closed when the record was read."""
+from distlab.streams.plain_steps import STATEFUL, Stateful, Timeline
+from distlab.streams.plan import Source, Transform
+from distlab.streams.preview import refuse_hours
 
 
 class PlainRun:
     """The lines of a job's three output files, once :meth:`run` has returned."""
 
-    def __init__(self, source: Source, steps: Sequence[Transform]) -> None:
-        self._source = source
-        self._steps = steps
+    def __init__(self, graph: Graph) -> None:
+        self._graph = graph
+        self._timeline = Timeline()
         self.results: list[bytes] = []
-        self.late: list[bytes] = []
+        self.late = self._timeline.late
         self.bad: list[BadLine] = []
-        self.has_fixed_order = True
-        """Whether a cluster gives every window and ``process`` its values in the same order in each run."""
+        self._steps: dict[Node, Stateful] = {}
+        for index, node in reversed(list(enumerate(graph.stateful))):
+            assert node.step is not None
+            push = linked(node, self, failure)
+            self._steps[node] = STATEFUL[node.step.kind](node.step, index, self._timeline, push)
 
-    def run(self, names: Iterable[str], open_file: Callable[[str], Blocks]) -> None:
-        rows = self._merged([self._read(name, open_file(name)) for name in names])
-        has_state = is_shuffled_again = False
-        for step in self._steps:
-            if step.kind in ("window", "process"):
-                has_state = True
-                self.has_fixed_order = not is_shuffled_again
-                rows = (
-                    self._windowed(step, rows, is_shuffled_again)
-                    if step.windows
-                    else _processed(step, rows)
-                )
-            else:
-                is_shuffled_again |= has_state and step.kind == "key_by"
-                rows = _transformed(step, rows)
-        for row in rows:
-            with _users_code(self._steps[-1] if self._steps else None, row.value):
-                self.results.append(within_limit(json_line(row.value)))
-
-    def _read(self, name: str, file: Blocks) -> list[tuple[int, Any]]:
-        with closing(file):
-            lines = Lines(name, file, self._source.encoding, follow=False)
-            records = records_in(lines, self._source, START)
-            return [event_of(each, lines, self._source) for each in records if each is not None]
-
-    def _merged(self, files: list[list[tuple[int, Any]]]) -> Iterator[_Row]:
-        latest = FIRST
-        for time, record in heapq.merge(*files, key=itemgetter(0)):
+    def run(
+        self,
+        files: Mapping[str, Sequence[str]],
+        open_file: Callable[[str], Blocks],
+        adapt: Callable[[Source], Source] = lambda source: source,
+    ) -> None:
+        """Read the files of each named input. ``adapt`` may change how a source parses them."""
+        graph, timeline = self._graph, self._timeline
+        require_inputs(graph, list(files))
+        events = []
+        for index, source in enumerate(map(adapt, graph.sources)):
+            for name in files[source.name]:
+                refuse_hours(source, name, open_file(name))
+                events.append(list(_events(source, index, name, open_file(name))))
+        pushes = [linked(root, self, failure) for root in graph.roots]
+        for time, index, _, record in heapq.merge(*events, key=itemgetter(0)):
             if isinstance(record, BadLine):
                 self.bad.append(record)
-            else:
-                latest = max(latest, time)
-                yield _Row(None, record, time, latest - self._source.max_delay)
+                continue
+            if time != NO_TIME:
+                self._advance(time - graph.max_delay - 1)
+            timeline.time = time
+            pushes[index](None, record)
+        timeline.last_watermark = timeline.watermark
+        self._advance(END)
 
-    def _windowed(self, step: Transform, rows: Iterable[_Row], is_strict: bool) -> Iterator[_Row]:
-        assert step.windows is not None
-        kind = Sessions if step.windows.kind == "session" else FixedWindows
-        by_key: dict[str, Sessions | FixedWindows] = {}
-        for arrival, row in enumerate(rows):
-            with _users_code(step, row.value):
-                text = key_text(row.key)
-                value = step.select(row.value) if step.select else row.value
-                member = Member(row.time, arrival, within_limit(pickled((row.key, value))))
-            if text not in by_key:
-                by_key[text] = kind(step.windows)
-            if (is_strict and row.time < row.closed) or not by_key[text].add(member, row.closed):
-                self.late.append(late_line(row.key, as_datetime(row.time), row.value))
-        filled = [window for windows in by_key.values() for window in windows.filled()]
-        for start, end, members in sorted(filled, key=itemgetter(1)):
-            key, _ = pickle.loads(min(members, key=lambda each: each.arrival).pickled)
-            values = [pickle.loads(each.pickled)[1] for each in members]
-            with _users_code(step, values):
-                result = WindowResult(
-                    key, as_datetime(start), as_datetime(end), step.function(values)
-                )
-            yield _Row(key, result, end - 1, FIRST)
+    def _advance(self, watermark: int) -> None:
+        timeline = self._timeline
+        if watermark <= timeline.watermark:
+            return
+        while timeline.wakeups and timeline.wakeups[0][0] <= watermark:
+            time, index, text = heapq.heappop(timeline.wakeups)
+            timeline.watermark = time - 1  # the later steps have not reached this time yet
+            self._steps[self._graph.stateful[index]].wake(text, time)
+        timeline.watermark = watermark
 
+    def to_output(self, step: Transform | None) -> Push:
+        def write(key: Any, value: Any) -> None:
+            try:
+                self.results.append(within_limit(json_line(value)))
+            except Exception as error:
+                raise failure(error, step, key, (value,)) from error
 
-def _transformed(step: Transform, rows: Iterable[_Row]) -> Iterator[_Row]:
-    for row in rows:
-        with _users_code(step, row.value):
-            result = step.function(row.value)
-            if step.kind == "map":
-                yield row._replace(value=result)
-            elif step.kind == "key_by":
-                yield row._replace(key=result)
-            elif step.kind == "flat_map":
-                yield from (row._replace(value=each) for each in several(result))
-            elif result:
-                yield row
+        return write
+
+    def to_state(self, node: Node, step: Transform | None, is_fresh: bool) -> Push:
+        def add(key: Any, value: Any) -> None:
+            culprit = step
+            try:
+                text = key_text(key)
+                culprit = node.step
+                self._steps[node].add(text, key, value)
+            except (Exception, SystemExit) as error:
+                raise failure(error, culprit, key, (value,)) from error
+
+        return add
 
 
-def _processed(step: Transform, rows: Iterable[_Row]) -> Iterator[_Row]:
-    states: dict[str, State[Any, Any]] = {}
-    for row in rows:
-        with _users_code(step, row.value):
-            state = states.setdefault(key_text(row.key), State(row.key, None))
-            if state.value is None:
-                state.value = copy.deepcopy(step.initial)
-            for result in several(
-                step.function(pickle.loads(within_limit(pickled(row.value))), state)
-            ):
-                yield row._replace(value=result)
-    for state in states.values():
-        with _users_code(step, state.value):
-            pickled(state.value)  # a checkpoint would
+def _events(source: Source, index: int, name: str, file: Blocks) -> Iterator[Event]:
+    with closing(file):
+        lines = Lines(name, file, source.encoding, follow=False)
+        yield from chain.from_iterable(event_runs(lines, source, START, index))
 
 
-@contextmanager
-def _users_code(step: Transform | None, value: Any) -> Iterator[None]:
-    try:
-        yield
-    except JobFailed:
-        raise
-    except (Exception, SystemExit) as error:
-        place = step.place if step else None
-        raise failure_in_job(error, place, [f"record: {shown(value)}"]) from error
+def require_inputs(graph: Graph, given: Sequence[str]) -> None:
+    """Raise ``UnusableJob`` unless the given inputs are exactly those that the job reads. "" is the unnamed one."""
+    wanted = list(dict.fromkeys(source.name for source in graph.sources))
+    if set(given) == set(wanted):
+        return
+    example = ",".join(f"{name}=FILE" if name else "FILE" for name in sorted(wanted))
+    if unknown := [name for name in given if name and name not in wanted]:
+        problem = f"no source of the job has name={unknown[0]!r}"
+    elif missing := [name for name in wanted if name and name not in given]:
+        problem = f"the job reads an input called {missing[0]}, which is not given"
+    else:
+        problem = (
+            "each input needs a name"
+            if "" in given
+            else "the job also reads an input without a name"
+        )
+    raise UnusableJob(f"{problem}: give its inputs as in INPUT={example}")

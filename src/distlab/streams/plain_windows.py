@@ -1,10 +1,8 @@
-"""Assigns one key's records to windows by testing the windows' definitions, without timers or watermarks."""
+"""Assigns one key's records to windows by testing the windows' definitions."""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections import defaultdict
-from collections.abc import Iterator
 from typing import NamedTuple
 
 from distlab.streams.plan import Windows
@@ -21,8 +19,8 @@ class Member(NamedTuple):
     pickled: bytes
 
 
-Filled = tuple[int, int, list[Member]]
-"""A window's start, its end and its members."""
+Filled = tuple[int, list[Member]]
+"""A window's start and its members."""
 
 
 class FixedWindows:
@@ -32,19 +30,20 @@ class FixedWindows:
         self._size = shape.size
         reach = _ALL_TIME // shape.slide * shape.slide
         self._starts = range(shape.offset - reach, reach, shape.slide)
-        self._members = defaultdict[int, list[Member]](list)
+        self._members: dict[int, list[Member]] = {}
 
-    def add(self, member: Member, closed: int) -> bool:
-        """Add the record to its windows that end after ``closed``, and return whether there are any."""
+    def add(self, member: Member, closed: int) -> list[int]:
+        """Add the record to its windows that end after ``closed``, and return their ends."""
         ended = bisect_right(self._starts, max(member.time, closed) - self._size)
-        begun = bisect_right(self._starts, member.time)
-        for start in self._starts[ended:begun]:
-            self._members[start].append(member)
-        return ended < begun
+        starts = self._starts[ended : bisect_right(self._starts, member.time)]
+        for start in starts:
+            self._members.setdefault(start, []).append(member)
+        return [start + self._size for start in starts]
 
-    def filled(self) -> Iterator[Filled]:
-        for start, members in self._members.items():
-            yield start, start + self._size, sorted(members)
+    def close(self, end: int) -> Filled | None:
+        """Remove and return the window with this end. All earlier ones must be closed."""
+        start = end - self._size
+        return start, sorted(self._members.pop(start))
 
 
 class Sessions:
@@ -53,33 +52,24 @@ class Sessions:
     def __init__(self, shape: Windows) -> None:
         self._gap = shape.size
         self._open: list[Member] = []
-        self._lasts: list[int] = []
-        """The time of the last record of each open session, in order."""
-        self._closed: list[Filled] = []
 
-    def add(self, member: Member, closed: int) -> bool:
-        self._close(closed)
-        time = member.time
+    def add(self, member: Member, closed: int) -> list[int]:
         place = bisect_right(self._open, member)
-        has_successor = place < len(self._open) and self._open[place].time - time < self._gap
-        if not has_successor and time + self._gap <= closed:
-            return False
+        if self._has_successor(member.time, place):
+            end = max(member.time + self._gap, closed + 1)  # its session ends later than this
+        elif (end := member.time + self._gap) <= closed:
+            return []
         self._open.insert(place, member)
-        followed = slice(
-            bisect_right(self._lasts, time - self._gap), bisect_right(self._lasts, time)
-        )
-        self._lasts[followed] = [] if has_successor else [time]
-        return True
+        return [end]
 
-    def filled(self) -> Iterator[Filled]:
-        self._close(2 * _ALL_TIME)
-        return iter(self._closed)
+    def close(self, end: int) -> Filled | None:
+        last = end - self._gap
+        count = bisect_left(self._open, (last + 1,))
+        if not count or self._open[count - 1].time != last or self._has_successor(last, count):
+            return None
+        members = self._open[:count]
+        del self._open[:count]
+        return members[0].time, members
 
-    def _close(self, until: int) -> None:
-        count = bisect_right(self._lasts, until - self._gap)
-        taken = 0
-        for last in self._lasts[:count]:
-            members = self._open[taken : bisect_left(self._open, (last + 1,))]
-            self._closed.append((members[0].time, last + self._gap, members))
-            taken += len(members)
-        del self._open[:taken], self._lasts[:count]
+    def _has_successor(self, time: int, place: int) -> bool:
+        return place < len(self._open) and self._open[place].time - time < self._gap

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import datetime, tzinfo
-from typing import Any, Generic, Literal, TypeVar
+from typing import Any, Generic, Literal, NamedTuple, TypeVar
+
+from distlab.streams.state import State as State
 
 _K = TypeVar("_K")
 _T = TypeVar("_T")
@@ -24,19 +27,11 @@ class WindowResult(Generic[_K, _T]):
     value: _T
 
 
-@dataclass
-class State(Generic[_K, _T]):
-    """The state of one key. Assign or modify ``value``; assigning None deletes the state."""
-
-    key: _K
-    value: _T
-
-
 @dataclass(frozen=True, kw_only=True)
 class Source:
-    """How to read the input. See :func:`distlab.streams.read_csv` for the fields."""
+    """How to read the input. See :mod:`distlab.streams.sources` for the fields."""
 
-    format: Literal["jsonl", "csv"]
+    format: Literal["jsonl", "csv", "lines"]
     time: str | Callable[[Any], Any] | None
     unit: str | None
     zone: tzinfo
@@ -45,6 +40,15 @@ class Source:
     skip_bad_lines: bool
     types: Mapping[str, Callable[[str], Any]]
     separator: str | None
+    name: str = ""
+    columns: tuple[str, ...] = ()
+    quoting: bool | None = None
+    pattern: re.Pattern[str] | None = None
+
+    @property
+    def fields(self) -> list[str]:
+        """The fields that the options name, which every record must therefore have."""
+        return [*self.types, self.time] if isinstance(self.time, str) else list(self.types)
 
 
 @dataclass(frozen=True)
@@ -57,15 +61,34 @@ class Windows:
     offset: int = 0
 
 
+class Branch(NamedTuple):
+    """A stream that another one takes in. Branches that hold the same ``Transform`` object share that step."""
+
+    source: Source
+    steps: tuple[Transform, ...]
+
+
 @dataclass(frozen=True)
 class Transform:
     """One step of a job."""
 
-    kind: Literal["map", "filter", "flat_map", "key_by", "process", "window"]
+    kind: Literal[
+        "map", "filter", "flat_map", "key_by", "process", "window", "union", "interval_join"
+    ]
     function: Callable[..., Any]
     place: tuple[str, int]
     """The file and line that added the step, for errors in functions that have no source, such as ``int``."""
     windows: Windows | None = None
     select: Callable[[Any], Any] | None = None
-    """Takes from each value all that a window's function needs, so that the window holds less."""
+    """For a count or a sum: returns a value's term, so that the window need not hold the value."""
     initial: Any = None
+    on_timer: Callable[..., Any] | None = None
+    on_end: Callable[..., Any] | None = None
+    others: tuple[Branch, ...] = ()
+    """The further inputs of a union."""
+    bounds: tuple[int, int] = (0, 0)
+    """For an interval join, the lowest and the highest difference of the right time and the left time."""
+
+    @property
+    def has_state(self) -> bool:
+        return self.kind in ("process", "window", "interval_join")

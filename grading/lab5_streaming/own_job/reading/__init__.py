@@ -1,1 +1,1 @@
-"""Reads a job's files from stored positions. :mod:`distlab.streams` parses their lines."""
+"""Reads a job's inputs from stored positions. :mod:`distlab.streams` parses their lines."""

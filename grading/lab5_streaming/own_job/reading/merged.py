@@ -1,103 +1,112 @@
-"""Merges the input files by event time, so that no file makes the records of another one late.
+"""Merges files and partitions, which are both called *splits*, by event time, so that none makes another one late.
 
-The next event is always the earliest of the files' next events. That rule has no memory, so the files' positions
-are all that a checkpoint needs to repeat the same order.
+The next event is always the earliest of the splits' next events. That rule has no memory, so the splits' positions
+are all that a checkpoint needs to repeat the same order. Only a followed split that stays silent is passed over.
 """
 
 from __future__ import annotations
 
 import heapq
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from itertools import chain
+from typing import Protocol
 
-from distlab.jobs.text import Blocks
-from distlab.streams.events import event_of
-from distlab.streams.lines import Lines, Position
-from distlab.streams.plan import Source
-from distlab.streams.records import (
-    BadLine,
-    Parsed,
-    records_in,
-)
+from distlab.streams.events import Event
+from distlab.streams.lines import Position
 
+IDLE_SECONDS = 5
+"""How long the other splits wait for a followed one that has event times, but no new record."""
+_LOOK_SECONDS = 0.1
 _MAX_IDLE_FILES = 32
-"""With more files, each is closed after a look at its first event, until that event's turn comes."""
+"""With more splits, each is closed after a look at its first event, until that event's turn comes."""
 
-Event = tuple[int, int, Position, dict[str, Any] | BadLine]
-"""The time, the index of the file, the position after the event, and the record."""
+
+class Split(Protocol):
+    name: str
+    has_times: bool
+
+    def runs(self, after: Position, index: int) -> Iterator[Sequence[Event]]:
+        """Open the split, and yield as :func:`distlab.streams.events.event_runs` does."""
+        ...
+
+    def progress(self) -> tuple[int, int]:
+        """Return the amount that has been read, and the whole amount."""
+        ...
+
+    def close(self) -> None: ...
 
 
 class MergedInput:
+    """Iterating yields each event, or None while a followed input has none. Raises ``UnusableJob`` for a bad line."""
+
     def __init__(
-        self,
-        source: Source,
-        names: Sequence[str],
-        open_file: Callable[[str], Blocks],
-        positions: Sequence[Position],
-        follow: bool = False,
+        self, splits: Sequence[Split], positions: Sequence[Position], clock: Callable[[], float]
     ) -> None:
+        self.splits = splits
         self.positions = list(positions)
-        """For each file, the position after the last event that was returned."""
+        """For each split, the position after the last event that was yielded."""
         self.has_ended = False
-        self._source = source
-        self._names = names
-        self._open_file = open_file
-        self._follow = follow
-        self._open: dict[int, tuple[Lines, Iterator[Parsed]]] = {}
-        self._bytes_of_ended_files = 0
+        self._clock = clock
+        self._open: dict[int, Iterator[Event | None]] = {}
         self._heads: list[Event] = []
-        self._without_head: int | None = None
-        """The file from which the last event came."""
-        for index in range(len(names)):
-            if head := self._read(index):
-                heapq.heappush(self._heads, head)
-                if len(names) > _MAX_IDLE_FILES:
-                    self._open.pop(index)[0].file.close()
-            elif follow:
-                self._without_head = index
+        self._silent_since: dict[int, float] = {}
+        self._events = self._single() if len(splits) == 1 else self._merged()
 
-    def next_event(self) -> Event | None:
-        """Return the next event, or None if there is none now. Raises ``UnusableJob`` for a bad line."""
-        index = self._without_head
-        if index is not None and (head := self._read(index)):
-            event = heapq.heappushpop(self._heads, head)
-        elif self._heads:
-            event = heapq.heappop(self._heads)
-        else:
-            self.has_ended = not self._follow
-            return None
-        _, index, position, _ = event
-        self.positions[index] = position
-        self._without_head = index
-        return event
-
-    def bytes_read(self) -> int:
-        return self._bytes_of_ended_files + sum(
-            lines.file.tell() for lines, _ in self._open.values()
-        )
+    def __iter__(self) -> Iterator[Event | None]:
+        return self._events
 
     def close(self) -> None:
-        for lines, _ in self._open.values():
-            lines.file.close()
+        for split in self.splits:
+            split.close()
 
-    def _read(self, index: int) -> Event | None:
+    def _single(self) -> Iterator[Event | None]:
+        positions = self.positions
+        for event in self._events_of(0):
+            if event:
+                positions[0] = event[2]
+            yield event
+        self.has_ended = True
+
+    def _merged(self) -> Iterator[Event | None]:
+        for index, split in enumerate(self.splits):
+            self._read_head(index)
+            if len(self.splits) > _MAX_IDLE_FILES and index not in self._silent_since:
+                self._open.pop(index, None)
+                split.close()
+        look_at = 0.0
+        while self._heads or self._silent_since:
+            if self._silent_since and self._clock() >= look_at:
+                for index in list(self._silent_since):
+                    self._read_head(index)
+                look_at = self._clock() + _LOOK_SECONDS
+            if not self._heads or (self._silent_since and self._is_waiting()):
+                look_at = 0.0
+                yield None
+                continue
+            event = heapq.heappop(self._heads)
+            self.positions[event[1]] = event[2]
+            yield event
+            self._read_head(event[1])
+        self.has_ended = True
+
+    def _is_waiting(self) -> bool:
+        recently = self._clock() - IDLE_SECONDS
+        silent = self._silent_since.items()
+        return any(since > recently and self.splits[index].has_times for index, since in silent)
+
+    def _read_head(self, index: int) -> None:
         if index not in self._open:
-            name = self._names[index]
-            lines = Lines(name, self._open_file(name), self._source.encoding, self._follow)
-            self._open[index] = lines, records_in(lines, self._source, self.positions[index])
-        lines, records = self._open[index]
-        record = next(records, None)
-        if record is None:
-            self._reach_end(index, lines)
-            return None
-        time, record = event_of(record, lines, self._source)
-        return time, index, (lines.number, lines.checksum), record
-
-    def _reach_end(self, index: int, lines: Lines) -> None:
-        if lines.number < self.positions[index][0]:
-            raise lines.rewritten(self.positions[index][0])
-        if not self._follow:
-            self._bytes_of_ended_files += lines.file.tell()
-            lines.file.close()
+            self._open[index] = self._events_of(index)
+        for event in self._open[index]:
+            if event is None:
+                self._silent_since.setdefault(index, self._clock())
+                return
+            heapq.heappush(self._heads, event)
+            break
+        else:
             del self._open[index]
-            self._without_head = None
+        self._silent_since.pop(index, None)
+
+    def _events_of(self, index: int) -> Iterator[Event | None]:
+        runs = self.splits[index].runs(self.positions[index], index)
+        return chain.from_iterable(run or (None,) for run in runs)

@@ -9,7 +9,7 @@ import signal
 import sys
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from distlab.cli.clusters.doubts import doubts
@@ -42,8 +42,10 @@ from distlab.jobs import (
     UnusableJob,
 )
 from distlab.jobs.finding import find_files, input_lines, unread
+from distlab.jobs.inputs import ReplacedInput
 from distlab.jobs.job_file import digest_of
-from distlab.jobs.output import SUCCESS, Identity, check_store, claimed, mark_success
+from distlab.jobs.named_inputs import TOPIC, Input, find_inputs
+from distlab.jobs.output import SUCCESS, Identity, check_store, claimed, mark_followed, mark_success
 from distlab.jobs.stored_inputs import as_stored, relative_names
 from distlab.live import Failure, FolderStore, Live, ProgramError, as_event
 from distlab.live.records.follow import Follower
@@ -91,10 +93,8 @@ def run_job(lab: Lab, solution: str, command: JobCommand) -> int:
 def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobCommand) -> int:
     """Run the job on the system of the lab ``host``."""
     lab = load_definition(jobs.solution_of or host)
-    files, skipped = find_files(command.source, command.out)
-    if jobs.resumes:
-        files = as_stored(files, skipped, command.out)
-        skipped = unread(skipped, files)
+    inputs, skipped = _find_inputs(jobs, command)
+    files = [file for each in inputs for file in each.files]
     ignored = () if command.options.crash else jobs.only_for_crashes
     loaded, replaced = load_whole(lab, solution, is_prior=True, ignoring=ignored)
     try:
@@ -111,18 +111,21 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
         options=command.options,
         cores=usable_cores(),
         unwritten=[part.code for part in unwritten(lab)] if solution == "own" else [],
+        inputs=inputs,
     )
     prepared: PreparedJob | SubmittedJob = launch.prepare(request)
-    about = [*prepared.about, *input_lines(files, skipped)]
+    about = [*prepared.about, *_input_lines(inputs, skipped)]
     warnings = []
     if solution == "own":
         warnings = [styled(f"  {line}", "odd") for line in doubts(lab, prepared.parts, replaced)]
         about += whose_parts(lab, prepared.parts, replaced, "job")
     digests = {name: digest_of(text_of(Path(file)).encode()) for name, file in stored_by.items()}
-    identity = Identity(lab.name, sorted(job.digests.values()), relative_names(files), digests)
+    identity = _identity(lab, request, digests)
     with claimed(command.out, identity if jobs.resumes else None) as folder:
         if jobs.resumes:
             check_store(command.out)
+        if command.options.follow:
+            mark_followed(command.out)
         screen.show(Head(f"{lab.name}: {command.job}", solution, about))
         screen.lines(warnings)
         was_complete = (command.out / SUCCESS).exists()
@@ -146,6 +149,48 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
     screen.lines([styled(f"  {ending}", "good"), *(styled(f"  {line}") for line in summary)])
     screen.lines(warnings)
     return PASSED
+
+
+def _find_inputs(jobs: Jobs, command: JobCommand) -> tuple[list[Input], list[Path]]:
+    """Return the job's inputs, and the entries that are not read."""
+    if jobs.named_inputs:
+        inputs, skipped = find_inputs(command.source, command.out)
+    else:
+        files, skipped = find_files(command.source, command.out)
+        inputs = [Input("", files)]
+    if jobs.resumes:
+        inputs = [
+            replace(each, files=as_stored(each.files, skipped, command.out, each.name))
+            for each in inputs
+        ]
+    return inputs, unread(skipped, [file for each in inputs for file in each.files])
+
+
+def _input_lines(inputs: Sequence[Input], skipped: Sequence[Path]) -> list[str]:
+    lines = []
+    for each in inputs:
+        own = [f"input: {TOPIC}{topic}" for topic in each.topics]
+        if each.files:
+            own += input_lines(each.files, skipped)
+            skipped = ()
+        label = f"input {each.name}:" if each.name else "input:"
+        lines += [
+            line.replace("input:", label, 1) if line.startswith("input:") else line for line in own
+        ]
+    return lines
+
+
+def _identity(lab: Lab, request: JobRequest, stored_by: dict[str, str]) -> Identity:
+    named = {each.name: relative_names(each.files) for each in request.inputs}
+    topics = [
+        f"{each.name}={TOPIC}{topic}".removeprefix("=")
+        for each in request.inputs
+        for topic in each.topics
+    ]
+    if request.options.topic:
+        topics.append(f"TOPIC={request.options.topic}")
+    code = sorted(request.job.digests.values())
+    return Identity(lab.name, code, named.pop("", []), stored_by, named=named, topics=topics)
 
 
 def _follow(screen: Screen, job: SubmittedJob, folder: Path) -> Sequence[str]:
@@ -211,7 +256,7 @@ def _watch(
 
 
 def _report_failure(screen: Screen, lab: Lab, failure: Failure) -> int:
-    if failure.error in (JobFailed.__name__, UnusableJob.__name__):
+    if failure.error in (JobFailed.__name__, UnusableJob.__name__, ReplacedInput.__name__):
         return _report(screen, failure.error, failure.reason.partition(": ")[2])
     lines = [f"{failure.address} has failed: {failure.reason}", *_lab_frames(failure.report)]
     lines.append(
@@ -232,4 +277,4 @@ def _report(screen: Screen, kind: str, text: str) -> int:
     text = re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", lambda found: ascii(found[0])[1:-1], text)
     first, *more = adapt_commands(text).splitlines()
     screen.lines([styled(first, "bad"), *map(styled, more)])
-    return USAGE if kind == UnusableJob.__name__ else FAILED
+    return FAILED if kind == JobFailed.__name__ else USAGE

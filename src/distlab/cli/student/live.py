@@ -119,6 +119,7 @@ from distlab.live.hosts.host import HostError
 )
 @click.option("--check", is_flag=True, help="compare the job's output with a sequential run")
 @click.option("--queue", default="", help="the job's queue in the running cluster (lab 3)")
+@click.option("--topic", default="", help="also write the results to this topic of lab 2 (lab 5)")
 def live(
     lab: str,
     part: str,

@@ -45,6 +45,8 @@ class Jobs(Struct, frozen=True, kw_only=True):
     """The solution's modules that decide the format of that state."""
     solution_of: str = ""
     """Another lab, if the parts and modules belong to its solution."""
+    named_inputs: bool = False
+    """Whether ``INPUT`` may give names to its files, and may name topics."""
 
 
 class System(Struct, frozen=True, kw_only=True):

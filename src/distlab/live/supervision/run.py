@@ -361,6 +361,11 @@ class Live:
         return self._supervisor.failures
 
     @property
+    def outside_kills(self) -> Sequence[tuple[str, str]]:
+        """With ``restart_killed``: the node and the signal's name, for each kill that was not part of this run."""
+        return self._supervisor.outside_kills
+
+    @property
     def tally(self) -> Counter[str]:
         """The number of frames dropped for each reason and affected by each fault, as of the last probe."""
         counts = Counter(self._supervisor.proxy_figures.drops)

@@ -71,6 +71,7 @@ class Supervisor(Controls):
         self.times: dict[int, list[int]] = {}
         """When each operation on another host was sent and returned, on this machine's clock."""
         self._restart_killed = restart_killed
+        self.outside_kills: list[tuple[str, str]] = []
         self._disk_checks = disk_checks
         self._errors = errors
         self._parent_pipe = parent_pipe
@@ -309,6 +310,7 @@ class Supervisor(Controls):
             self._note(Kind.CRASH, f"it was killed on {slot.host}", slot.address, incarnation)
         elif self._restart_killed and child.outside_signal:
             slot.endpoint = ""
+            self.outside_kills.append((slot.address, child.outside_signal))
             reason = f"it was killed from outside ({child.outside_signal}), and will be restarted"
             self._note(Kind.CRASH, reason, slot.address, incarnation)
         elif not child.is_killed:
