@@ -4,7 +4,6 @@ import json
 import os
 import subprocess
 import sys
-from collections import Counter
 from pathlib import Path
 from random import Random
 
@@ -41,13 +40,15 @@ COUNTS = (
 
 def test_random_jobs_have_the_answers_with_which_the_runtime_is_tested():
     for seed in range(300):
-        files = random_jobs.draw_files(Random(seed))
-        names = [Path(f"in{number}") for number in range(len(files))]
-        for name, records in zip(names, files, strict=True):
-            name.write_text("\n".join(map(json.dumps, records)))
-        results = run_job(random_jobs.job(seed), files=names)
-        late = Counter(tuple(each["record"]) for each in results.late)
-        assert (Counter(map(tuple, results)), late) == random_jobs.plain_answer(seed, files), seed
+        inputs = random_jobs.draw_inputs(Random(seed), seed)
+        patterns = []
+        for name, files in inputs.items():
+            for number, records in enumerate(files):
+                Path(f"in{name}{number}").write_text("\n".join(map(json.dumps, records)))
+                patterns.append(f"{name}=in{name}{number}".removeprefix("="))
+        results = run_job(random_jobs.job(seed), files=patterns)
+        answer = random_jobs.as_answer(results, results.late)
+        assert answer == random_jobs.plain_answer(seed, inputs), seed
 
 
 def test_lines_give_lines_with_counters_and_skipped_records():

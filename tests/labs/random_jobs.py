@@ -1,164 +1,93 @@
-"""Random streaming jobs, and their answers in plain Python. The answers use nothing of the runtime."""
+"""Random streaming jobs, which ``random_job_answers.py`` also computes without the runtime."""
 
-import copy
-import heapq
 import json
-from collections import Counter, defaultdict
-from decimal import Decimal
+from collections import Counter
 from random import Random
-from types import SimpleNamespace
 
 from distlab import streams
-from distlab.core import MS, SECOND
+from distlab.core import MS
 from distlab.faults import At, Crash, Fault, Noise, Pause, Plan
 from distlab.jobs import JobFile
 from distlab.sim import Simulation
-
-# Each value is a tuple (user, amount). The keys and the state have types that a careless encoding would change.
-KEYS = [
-    lambda value: value[0],
-    lambda value: (value[1] % 2, None),
-    lambda value: [1, "1", 1.0, b"1", Decimal(2)][value[1] % 5],
-]
-STATELESS = [
-    ("map", lambda value: (value[0], value[1] * 3 + 1)),
-    ("filter", lambda value: value[1] % 4),
-    ("flat_map", lambda value: [value] * (value[1] % 3)),
-]
-
-
-def running(value, state):
-    """Depends on the order of the values."""
-    state.value = (state.value * 2 + value[1]) % 101
-    yield value[0], state.value
-    if state.value % 7 == 0:
-        state.value = None
-
-
-def distinct(value, state):
-    item = value[0].encode(), value[1] % 4
-    if item not in state.value:
-        state.value.add(item)
-        yield value
-
-
-def summary(values):
-    return min(values)[0], len(values) + sum(amount for _, amount in values)
-
-
-def draw_steps(seed):
-    random = Random(f"steps {seed}")
-    steps = random.sample(STATELESS, random.randint(0, 2))
-    is_ordered = True
-    for stage in range(random.choice([0, 1, 1, 2, 2, 3])):
-        if not stage or random.random() < 0.4:
-            steps.append(("key_by", random.choice(KEYS)))
-            is_ordered = not stage
-        if is_ordered and random.random() < 0.4:
-            steps.append(("process", *random.choice([(running, 0), (distinct, set())])))
-        else:
-            size = random.randint(1, 20)
-            shapes = [
-                ("tumbling", size, 3),
-                ("sliding", size, random.randint(1, size)),
-                ("session", size // 2 + 1),
-            ]
-            steps.append(("window", *random.choice(shapes), is_ordered))
-            is_ordered = True
-        steps += random.sample(STATELESS, random.randint(0, 1))
-    return random.choice([0, 2, 10]), steps
-
-
-def with_bounds(value, start, end):
-    return value[0], value[1] + int(7 * start + 11 * end)
+from tests.labs.random_job_answers import plain_answer
+from tests.labs.random_job_steps import (
+    as_value,
+    draw_program,
+    kinds_in,
+    on_left,
+    on_right,
+    paired,
+    ring,
+    summary,
+    with_bounds,
+)
 
 
 def job(seed):
-    delay, steps = draw_steps(seed)
-    stream = streams.read_jsonl(time="t", unit="s", max_delay=delay).map(lambda e: (e["u"], e["n"]))
+    delays, steps = draw_program(seed)
+    first, second = (
+        streams.read_jsonl(name=name, time="t", unit="s", max_delay=delay)
+        for name, delay in zip(("", "second"), delays, strict=True)
+    )
+    if steps and steps[0][0] == "key_by":  # a source's records travel in another form
+        first = first.key_by(lambda e: e["u"]).process(lambda e, state: [e])
+    return built(first.map(as_value), steps, second.map(as_value))
+
+
+def built(stream, steps, second):
     for kind, *arguments in steps:
         if kind == "window":
-            stream = stream.window(getattr(streams, arguments[0])(*arguments[1:-1])).apply(summary)
-            stream = stream.map(
-                lambda w: with_bounds(w.value, w.start.timestamp(), w.end.timestamp())
-            )
+            shape, how = arguments
+            windows = stream.window(shape_of(shape))
+            if how == "apply":
+                stream = windows.apply(summary)
+            else:
+                stream = windows.count() if how == "count" else windows.sum(how)
+            stream = stream.map(result_of)
+        elif kind == "process":
+            function, initial, on_timer, on_end = arguments
+            stream = stream.process(function, initial, on_timer=on_timer, on_end=on_end)
+        elif kind == "fork":
+            left_steps, right_steps, reads_second, how, *options = arguments
+            left = built(stream, left_steps, second)
+            right = built(second if reads_second else stream, right_steps, second)
+            stream = combined(left, right, how, *options)
         else:
             stream = getattr(stream, kind)(*arguments)
     return stream
 
 
-def plain_windows(rows, late, kind, size, *more):
-    *more, is_ordered = more
-    size *= SECOND
-    windows = defaultdict(dict)
-    for key, time, closed, value in rows:
-        own = windows[key]
-        if kind == "session":
-            joined = [w for w in own if w[1] > closed and w[0] < time + size and time < w[1]]
-            spans = [
-                (min([time, *(w[0] for w in joined)]), max([time + size, *(w[1] for w in joined)]))
-            ]
-        else:
-            slide, offset = (
-                (size, more[0] * SECOND) if kind == "tumbling" else (more[0] * SECOND, 0)
-            )
-            starts = range(time // SECOND * SECOND, time - size, -SECOND)
-            joined, spans = [], [(s, s + size) for s in starts if (s - offset) % slide == 0]
-        spans = [span for span in spans if span[1] > closed and (is_ordered or time >= closed)]
-        for span in spans:
-            values = [each for window in joined for each in own.pop(window)]
-            own.setdefault(span, []).extend([*values, value])
-        if not spans:
-            late.append(value)
-    return [
-        (
-            key,
-            end - 1,
-            float("-inf"),
-            with_bounds(summary(own[start, end]), start / SECOND, end / SECOND),
-        )
-        for key, own in windows.items()
-        for start, end in sorted(own, key=lambda window: window[1])
-    ]
+def combined(left, right, how, *options):
+    if how == "union":
+        return left.union(right)
+    if how == "connect":
+        return left.connect(right).process(on_left, on_right, 0, on_timer=ring)
+    if how == "interval_join":
+        return left.interval_join(right, *options).map(paired)
+    return left.join(right, shape_of(*options)).map(lambda window: paired(window.value))
 
 
-def plain_answer(seed, files):
-    """Return the results and the late values. A row also has the time up to which windows had closed."""
-    delay, steps = draw_steps(seed)
-    rows, late, latest = [], [], float("-inf")
-    for event in heapq.merge(*files, key=lambda event: event["t"]):
-        latest = max(latest, event["t"])
-        rows.append(
-            (None, event["t"] * SECOND, (latest - delay) * SECOND, (event["u"], event["n"]))
-        )
-    for kind, function, *more in steps:
-        if kind == "window":
-            rows = plain_windows(rows, late, function, *more)
-            continue
-        before, rows, states = rows, [], defaultdict(lambda: SimpleNamespace(value=None))
-        for key, time, closed, value in before:
-            if kind == "process":
-                if states[key].value is None:
-                    states[key].value = copy.copy(more[0])
-                values = list(function(value, states[key]))
-            elif kind == "key_by":
-                key, values = function(value), [value]
-            elif kind == "filter":
-                values = [value] * bool(function(value))
-            else:
-                values = [function(value)] if kind == "map" else function(value)
-            rows += [(key, time, closed, each) for each in values]
-    return Counter(row[-1] for row in rows), Counter(late)
+def shape_of(shape):
+    return getattr(streams, shape[0])(*shape[1:])
 
 
-def draw_files(random):
-    files = [[] for _ in range(random.choice([1, 1, 3]))]
+def result_of(window):
+    return with_bounds(window.value, window.start.timestamp(), window.end.timestamp())
+
+
+def draw_inputs(random, seed):
+    """Return the events in each file of each input that the job reads."""
+    names = ["", "second"] if "second" in kinds_in(draw_program(seed)[1]) else [""]
+    inputs = {name: [[] for _ in range(random.choice([1, 1, 3]))] for name in names}
     for n in range(random.choice([0, 1, 60, 60, 120, 120, 120, 120])):
         time = n - 20 - random.choice([0, 0, 0, 1, 3, 9, 30])
-        random.choice(files).append(
-            {"t": time, "u": random.choice("abcde"), "n": random.randrange(9)}
-        )
-    return files
+        event = {"t": time, "u": random.choice("abcde"), "n": random.randrange(9)}
+        random.choice(inputs[random.choice(names)]).append(event)
+    return inputs
+
+
+def as_answer(results, late):
+    return Counter(map(json.dumps, results)), Counter(json.dumps(each["record"]) for each in late)
 
 
 def check_random_job(solution, seed):
@@ -167,13 +96,21 @@ def check_random_job(solution, seed):
     from grading.lab5_streaming.own_job.stages import Settings
 
     random = Random(seed)
-    files = draw_files(random)
-    store = {f"in{n}": "\n".join(map(json.dumps, each)).encode() for n, each in enumerate(files)}
-    pause = random.choice([0, 30 * MS])
+    inputs = draw_inputs(random, seed)
+    files = {name: tuple(f"in{name}{n}" for n in range(len(inputs[name]))) for name in inputs}
+    store = {}
+    for name in inputs:
+        for file, events in zip(files[name], inputs[name], strict=True):
+            store[file] = "\n".join(map(json.dumps, events)).encode()
     settings = Settings(
-        JobFile(__name__), tuple(store), False, random.randint(2, 9), 10 * MS, pause, seed
+        job=JobFile(__name__),
+        files=files,
+        batch=random.choice([2, 5, 9, 30]),
+        pace=10 * MS,
+        checkpoint_pause=random.choice([0, 30 * MS]),
+        seed=seed,
     )
-    covered = Counter(step[0] for step in draw_steps(seed)[1])
+    covered = Counter(set(kinds_in(draw_program(seed)[1])))
 
     def start(store):
         cluster = cluster_for(solution, settings, random.randint(1, 3), store, timeout=400 * MS)
@@ -190,9 +127,8 @@ def check_random_job(solution, seed):
         covered["resumed"] += any("complete" in key for key in simulation.cluster.store)
     output = run_to_end(simulation)
     assert output is not None, f"job {seed} did not finish"
-    results, late = plain_answer(seed, files)
-    assert Counter(map(tuple, output["results.jsonl"])) == results, seed
-    assert Counter(tuple(line["record"]) for line in output["late.jsonl"]) == late, seed
+    results, late = plain_answer(seed, inputs)
+    assert as_answer(output["results.jsonl"], output["late.jsonl"]) == (results, late), seed
     return covered + Counter(
         results=len(results), late=len(late), crashes=simulation.tally["crash"]
     )

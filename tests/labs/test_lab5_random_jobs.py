@@ -17,6 +17,8 @@ def test_random_jobs_give_the_plain_answer(name, share):
     covered = sum((check_random_job(solution, seed) for seed in share(range(420))), Counter())
     for situation in ("window", "process", "results", "late", "crashes", "resumed"):
         assert covered[situation] >= 5, covered
+    for step in ("second", "union", "connect", "join", "interval_join", "timers", "on_end", "sum"):
+        assert covered[step], covered
 
 
 @pytest.mark.parametrize("seed", [30, 82, 136])

@@ -67,10 +67,10 @@ class Graph:
         node = self.roots[self.sources.index(source)]
         for step in steps:
             if id(step) not in self._nodes:
-                inputs = [node, *(self._add(*other) for other in step.others)]
                 self._nodes[id(step)] = new = Node(step)
-                for each in inputs:
-                    each.consumers.append(new)
+                node.consumers.append(new)
+                for other in step.others:
+                    self._add(*other).consumers.append(new)
                 if step.has_state:
                     self.stateful.append(new)
             node = self._nodes[id(step)]
