@@ -1,5 +1,5 @@
-"""The operations that ``distlab log`` sends to the gateway and the proxies. This module does not import any
-solution.
+"""The operations that ``distlab log`` and streaming jobs send to the gateways and the proxies. This module does not
+import any solution.
 """
 
 from __future__ import annotations
@@ -90,6 +90,56 @@ class GroupOf(Operation, frozen=True):
     """
 
     group: str
+
+
+# -- operations of the Kafka gateway, for streaming jobs (kafka/jobs.py) -----------------------------------------------
+# Each makes one attempt, and may be repeated. Lab 5 has a copy of these classes in own_job/topics/requests.py.
+
+TOPIC_REPLACED = "INCONSISTENT_TOPIC_ID"
+NO_TRANSACTIONS = "TRANSACTIONS_NOT_AVAILABLE"
+CODE_FAILED = "UNKNOWN_SERVER_ERROR"
+"""The start of a reason that continues with a colon and an exception."""
+
+
+class ListPartitions(Operation, frozen=True):
+    """An operation that returns the names of a topic's partitions, in numeric order."""
+
+    topic: str
+
+
+class DescribePartition(Operation, frozen=True):
+    """An operation that returns [topic ID, log start offset, last stable offset, high watermark, max.message.bytes].
+
+    The high watermark covers every record that was acknowledged before the operation started. The topic ID is a
+    string that differs for a topic that was created again, even in another cluster.
+    """
+
+    partition: str
+
+
+class ReadCommitted(Operation, frozen=True):
+    """An operation that reads values from ``offset``, as a consumer with ``isolation.level=read_committed`` does.
+
+    It returns [last stable offset, next offset, offsets, values], without null values, and does not wait for records.
+    """
+
+    partition: str
+    topic_id: str
+    offset: int
+
+
+class NewProducerId(Operation, frozen=True):
+    """An operation that returns a producer ID that this cluster has never handed out."""
+
+
+class AppendBatch(Operation, frozen=True):
+    """An operation that sends one batch of an idempotent producer, and returns its base offset once it is committed."""
+
+    partition: str
+    topic_id: str
+    producer_id: int
+    sequence: int
+    values: tuple[bytes, ...]
 
 
 # -- operations of a consumer proxy ------------------------------------------------------------------------------------

@@ -7,17 +7,20 @@ The node's main thread only passes messages between those coroutines and the clu
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Awaitable
 from functools import partial
 from threading import Thread
-from typing import NoReturn
+from typing import Any, NoReturn
 
 from msgspec import Struct
 
-from distlab.core import Address, Message, Node
+from distlab.core import Address, Message, Node, Ticket
 from distlab.live import mailbox_of
+from grading.lab2_log.shared import requests
 from grading.lab2_log.shared.kafka.backend import HOST, Backend, KafkaConfig
 from grading.lab2_log.shared.kafka.configs import Configs
 from grading.lab2_log.shared.kafka.groups import Groups
+from grading.lab2_log.shared.kafka.jobs import Jobs, outcome_of
 from grading.lab2_log.shared.kafka.metadata import Topics
 from grading.lab2_log.shared.kafka.records import NoTransactions, Records
 from grading.lab2_log.shared.kafka.server import Server
@@ -61,6 +64,7 @@ class KafkaGateway(Node):
     backend: Backend
     server: Server
     record_requests: Records
+    job_requests: Jobs
 
     def on_start(self) -> None:
         post = mailbox_of(self).post
@@ -70,6 +74,7 @@ class KafkaGateway(Node):
         )
         transactions = self.make_transactions()
         self.record_requests = self.make_records(transactions)
+        self.job_requests = Jobs(backend, transactions, self.record_requests)
         self.server = Server(
             (
                 Topics(backend),
@@ -104,6 +109,27 @@ class KafkaGateway(Node):
             self.record_requests.uncompacted(),
             sum(not state.leader for state in self.backend.states.copy().values()),
         )
+
+    def run_operation(self, work: Awaitable[Any], ticket: Ticket) -> None:
+        """Run ``work`` in the second thread, and finish the operation in the main thread."""
+        post = mailbox_of(self).post
+        running = asyncio.run_coroutine_threadsafe(outcome_of(work), self.loop)
+        running.add_done_callback(lambda done: post(partial(self.finish, ticket, done.result())))
+
+    def on_list_partitions(self, op: requests.ListPartitions, ticket: Ticket) -> None:
+        self.run_operation(self.job_requests.list_partitions(op), ticket)
+
+    def on_describe_partition(self, op: requests.DescribePartition, ticket: Ticket) -> None:
+        self.run_operation(self.job_requests.describe(op), ticket)
+
+    def on_read_committed(self, op: requests.ReadCommitted, ticket: Ticket) -> None:
+        self.run_operation(self.job_requests.read(op), ticket)
+
+    def on_new_producer_id(self, op: requests.NewProducerId, ticket: Ticket) -> None:
+        self.run_operation(self.job_requests.new_producer_id(), ticket)
+
+    def on_append_batch(self, op: requests.AppendBatch, ticket: Ticket) -> None:
+        self.run_operation(self.job_requests.append(op), ticket)
 
     def deliver_reply(self, answer: Message) -> None:
         self.loop.call_soon_threadsafe(self.backend.deliver_reply, answer)
