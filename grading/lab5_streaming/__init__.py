@@ -25,6 +25,12 @@ LAB = Lab(
     system=System(
         jobs=Jobs(options=("follow", "check"), resumes=True, stored_by=("sinks",)),
         # Parts 5D2 and 5E1 run the rest of own_job in a system test.
-        modules=("own_job.checking", "own_job.launch", "own_job.live_task", "own_job.publisher"),
+        modules=(
+            "own_job.checking",
+            "own_job.launch",
+            "own_job.live_task",
+            "own_job.publisher",
+            "own_job.topics",
+        ),
     ),
 )
