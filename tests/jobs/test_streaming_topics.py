@@ -1,6 +1,7 @@
 """The guards of a streaming job's topic reader and writer, against a model of lab 2's cluster."""
 
 import itertools
+import linecache
 import subprocess
 import sys
 from pathlib import Path
@@ -349,7 +350,9 @@ def test_a_kill_at_any_step_loses_and_repeats_nothing(tmp_path):
         def trace(frame, event, argument):
             if not frame.f_code.co_filename.endswith(("topics/writer.py", "topics/progress.py")):
                 return None
-            if event == "line" and next(steps) == step:
+            line = linecache.getline(frame.f_code.co_filename, frame.f_lineno)
+            # An exception at the end of a with statement would leave its file open.
+            if event == "line" and not line.lstrip().startswith("with ") and next(steps) == step:
                 raise Killed
             return trace
 
