@@ -183,6 +183,8 @@ def test_a_withheld_part_is_named_until_it_is_written(project):
     withhold_2f(project)
     with pytest.raises(UnusableJob, match="this release withholds: 2F"):
         partitions_of("orders")
+    with pytest.raises(UnusableJob, match="this release withholds: 2F"):
+        Connection("topic 'orders'", patience_seconds=0).describe("orders-0")
     with pytest.raises(UnusableJob, match="Write part 2F"):
         writer_of(Cluster(), project).forward()
     (project / "labs/lab2_log/producers.py").write_text("")

@@ -67,12 +67,7 @@ class Connection:
         try:
             self._connected()
         except NotRunning as error:
-            message = f"{self._subject}: {error}"
-            if parts := ", ".join(release.missing_parts()):
-                message += (
-                    f"\nFirst write these parts, whose solutions this release withholds: {parts}"
-                )
-            raise UnusableJob(message) from None
+            raise UnusableJob(f"{self._subject}: {error}{_withheld_advice()}") from None
 
     def ask(self, operation: Operation) -> Any:
         """Return the result of an operation that is safe to repeat.
@@ -99,6 +94,7 @@ class Connection:
             if time.monotonic() >= deadline:
                 raise UnusableJob(
                     f"{self._subject} was unavailable for {self._patience_seconds:.0f} seconds: {cause}"
+                    f"{_withheld_advice()}"
                 )
             time.sleep(_RETRY_SECONDS)
 
@@ -128,6 +124,11 @@ class Connection:
             raise UnusableJob(
                 f"lab 2's cluster was started by an older release, which cannot serve jobs. {advice}"
             ) from None
+
+
+def _withheld_advice() -> str:
+    parts = ", ".join(release.missing_parts())
+    return parts and f"\nFirst write these parts, whose solutions this release withholds: {parts}"
 
 
 def partitions_of(topic: str, connection: Connection | None = None) -> list[str]:
