@@ -138,6 +138,13 @@ def test_a_cluster_of_an_older_release_must_be_restarted():
         partitions_of("orders", cluster.connection())
 
 
+def test_a_rejected_request_is_not_blamed_on_an_older_release():
+    cluster = Cluster([])
+    cluster.faults["ListPartitions"] = [DistlabError("too many pending requests")]
+    with pytest.raises(UnusableJob, match="topic 'orders': too many"):
+        partitions_of("orders", cluster.connection())
+
+
 def test_an_operation_is_repeated_through_a_failover_and_a_restart():
     cluster = Cluster([])
     cluster.faults["ListPartitions"] = [Fail("kafka was down"), Info("crashed"), NotRunning("gone")]
@@ -477,13 +484,29 @@ def test_results_that_changed_under_a_pending_batch_are_refused(tmp_path, change
         writer_of(cluster, tmp_path).forward()
 
 
-@pytest.mark.parametrize("text", [b"", LINES[0] + b"\nhalf"])
-def test_results_that_are_shorter_or_end_within_a_line_are_refused(tmp_path, text):
+def test_deleted_results_are_refused(tmp_path):
     cluster = Cluster()
-    finish(writer_of(cluster, tmp_path, LINES[:1]))
-    (tmp_path / "results.jsonl").write_bytes(text)
+    finish(writer_of(cluster, tmp_path, LINES))
+    (tmp_path / "results.jsonl").unlink()
     with pytest.raises(UnusableJob, match=r"results\.jsonl was changed"):
         writer_of(cluster, tmp_path).forward()
+
+
+def test_half_a_line_is_refused_until_it_is_complete(tmp_path):
+    cluster = Cluster()
+    (tmp_path / "results.jsonl").write_bytes(b"ha")
+    with pytest.raises(UnusableJob, match=r"results\.jsonl was changed"):
+        writer_of(cluster, tmp_path).forward()
+    finish(writer_of(cluster, tmp_path, [b"lf"]))
+    assert cluster.log == [b"half"]
+
+
+@pytest.mark.parametrize("operation", ["NewTopic", "AppendBatch"])
+def test_a_writer_reports_an_invalid_topic(tmp_path, operation):
+    cluster = Cluster()
+    cluster.faults[operation] = [Fail(requests.INVALID_TOPIC)]
+    with pytest.raises(UnusableJob, match="a topic's name has"):
+        writer_of(cluster, tmp_path, LINES).forward()
 
 
 def test_damaged_progress_is_refused(tmp_path):

@@ -121,7 +121,7 @@ class TopicWriter:
                 raise self._mismatch() from None
             if refusal.code != requests.UNKNOWN_PRODUCER:
                 raise
-            self._replace_producer(progress, pending)
+            self._replace_producer(progress)
             return
         if offset < pending.earliest_offset:  # The broker took another batch for this one.
             raise self._mismatch()
@@ -135,12 +135,11 @@ class TopicWriter:
         )
         self._store(acknowledged)
 
-    def _replace_producer(self, progress: Progress, pending: Pending) -> None:
+    def _replace_producer(self, progress: Progress) -> None:
         """Continue under a new ID. A broker forgets a producer once retention has deleted all of its batches."""
         found = self._describe()
         if not progress.sequence or found.log_start < progress.next_offset:
             raise self._mismatch()
-        self._require_evidence(pending, found)
         self._store(replace(progress, producer_id=self._new_producer_id(), sequence=0))
 
     def _require_evidence(self, pending: Pending, found: Description) -> None:
