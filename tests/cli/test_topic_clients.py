@@ -1,5 +1,7 @@
 """A streaming job's reader and writer work with a real cluster of lab 2, and kcat agrees with them."""
 
+# ruff: noqa: E402
+
 import contextlib
 import itertools
 import shutil
@@ -8,11 +10,16 @@ import subprocess
 import pytest
 from confluent_kafka import Producer
 
+from distlab.grade.solution import load_definition
 from distlab.jobs import UnusableJob
+from tests.cli.kept_log import PATIENCE, Project, until
+
+# The package of lab 5 imports its provided files, which another test module may have hidden.
+load_definition("lab5_streaming")
+
 from grading.lab5_streaming.own_job.topics.connection import partitions_of
 from grading.lab5_streaming.own_job.topics.reader import PartitionLines
 from grading.lab5_streaming.own_job.topics.writer import TopicWriter
-from tests.cli.kept_log import PATIENCE, Project, until
 
 pytestmark = [
     pytest.mark.skipif(shutil.which("kcat") is None, reason="there is no kcat here"),

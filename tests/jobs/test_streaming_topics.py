@@ -1,5 +1,7 @@
 """The guards of a streaming job's topic reader and writer, against a model of lab 2's cluster."""
 
+# ruff: noqa: E402
+
 import itertools
 import linecache
 import subprocess
@@ -16,6 +18,10 @@ from distlab.grade.project.released import FILE, Embargo, Released
 from distlab.grade.solution import load_definition
 from distlab.jobs import UnusableJob
 from distlab.live.supervision.control_socket import NotRunning
+
+# The package of lab 5 imports its provided files, which another test module may have hidden.
+load_definition("lab5_streaming")
+
 from grading.lab5_streaming.own_job.topics import requests
 from grading.lab5_streaming.own_job.topics.connection import Connection, partitions_of
 from grading.lab5_streaming.own_job.topics.progress import load, store
