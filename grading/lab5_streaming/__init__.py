@@ -30,6 +30,12 @@ LAB = Lab(
             named_inputs=True,
         ),
         # Parts 5D2 and 5E1 run the rest of own_job in a system test.
-        modules=("own_job.checking", "own_job.launch", "own_job.live_task", "own_job.publisher"),
+        modules=(
+            "own_job.checking",
+            "own_job.launch",
+            "own_job.live_task",
+            "own_job.publisher",
+            "own_job.topics",
+        ),
     ),
 )
