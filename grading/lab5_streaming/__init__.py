@@ -32,9 +32,13 @@ LAB = Lab(
         # Parts 5D2 and 5E1 run the rest of own_job in a system test.
         modules=(
             "own_job.checking",
+            "own_job.deaths",
+            "own_job.keyed_join",
             "own_job.launch",
             "own_job.live_task",
+            "own_job.monitor",
             "own_job.publisher",
+            "own_job.reading.partitions",
             "own_job.topics",
         ),
     ),

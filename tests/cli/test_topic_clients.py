@@ -5,14 +5,14 @@
 import contextlib
 import itertools
 import shutil
-import subprocess
 
 import pytest
 from confluent_kafka import Producer
 
 from distlab.grade.solution import load_definition
 from distlab.jobs import UnusableJob
-from tests.cli.kept_log import PATIENCE, Project, until
+from tests.cli.kept_log import PATIENCE, until
+from tests.cli.topic_log import running_log  # noqa: F401
 
 # The package of lab 5 imports its provided files, which another test module may have hidden.
 load_definition("lab5_streaming")
@@ -25,33 +25,6 @@ pytestmark = [
     pytest.mark.skipif(shutil.which("kcat") is None, reason="there is no kcat here"),
     pytest.mark.timeout(3 * PATIENCE),
 ]
-
-
-class Log(Project):
-    @property
-    def address(self):
-        with self.control() as control:
-            return until(lambda: control.probe().probes.get("kafka"))["address"]
-
-    def kcat(self, words, given=b""):
-        command = ["kcat", "-q", "-b", self.address, "-m", str(PATIENCE), *words.split()]
-        return subprocess.check_output(command, input=given, timeout=PATIENCE).splitlines()
-
-    def kill_leader(self, topic):
-        (row,) = (row for row in self.log("describe", topic).splitlines() if f"{topic}-0" in row)
-        self.crash(row.split()[1], 2)
-
-
-@pytest.fixture
-def log(tmp_path, monkeypatch):
-    cluster = Log(tmp_path)
-    cluster.options = ["--data", "data"]
-    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
-    try:
-        cluster.start()
-        yield cluster
-    finally:
-        print(cluster.stop())
 
 
 def read_all(partition, position=(0, 0)):

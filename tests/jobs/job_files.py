@@ -1,6 +1,7 @@
 """Writes a user's job, and runs it in the test's own process."""
 
 import importlib
+import io
 import os
 import re
 import sys
@@ -11,6 +12,7 @@ import pytest
 
 import labs  # noqa: F401  # before any load_lab, as in tests/labs/conftest.py
 from distlab.core.objects import Objects
+from distlab.core.solo import Solo
 from distlab.jobs import JobFile, JobOptions, JobRequest
 from distlab.jobs.mapreduce.commands import end_commands
 from tests.labs.solutions import modules
@@ -55,6 +57,31 @@ def mapreduce(module):
 
 def streaming(module):
     return importlib.import_module(f"grading.lab5_streaming.own_job.{module}")
+
+
+def merged_input(source, names, open_file, positions=None):
+    """Return a reader of these files. Iterating over it yields events, whose last item is the record."""
+    splits = [streaming("reading.files").FileSplit(source, name, open_file) for name in names]
+    return streaming("reading.merged").MergedInput(
+        splits, positions or [(0, 0)] * len(names), float
+    )
+
+
+def records_in(stream, content):
+    """Return the records and the bad lines that the stream's source reads from a file called ``input``."""
+    merged = merged_input(stream.source, ["input"], lambda name: io.BytesIO(content))
+    return [event[-1] for event in merged]
+
+
+def deployed(prepared, address):
+    """Start one task of a prepared job, and return its operator and that operator's context."""
+    from labs.lab5_streaming.checkpoints import Deploy
+
+    member = prepared.cluster.members[address]
+    task = Solo(member.program, member.config, address)
+    task.open_session("coordinator")
+    task.deliver(Deploy(0), "coordinator")
+    return task.node.operator, task.node.context(address)
 
 
 def write_job(code):

@@ -11,6 +11,7 @@ import pytest
 
 from distlab.jobs import JobFailed, UnusableJob
 from distlab.streams import read_csv, read_jsonl, tumbling
+from distlab.streams.graph import Graph
 from distlab.testing import run_job
 from tests.jobs.job_files import (
     OUT,
@@ -95,6 +96,10 @@ def test_a_result_keeps_the_value_that_its_state_had():
         (COUNTS, {"records": "data.csv"}, "give either"),
         (COUNTS, {"records": [1]}, "must be a line"),
         (COUNTS, {"records": [], "skip": 1}, "neither args nor skip"),
+        (COUNTS, {"records": {"t": 1}}, "give either"),
+        (COUNTS, {"records": {"rides": []}}, "no source of the job has name='rides'"),
+        (COUNTS, {"files": "topic:orders"}, "cannot read a topic"),
+        (len, {"records": {"rides": []}}, "only a streaming job has named inputs"),
         ("missing.py", {"records": []}, "there is no Python file"),
         (len, {"records": []}, "a function called map"),
     ],
@@ -126,14 +131,15 @@ def test_it_works_from_pytest_outside_a_course():
 )
 def test_check_notices_any_difference_and_removes_the_mark_of_success(file, text):
     request = request_for("", b'{"t": 1}\n{"t": 2}\n{"t": 60}')
+    graph = Graph(COUNTS.source, COUNTS.steps)
     (OUT / "_state").mkdir(parents=True)
     (OUT / "_SUCCESS").touch()
     (OUT / "results.jsonl").write_text("1\n2\n")
-    assert "the same output" in streaming("checking").check_output(request, COUNTS)
+    assert "the same output" in streaming("checking").check_output(request, graph)
     assert not streaming("checking").needs_check(request)
     (OUT / file).write_text(text)
     with raises(JobFailed, f"{file} differs"):
-        streaming("checking").check_output(request, COUNTS)
+        streaming("checking").check_output(request, graph)
     assert not (OUT / "_SUCCESS").exists()
     assert streaming("checking").needs_check(request)
 

@@ -1,13 +1,13 @@
 """A source distinguishes records, bad lines and bugs in the job. See also tests/labs/test_lab5_reading.py."""
 
 import csv
-import io
 
 import pytest
 
 from distlab.jobs import JobFailed, UnusableJob
 from distlab.streams import read_csv, read_jsonl
-from tests.jobs.job_files import raises, reference_fixture, streaming
+from tests.jobs.job_files import raises, reference_fixture
+from tests.jobs.job_files import records_in as read
 
 reference = reference_fixture("5")
 
@@ -18,13 +18,6 @@ def field_size_limit():
     limit = csv.field_size_limit()
     yield
     csv.field_size_limit(limit)
-
-
-def read(stream, content):
-    merged = streaming("reading.merged").MergedInput(
-        stream.source, ["input"], lambda name: io.BytesIO(content), [(0, 0)]
-    )
-    return [event[-1] for event in iter(merged.next_event, None)]
 
 
 @pytest.mark.parametrize(
@@ -77,9 +70,3 @@ def test_a_line_that_the_time_function_rejects_can_be_skipped(line, error):
 def test_any_other_exception_in_the_time_function_fails_the_job(line, skips, error):
     with pytest.raises(JobFailed, match=f"(?s)^{error}.*from: input, line 1"):
         read(read_jsonl(time=time_of, skip_bad_lines=skips), line)
-
-
-def test_a_followed_table_must_not_be_emptied_before_a_restart():
-    merged_input = streaming("reading.merged").MergedInput
-    with raises(UnusableJob, "input has changed within the 2 lines"):
-        merged_input(read_csv().source, ["input"], lambda name: io.BytesIO(), [(2, 0)], follow=True)

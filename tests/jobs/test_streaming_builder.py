@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 
-from distlab.streams import read_csv, read_jsonl, session, sliding, tumbling
+from distlab.streams import read_csv, read_jsonl, read_lines, session, sliding, tumbling
 from tests.jobs.job_files import raises
 
 STREAM = read_jsonl(time="at")
@@ -36,7 +36,9 @@ def test_a_step_takes_a_plain_function(step, function):
         step(function)
 
 
-@pytest.mark.parametrize("step", ["window", "process", "reduce"])
+@pytest.mark.parametrize(
+    "step", ["window", "process", "reduce", "connect", "interval_join", "join", "co_group"]
+)
 def test_a_step_with_state_needs_a_key(step):
     with raises(TypeError, "call key_by first"):
         getattr(STREAM, step)(max)
@@ -86,7 +88,7 @@ def test_a_duration_at_its_limit_is_accepted(windows, durations, microseconds):
     assert windows(*durations).size == microseconds
 
 
-@pytest.mark.parametrize("read", [read_csv, read_jsonl])
+@pytest.mark.parametrize("read", [read_csv, read_jsonl, read_lines])
 def test_a_source_takes_no_path(read):
     with raises(TypeError, f"{read.__name__} takes only named options"):
         read("clicks")
@@ -112,6 +114,34 @@ def test_a_separator_is_one_character_without_another_meaning(separator):
 def test_a_wrong_option_of_a_source_is_refused(options, error, message):
     with raises(error, message):
         read_jsonl(**options)
+
+
+UNTIMED = read_jsonl(name="table").key_by(len)
+MISTAKES = {
+    "union takes streams": lambda: STREAM.union([STREAM]),
+    "connect takes a stream with keys": lambda: KEYED.connect(STREAM),
+    "join takes a stream with keys": lambda: KEYED.join(STREAM, tumbling(1)),
+    "call key_by first": lambda: KEYED.union(STREAM).reduce(max),
+    "process takes a plain function": lambda: KEYED.connect(KEYED).process(print, None),
+    "on_end takes a plain function": lambda: KEYED.process(print, on_end=1),
+    "timers need event times": lambda: UNTIMED.process(print, on_timer=print),
+    "both sides of an interval join need event times": lambda: KEYED.interval_join(UNTIMED, 0, 1),
+    "both sides of a window join need event times": lambda: UNTIMED.co_group(KEYED, tumbling(1)),
+    "lower must not exceed upper": lambda: KEYED.interval_join(KEYED, 1, 0),
+    "columns is a list of names": lambda: read_csv(columns="a,b"),
+    "needs its own name": lambda: read_csv(columns=["a", "a"]),
+    "columns must include 'at'": lambda: read_csv(columns=["a"], time="at"),
+    "a plain line has no field 'at'": lambda: read_lines(time="at"),
+    "with named groups": lambda: read_lines(pattern="(.*)"),
+    "groups must include 'n'": lambda: read_lines(pattern="(?P<a>.*)", types={"n": int}),
+    "a name is one word": lambda: read_csv(name="rides.csv"),
+}
+
+
+@pytest.mark.parametrize("message", MISTAKES)
+def test_a_step_that_cannot_work_is_refused(message):
+    with raises((TypeError, ValueError), message):
+        MISTAKES[message]()
 
 
 def test_valid_options_reach_the_source():

@@ -6,25 +6,34 @@ from datetime import UTC, datetime
 import pytest
 
 from distlab.jobs import JobFailed
-from distlab.streams import read_jsonl
 from distlab.streams.encoding import late_line
-from tests.jobs.job_files import raises, reference_fixture, streaming
+from tests.jobs.job_files import (
+    deployed,
+    directory_fixture,
+    raises,
+    reference_fixture,
+    request_for,
+    streaming,
+)
 
 reference = reference_fixture("5")
-TO_OUTPUT = read_jsonl()
-TO_STATE = read_jsonl().key_by(lambda value: "all").reduce(max)
-FLATTENED = read_jsonl().flat_map(lambda value: value)
+directory = directory_fixture()
+TO_OUTPUT = ""
+TO_STATE = ".map(lambda value: value).key_by(lambda value: 'all').reduce(max)"
+FLATTENED = ".flat_map(lambda value: value)"
 MAX_TEXT = (8 << 20) - len('""\n')
 
 
-def push(stream, value):
-    """Return the values that the stream's first stage emits for one record."""
+def push(steps, value):
+    """Return the values that a job's first stage emits for one record."""
+    request = request_for(f"from distlab.streams import *\njob = read_jsonl(){steps}", b"")
+    _, context = deployed(streaming("launch").prepare(request), "source-0")
     emitted = []
-    stage = streaming("stages").stages_of(stream)[0]
-    chain = streaming("chain").Chain(stage, lambda records, tag: emitted.extend(records.values))
-    chain.push(None, value)
-    chain.flush()
-    return emitted
+    context.emit = lambda records, tag: emitted.extend(records.values)
+    chain = streaming("chain").Chain(context)
+    chain.pushes[0](None, value)
+    chain.end_round(streaming("rounds").Round(1, 0, False))
+    return b"".join(emitted).splitlines(keepends=True)
 
 
 @pytest.mark.parametrize("result", ["ab", b"ab", {"a": 1}, 1], ids=repr)
@@ -53,7 +62,8 @@ def test_a_record_may_have_exactly_8_mib():
     [
         (TO_OUTPUT, 1j, "a complex cannot be written as JSON"),
         (TO_STATE, lambda: 0, "this value cannot be saved"),
-        (read_jsonl().key_by(list).reduce(max), "a", "a list cannot be a key"),
+        (".key_by(list).reduce(max)", "a", "a list cannot be a key"),
+        (".key_by(lambda value: 0).reduce(max)", lambda: 0, "this value cannot be saved"),
     ],
 )
 def test_a_value_that_cannot_be_encoded_fails_the_job(stream, value, message):

@@ -1,13 +1,12 @@
 """A streaming job that cannot run is refused before its cluster starts."""
 
 import gzip
-from collections import Counter
-from types import SimpleNamespace
+from dataclasses import replace
 
 import pytest
 
-from distlab.core.objects import Objects
 from distlab.jobs import UnusableJob
+from distlab.jobs.named_inputs import Input
 from tests.jobs.job_files import (
     directory_fixture,
     raises,
@@ -32,6 +31,7 @@ def prepare(line="job = keyed.reduce(max)", inputs=(b"",), **options):
         ("stream = keyed", "the file must put a stream in the variable job"),
         ("job = keyed.window(tumbling(1)).count", "the file must put a stream in the variable job"),
         ("job = keyed.window(tumbling(1))", "the job ends with window(...): add count"),
+        ("job = keyed.connect(keyed)", "the job ends with connect(...): add process"),
     ],
 )
 def test_the_job_must_be_a_stream(line, message):
@@ -59,24 +59,41 @@ def test_a_job_may_have_64_tasks():
     assert prepare(parallelism=62).about == ["source x1 -> state1 x62 -> sink x1"]
 
 
-def final_status(records, bad_lines):
-    """Poll a job whose tasks report that they have finished without results."""
-    launch = streaming("launch")
-    request = request_for(START, b"")
-    request.out.mkdir(exist_ok=True)
-    probes = {
-        launch.SOURCE: launch.SourceView(records, 0, True, 0),
-        launch.SINK: launch.SinkView(Counter(), Counter({launch.BAD: bad_lines}), 1, 0, True),
-    }
-    tasks = SimpleNamespace(probes=lambda timeout: probes)
-    return launch._Monitor(request, has_times=False).poll(tasks, Objects())
+@pytest.mark.parametrize(
+    ("line", "parts"),
+    [
+        ("job = keyed.window(tumbling(1)).count()", ""),
+        ("job = keyed.connect(keyed).process(print, print)", "C1"),
+        ("job = keyed.interval_join(keyed, 0, 1)", "C1 C2"),
+    ],
+)
+def test_a_job_needs_only_the_parts_that_its_steps_use(line, parts):
+    assert [part for part in prepare(line).parts if part.startswith("C")] == parts.split()
 
 
-def test_a_job_with_only_bad_lines_fails():
-    with raises(UnusableJob, "no line could be read"):
-        final_status(records=0, bad_lines=1)
+def test_each_different_header_is_shown():
+    inputs = [b"Sales\nn;day\n1;2", b"n;day\n", b"", b"day,n"]
+    assert prepare("job = read_csv(types={'n': int})", inputs).about[1:] == [
+        "header of input-0, line 2: 'n, day'",
+        "header of input-3, line 1: 'day, n'",
+    ]
 
 
-@pytest.mark.parametrize(("records", "bad_lines"), [(0, 0), (1, 1)])
-def test_a_job_without_input_or_with_one_good_line_succeeds(records, bad_lines):
-    assert final_status(records, bad_lines).is_done
+def test_hours_are_refused_before_the_job_starts():
+    with raises(UnusableJob, "may be a date with an hour"):
+        prepare(inputs=[b'{"at": 2020010112}'])
+
+
+@pytest.mark.parametrize(
+    ("source", "options", "message"),
+    [
+        ("read_jsonl()", {"check": True}, "CHECK=1 needs input that cannot change"),
+        ("read_jsonl()", {"topic": "orders"}, "the job would read its own results"),
+        ("read_csv()", {}, "a topic has no header"),
+        ("read_csv(name='rides')", {}, "an input called rides, which is not given"),
+    ],
+)
+def test_a_job_that_cannot_read_its_topic_is_refused(source, options, message):
+    request = request_for(f"{START}job = {source}", **options)
+    with raises(UnusableJob, message):
+        streaming("launch").prepare(replace(request, inputs=[Input("", topics=["orders"])]))

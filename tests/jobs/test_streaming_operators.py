@@ -1,14 +1,15 @@
-"""An operator ends the job instead of losing records or state."""
+"""An operator ends the job instead of losing records or state, and holds no more than it needs."""
 
 import pickle
 from contextlib import closing
 from pathlib import Path
 
+import msgspec
 import pytest
 
-from distlab.core.solo import Solo
 from distlab.jobs import JobFailed, UnusableJob
 from tests.jobs.job_files import (
+    deployed,
     directory_fixture,
     raises,
     reference_fixture,
@@ -18,87 +19,148 @@ from tests.jobs.job_files import (
 
 reference = reference_fixture("5")
 directory = directory_fixture()
-START = "from distlab.streams import *\njob = read_jsonl(time='at', unit='s').key_by(len)"
+START = "from distlab.streams import *\nkeyed = read_jsonl(time='at', unit='s').key_by(len)\njob = keyed"
 LINE = b'{"at": 1}\n'
+SEVEN = pickle.dumps(("a", 7))
 
 
-@pytest.fixture
-def deploy(reference):
-    """Return a function that starts one task of a job, and returns its operator and that operator's context."""
-
-    def deploy(address, steps=""):
-        prepared = streaming("launch").prepare(request_for(START + steps, LINE, parallelism=1))
-        member = prepared.cluster.members[address]
-        task = Solo(member.program, member.config, address)
-        task.open_session("coordinator")
-        task.deliver(reference.checkpoints.Deploy(0), "coordinator")
-        return task.node.operator, task.node.context(address)
-
-    return deploy
+def deploy(address, steps="", text=LINE):
+    request = request_for(START + steps, text, parallelism=1)
+    return deployed(streaming("launch").prepare(request), address)
 
 
-@pytest.fixture
-def record(reference):
-    """A batch with the value 7 for the key 'a' at time 0."""
-    return reference.stream.records_of([("'a'", 0, (pickle.dumps(("a", 7)), None))])
+def send(operator, context, *values, watermark=-1, is_whole=True):
+    """Pass a round with these times and values for the key 'a'."""
+    from labs.lab5_streaming.stream import records_of
+
+    rows = [(watermark, n, (), "'a'", "a", time, value) for n, (time, value) in enumerate(values)]
+    parcel = pickle.dumps((len(rows), watermark, False, rows))
+    operator.on_records(context, records_of([("0", 0, (parcel, is_whole))]), 0)
 
 
-def test_a_file_must_not_grow_after_the_job_has_reached_its_end(deploy):
+def stored(operator, context):
+    return msgspec.msgpack.decode(msgspec.msgpack.encode(operator.snapshot(context)))
+
+
+def read_all(source, context):
+    while source.poll(context) is not None:
+        pass
+
+
+def test_a_file_must_not_grow_after_the_job_has_reached_its_end():
     source, context = deploy("source-0")
-    source.poll(context)
-    snapshot = source.snapshot(context)
+    read_all(source, context)
+    snapshot = stored(source, context)
     source.restore(context, snapshot)
     Path("input-0").write_bytes(LINE * 2)
     with raises(UnusableJob, "input-0 has grown since the job reached its end"):
         source.restore(context, snapshot)
-    source.input.close()
 
 
-def test_a_file_may_grow_before_the_job_has_reached_its_end(deploy):
+def test_a_file_may_grow_before_the_job_has_reached_its_end():
     source, context = deploy("source-0")
     with closing(source.input):
-        snapshot = source.snapshot(context)
+        source.poll(context)
+        snapshot = stored(source, context)
     Path("input-0").write_bytes(LINE * 2)
     source.restore(context, snapshot)
-    source.poll(context)
-    assert source.count == 2
+    read_all(source, context)
+    assert source.state.count == 2
 
 
-def test_the_input_may_end_only_after_every_window_has_fired(reference, deploy, record):
+def test_a_topic_must_keep_its_partitions():
+    source, context = deploy("source-0")
+    with raises(UnusableJob, "no longer has the partitions"):
+        source.restore(context, [0, 0, [(0, 0), (0, 0)], False])
+
+
+def test_the_record_that_makes_the_others_late_is_named():
+    times = [1, 5, 4, 6, 4_000_000_000, 7, 8]
+    source, context = deploy("source-0", text=b"".join(b'{"at": %d}\n' % each for each in times))
+    read_all(source, context)
+    why_late = streaming("views").view_of_source(source, True, 0).why_late
+    assert why_late.startswith("input-0, line 5 has the time 2096-10-02 07:06:40, and 2 of")
+
+
+def test_a_round_is_no_longer_than_the_slowest_task_allows():
+    source, context = deploy("source-0", ".reduce(max)", LINE * 100)
+    with closing(source.input):
+        for _ in range(9):
+            source.poll(context)
+        assert source.state.count == 9
+
+
+def test_the_input_may_end_only_after_every_window_has_fired(reference):
     windows, context = deploy("window1-0", ".window(tumbling(1)).count()")
-    windows.on_records(context, record, 0)
+    send(windows, context, (0, 1))
     with raises(reference.window_recovery.WrongWindows, "no window has emitted 1 record"):
         windows.on_end(context)
     windows.on_watermark(context, 10**6)
     windows.on_end(context)
 
 
-def test_a_failed_window_function_is_reported_with_its_window(deploy, record):
+@pytest.mark.parametrize("shape", ["tumbling(60)", "sliding(60, 20)", "session(20)"])
+@pytest.mark.parametrize("watermark", [-1, 5 * 10**6], ids=["in order", "behind"])
+def test_a_sum_holds_panes_and_not_records(shape, watermark):
+    windows, context = deploy("window1-0", f".window({shape}).sum()")
+    send(windows, context, *((time * 10**4, time / 7) for time in range(5000)), watermark=watermark)
+    assert len(windows.held) <= 3
+    assert len(msgspec.msgpack.encode(windows.snapshot(context))) < 1000
+
+
+def test_a_failed_window_function_is_reported_with_its_window():
     windows, context = deploy("window1-0", ".window(tumbling(1)).apply(int)")
-    windows.on_records(context, record, 0)
+    send(windows, context, (0, SEVEN))
     with raises(JobFailed, "record: [7]\n  key: 'a'\n  window: 1970-01-01 00:00:00"):
         windows.on_watermark(context, 10**6)
 
 
-def test_a_failed_process_function_is_reported_with_its_state(deploy, record):
+@pytest.mark.parametrize(
+    ("tag", "ids", "message"),
+    [("late", (0,), "whose window is still open"), ("", (0, 1, 1), "split a session")],
+)
+def test_a_window_operator_that_misplaces_a_pane_is_blamed(reference, tag, ids, message):
+    windows, context = deploy("window1-0", ".window(session(1)).count()")
+    send(windows, context, (5, 1), (3, 1))
+    windows.inner_context.emit(reference.stream.records_of([("'a'", 0, ids)]), tag)
+    with raises(reference.window_recovery.WrongWindows, message):
+        windows.pass_on(context)
+
+
+def test_a_failed_process_function_is_reported_with_its_state():
     function, context = deploy("state1-0", ".process(lambda n, state: [n / state.value], 0)")
     with raises(JobFailed, "record: 7\n  key: 'a'\n  state: 0"):
-        function.on_records(context, record, 0)
+        send(function, context, (0, 7))
 
 
-def test_state_that_cannot_be_saved_fails_the_checkpoint(deploy, record):
+def test_state_that_cannot_be_saved_fails_the_checkpoint():
     function, context = deploy("state1-0", ".process(lambda n, state: [], initial=lambda: 0)")
-    function.on_records(context, record, 0)
+    send(function, context, (0, 7))
     with pytest.raises(JobFailed, match=r"(?s)this value cannot be saved.*key: 'a'"):
         function.snapshot(context)
 
 
-@pytest.mark.parametrize(("step", "held"), [("map", 1), ("key_by", 0)])
-def test_a_record_behind_the_watermark_joins_a_window_only_if_it_arrives_in_input_order(
-    reference, deploy, step, held
-):
-    windows, context = deploy("window2-0", f".reduce(max).{step}(str).window(tumbling(1)).count()")
-    watermark = 5
-    behind = reference.stream.records_of([("'a'", 0, (pickle.dumps(("a", 7)), watermark))])
-    windows.on_records(context, behind, 0)
-    assert len(windows.held) == held
+def test_a_snapshot_in_the_middle_of_a_round_is_refused():
+    function, context = deploy("state1-0", ".reduce(max)")
+    send(function, context, (0, 7), is_whole=False)
+    with raises(JobFailed, "part 5D1 took a snapshot"):
+        function.snapshot(context)
+
+
+def side(name):
+    return pickle.dumps(("a", (name, 7)))
+
+
+def test_a_join_forgets_the_values_that_nothing_can_match():
+    join, context = deploy("join1-0", ".interval_join(keyed, -1, 1)")
+    send(join, context, (0, side("left")), (10**6, side("right")))
+    assert "job values" in str(stored(join, context)["groups"])
+    join.on_watermark(context, 3 * 10**6)
+    assert "'a'" not in str(stored(join, context)["groups"])
+
+
+def test_a_join_that_invents_a_pair_is_blamed():
+    join, context = deploy("join1-0", ".interval_join(keyed, -1, 1)")
+    join._inner.pairs.append((5, 6))
+    with raises(JobFailed, "the join of part 5C2 has emitted a pair that does not match"):
+        send(join, context, (0, side("left")))

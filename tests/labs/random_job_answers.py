@@ -49,7 +49,11 @@ class KeyState:
         self.due.discard(self.resolved(time))
 
     def resolved(self, time):
-        return self.now + time // MICROSECOND if isinstance(time, timedelta) else (time - EPOCH) // MICROSECOND
+        return (
+            self.now + time // MICROSECOND
+            if isinstance(time, timedelta)
+            else (time - EPOCH) // MICROSECOND
+        )
 
 
 class Answer:
@@ -80,7 +84,10 @@ class Answer:
 
     def fork(self, rows, left_steps, right_steps, reads_second, how, *options):
         both = []
-        branches = ("left", rows, left_steps), ("right", self.second if reads_second else rows, right_steps)
+        branches = (
+            ("left", rows, left_steps),
+            ("right", self.second if reads_second else rows, right_steps),
+        )
         for side, own, steps in branches:
             for row in self.of([each._replace(place=(*each.place, side)) for each in own], steps):
                 both.append(row if how == "union" else row._replace(value=(side, row.value)))  # noqa: PERF401
@@ -107,7 +114,9 @@ class Answer:
 
     def join(self, rows, shape):
         for row, _, _ in self.windows(rows, *shape):
-            sides = ([value for side, value in row.value if side == name] for name in ("left", "right"))
+            sides = (
+                [value for side, value in row.value if side == name] for name in ("left", "right")
+            )
             for n, pair in enumerate(product(*sides)):
                 yield row._replace(place=(*row.place, n), value=paired(pair))
 
@@ -143,7 +152,9 @@ class Answer:
                 self.late.append(row.value)
         for key, own in windows.items():
             for (start, end), members in own.items():
-                values = [row.value for row in sorted(members, key=lambda row: (row.time, row.place))]
+                values = [
+                    row.value for row in sorted(members, key=lambda row: (row.time, row.place))
+                ]
                 yield Row((end - 2, END, stage, key_text(key)), key, end - 1, values), start, end
 
     def process(self, rows, function, initial, on_timer, on_end):

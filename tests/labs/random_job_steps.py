@@ -111,7 +111,9 @@ def _draw_stage(random):
 def _draw_shape(random):
     size = random.randint(1, 20)
     slide = random.randint(1, size)
-    return random.choice([("tumbling", size, 3), ("sliding", size, slide), ("session", size // 2 + 1)])
+    return random.choice(
+        [("tumbling", size, 3), ("sliding", size, slide), ("session", size // 2 + 1)]
+    )
 
 
 def _draw_fork(random):

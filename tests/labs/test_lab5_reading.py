@@ -17,12 +17,13 @@ from hypothesis import strategies as st
 
 from distlab.grade.solution import load_definition
 from distlab.jobs import InputFile, UnusableJob, find_files
-from distlab.streams import read_csv, read_jsonl
+from distlab.streams import read_csv, read_jsonl, read_lines
+from distlab.streams.event_time import as_datetime
+from distlab.streams.times import parse_time, parse_times
+from distlab.testing import run_job
+from tests.jobs.job_files import merged_input, records_in
 
 load_definition("lab5_streaming")
-
-from distlab.streams.times import as_datetime, parse_time  # noqa: E402
-from grading.lab5_streaming.own_job.reading.merged import MergedInput  # noqa: E402
 
 CSV = read_csv(time="t", unit="s", types={"n": Decimal})
 JSONL = read_jsonl(time="t", unit="s", types={"n": Decimal})
@@ -40,13 +41,11 @@ def reader(tmp_path, monkeypatch):
         opened.append(InputFile(Path(name)))
         return opened[-1]
 
-    def reader(stream, *contents, positions=None, follow=False):
+    def reader(stream, *contents, positions=None):
         names = [str(n) for n in range(len(contents))]
         for name, content in zip(names, contents, strict=True):
             Path(name).write_bytes(content if isinstance(content, bytes) else content.encode())
-        return MergedInput(
-            stream.source, names, open_file, positions or [(0, 0)] * len(names), follow
-        )
+        return merged_input(stream.source, names, open_file, positions)
 
     monkeypatch.chdir(tmp_path)
     yield reader
@@ -55,7 +54,7 @@ def reader(tmp_path, monkeypatch):
 
 
 def records(merged):
-    return [event[-1] for event in iter(merged.next_event, None)]
+    return [event[-1] for event in merged]
 
 
 def zipped(text):
@@ -83,7 +82,7 @@ SAVED_AS = {
 def test_the_way_in_which_a_file_was_saved_does_not_matter(reader, form):
     for stream, text in (CSV, TABLE), (JSONL, LINES):
         first = reader(stream, SAVED_AS[form](text))
-        assert first.next_event()[-1] == RECORDS[0]
+        assert next(iter(first))[-1] == RECORDS[0]
         assert (
             records(reader(stream, SAVED_AS[form](text), positions=first.positions)) == RECORDS[1:]
         )
@@ -185,7 +184,7 @@ def test_an_ambiguous_time_is_not_guessed(value):
 def test_many_files_are_merged_by_time_from_any_position(reader):
     files = [f"t,n\n{n},0\n{n + 40},0\n" for n in reversed(range(40))]
     first = reader(CSV, *files, "")
-    seen = [first.next_event()[-1] for _ in range(50)]
+    seen = [next(iter(first))[-1] for _ in range(50)]
     seen += records(reader(CSV, *files, "", positions=first.positions))
     assert [int(record["t"]) for record in seen] == list(range(80))
 
@@ -196,39 +195,124 @@ def test_many_files_are_merged_by_time_from_any_position(reader):
 def test_a_change_of_the_processed_lines_is_noticed(reader, changed):
     records(first := reader(CSV, TABLE))
     with pytest.raises(UnusableJob, match="has changed within the 3 lines"):
-        reader(CSV, changed, positions=first.positions)
+        records(reader(CSV, changed, positions=first.positions))
 
 
-def test_a_followed_file_gives_only_whole_records_and_must_not_be_rewritten(reader):
-    followed, seen = reader(CSV, "", follow=True), []
-    for byte in (TABLE + '3,"a\nb",3\n').encode():
-        with Path("0").open("ab") as file:
-            file.write(bytes([byte]))
-        seen += records(followed)
-    assert seen == [*RECORDS, {"t": "3", "who": "a\nb", "n": 3}]
-    assert not followed.has_ended
-    Path("0").write_text("x" * 100)
-    with pytest.raises(UnusableJob, match="rewritten"):
-        followed.next_event()
+def test_plain_lines_keep_their_text_however_they_were_saved(reader):
+    for save in SAVED_AS.values():
+        assert records(reader(read_lines(), save('a, "b\n\tZoë x\n'))) == ['a, "b', "\tZoë x"]
 
 
-def in_memory(stream, content):
-    return records(MergedInput(stream.source, ["a"], lambda name: io.BytesIO(content), [(0, 0)]))
+def test_a_pattern_gives_a_line_its_fields_its_types_and_its_time(reader):
+    pattern = r"(?P<t>\d+) (?P<n>\d*)(?: (?P<rest>.+))?"
+    stream = read_lines(pattern=pattern, time="t", unit="s", types={"n": int}, skip_bad_lines=True)
+    first, bad, latin, last = reader(stream, b"at 7 8 ok\nnothing\n9 1 \xe9\n9 ")
+    assert (first[0], first[-1]) == (7 * 10**6, {"t": "7", "n": 8, "rest": "ok"})
+    assert (bad[-1].line, bad[-1].reason) == (2, "it does not match the source's pattern")
+    assert "not UTF-8" in latin[-1].reason
+    assert last[-1] == {"t": "9", "n": None, "rest": None}
+
+
+@pytest.mark.parametrize("separator", ",;\t|")
+@pytest.mark.parametrize("start", ["", "\ufeff", "\n\n", "t,who,n\n"])
+def test_a_table_without_a_header_keeps_its_first_row(reader, separator, start):
+    stream = read_csv(columns=["t", "who", "n"], time="t", unit="s", types={"n": Decimal})
+    text = (start + TABLE.partition("\n")[2]).replace(",", separator)
+    first = reader(stream, text)
+    assert next(iter(first))[-1] == RECORDS[0]
+    assert records(reader(stream, text, positions=first.positions)) == RECORDS[1:]
+
+
+def test_a_table_without_a_header_keeps_its_separator_when_it_continues(reader):
+    stream, text = read_csv(columns=["a", "b"]), "1,2\n3;4,5\n"
+    next(iter(first := reader(stream, text)))
+    assert records(reader(stream, text, positions=first.positions)) == [{"a": "3;4", "b": "5"}]
+
+
+def test_an_empty_cell_is_none_unless_its_function_accepts_it(reader):
+    types = {"a": int, "b": float, "c": Decimal, "d": bool, "e": str, "f": lambda text: text or 0}
+    (record,) = records(reader(read_csv(types=types), 'a,b,c,d,e,f,g\n, ,"",,,,1'))
+    assert list(record.values()) == [None, None, None, None, "", 0, "1"]
+
+
+@pytest.mark.parametrize("separator", "\t|")
+@pytest.mark.parametrize(
+    "rows",
+    [
+        [['"a', "1"], ["b", "2"], ['c"', "3"]],
+        [["1", '"a'], ["2", "b"], ["3", 'c"']],
+        [['"Heroes" live', '5" disk']],
+        [['"a', 'b"']],
+        [["1", '"a']],
+    ],
+)
+def test_stray_quotes_are_text_in_a_table_that_does_not_quote(reader, separator, rows):
+    text = "\n\n".join(map(separator.join, [["x", "y"], *rows]))
+    assert [list(each.values()) for each in records(reader(read_csv(), text))] == rows
+
+
+@pytest.mark.parametrize("cell", ['a "b"', "a\tb", "a\nb", 'a\n\n"b"\nc'])
+def test_a_spreadsheet_s_tsv_keeps_its_quoted_cells(reader, cell):
+    rows = [[cell, "1"], ["2", cell], ["3", "4"]]
+    csv.writer(text := io.StringIO(), delimiter="\t").writerows([["x", "y"], *rows])
+    assert [list(each.values()) for each in records(reader(read_csv(), text.getvalue()))] == rows
+
+
+def test_quoting_decides_what_is_ambiguous(reader):
+    text = 'x\ty\n"a"\t"b\nc\td"'
+    assert records(reader(read_csv(quoting=True), text)) == [{"x": "a", "y": "b\nc\td"}]
+    assert records(reader(read_csv(quoting=False), text))[0] == {"x": '"a"', "y": '"b'}
+
+
+def test_hours_are_not_taken_for_unix_times():
+    with pytest.raises(UnusableJob, match="'2020010112' may be a date with an hour"):
+        run_job(read_csv(time="t"), ["t", "2020010112", "2020010113"])
+    assert len(run_job(read_jsonl(time="t"), [{"t": 2020010112}, {"t": 2020010160}])) == 2
+    assert run_job(read_jsonl(time="t", unit="s"), [{"t": 2020010112}])
+
+
+TIMES = [5, 1_900_000_000, 1_900_000_001, 1_900_000_000_000, 10**11, True, 2.5e9, "1900000000"]
+TIMES += ["2030-01-01", "2030-01-01T10:00+02:00", "x", None, 10**30]
+
+
+@given(st.lists(st.sampled_from(TIMES), min_size=1, max_size=3), st.sampled_from([None, "s", "ms"]))
+def test_times_are_the_same_when_they_are_parsed_together(values, unit):
+    source = read_jsonl(timezone="Europe/Paris", **({"unit": unit} if unit else {})).source
+    try:
+        expected = [parse_time(value, source) for value in values]
+    except ValueError:
+        with pytest.raises(ValueError, match="time"):
+            parse_times(values, source)
+    else:
+        assert parse_times(values, source) == expected
+
+
+@given(st.lists(st.sampled_from([b'{"t": 1}', b'{"t": 2, "x": NaN}', b"", b"{}", b"[]", b"?"])))
+def test_parsing_a_block_at_once_gives_the_same_events_and_positions(lines):
+    def events(**options):
+        source = read_jsonl(time="t", unit="s", skip_bad_lines=True, **options).source
+        return repr(list(merged_input(source, ["a"], lambda name: io.BytesIO(b"\n".join(lines)))))
+
+    assert events() == events(types={"other": int})
 
 
 @given(st.lists(st.lists(st.text('x,;" \n\té', min_size=1), min_size=2, max_size=2)))
 def test_quoted_cells_keep_their_text(rows):
     csv.writer(text := io.StringIO(), quoting=csv.QUOTE_ALL).writerows([["a", "b"], *rows])
-    assert [list(each.values()) for each in in_memory(read_csv(), text.getvalue().encode())] == rows
+    assert [
+        list(each.values()) for each in records_in(read_csv(), text.getvalue().encode())
+    ] == rows
 
 
-@given(st.lists(st.sampled_from([b"t,n", b'{"t":', *(bytes([b]) for b in b'1,"}\n\r\0\xff\xfe')])))
+@given(
+    st.lists(st.sampled_from([b"t,n", b'{"t":', *(bytes([b]) for b in b'1,\t"}\n\r\0\xff\xfe')]))
+)
 def test_any_bytes_give_records_or_a_message_with_the_line(pieces):
     for stream in CSV, JSONL:
         try:
-            assert all("t" in record for record in in_memory(stream, b"".join(pieces)))
+            assert all("t" in record for record in records_in(stream, b"".join(pieces)))
         except UnusableJob as error:
-            assert str(error).startswith("a, line ")  # noqa: PT017
+            assert str(error).startswith("input, line ")  # noqa: PT017
 
 
 def test_a_directory_is_read_in_order_without_the_output_or_a_file_twice(tmp_path):

@@ -1,8 +1,8 @@
 """Runs a user's own job (:mod:`distlab.streams`) on the solution's parts. No points depend on this package.
 
 ``stages`` cuts the job into operators, ``cluster`` gives each subtask a ``task``, and ``launch`` runs them live.
-One source reads all input in a fixed order, so that the windows and the late records do not depend on timing,
-parallelism or crashes.
+One source reads all inputs in a fixed order, and ``rounds`` keeps that order in every stage, so that the results
+do not depend on timing, parallelism or crashes.
 """
 
 from distlab.check import Verdict

@@ -48,7 +48,8 @@ class Deaths:
 
     def _reason(self, task: str, signal: str, records: int) -> str:
         lines = [
-            f"{task} was killed by {signal} {MAX_DEATHS} times, and the job never got past record {records + 1:,}."
+            f"{task} was killed by {signal} {MAX_DEATHS} times, "
+            f"and no checkpoint has got past the first {records:,} records."
         ]
         stage = self._stages.get(task.rpartition("-")[0])
         if stage and stage.number:

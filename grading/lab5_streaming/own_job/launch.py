@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import importlib
 from collections.abc import Iterator
 from contextlib import closing
 from itertools import cycle
-from types import ModuleType
 
 from distlab.core import MS
 from distlab.core.cluster import Cluster
@@ -23,6 +21,8 @@ from grading.lab5_streaming.own_job.cluster import COORDINATOR, graph_of, member
 from grading.lab5_streaming.own_job.live_task import JobTask
 from grading.lab5_streaming.own_job.monitor import Monitor
 from grading.lab5_streaming.own_job.stages import Settings, stages_of
+from grading.lab5_streaming.own_job.topics.connection import partitions_of
+from grading.lab5_streaming.own_job.topics.writer import require_writable
 from labs.lab5_streaming.coordinator import Coordinator
 
 MAX_TASKS = 64
@@ -37,7 +37,7 @@ def prepare(request: JobRequest) -> PreparedJob:
     _check_options(request, graph)
     partitions = {}
     for each in inputs:
-        found = (_topics("connection").partitions_of(topic) for topic in each.topics)
+        found = (partitions_of(topic) for topic in each.topics)
         partitions[each.name] = tuple(name for names in found for name in names)
     settings = Settings(
         job=request.job,
@@ -54,13 +54,14 @@ def prepare(request: JobRequest) -> PreparedJob:
         )
     vertices = graph_of(stages_of(graph), parallelism).vertices
     about = " -> ".join(f"{vertex.name} x{vertex.parallelism}" for vertex in vertices)
-    writer = _topics("writer").TopicWriter(request.out, options.topic) if options.topic else None
+    if options.topic:
+        require_writable(options.topic)
     return PreparedJob(
         about=[about, *_preview(request, graph)],
         parts=_parts(graph),
         cluster=Cluster(members),
         crashes=_crashes(tasks),
-        poll=Monitor(request, graph, writer).poll,
+        poll=Monitor(request, graph).poll,
     )
 
 
@@ -98,11 +99,6 @@ def _check_options(request: JobRequest, graph: Graph) -> None:
                     raise UnusableJob(
                         "FOLLOW=1 needs a single file that is not compressed for each input"
                     )
-
-
-def _topics(module: str) -> ModuleType:
-    """Import a client of lab 2 only for a job that uses a topic."""
-    return importlib.import_module(f"{__package__}.topics.{module}")
 
 
 def _parts(graph: Graph) -> list[str]:

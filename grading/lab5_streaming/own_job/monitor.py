@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Protocol
-
 from distlab.core import MS, Store
 from distlab.jobs import JobRequest, JobStatus, UnusableJob
 from distlab.jobs.output import BAD, LATE, RESULTS, SUCCESS
@@ -16,22 +14,15 @@ from grading.lab5_streaming.own_job.context import SOURCE
 from grading.lab5_streaming.own_job.deaths import Deaths
 from grading.lab5_streaming.own_job.publisher import Publisher
 from grading.lab5_streaming.own_job.stages import stages_of
+from grading.lab5_streaming.own_job.topics.writer import TopicWriter
 from grading.lab5_streaming.own_job.views import SinkView, SourceView
 
 
-class Forwarder(Protocol):
-    """Copies the published results to a topic."""
-
-    count: int
-
-    def forward(self) -> bool: ...
-
-
 class Monitor:
-    def __init__(self, request: JobRequest, graph: Graph, writer: Forwarder | None = None) -> None:
+    def __init__(self, request: JobRequest, graph: Graph) -> None:
         self._request = request
         self._graph = graph
-        self._writer = writer
+        self._writer: TopicWriter | None = None
         self._publisher = Publisher(request.out)
         self._deaths = Deaths(stages_of(graph))
         self._source: SourceView | None = None
@@ -40,6 +31,9 @@ class Monitor:
         self._check = ""
 
     def poll(self, live: Live, store: Store) -> JobStatus:
+        if self._request.options.topic and not self._writer:
+            # Only now is the output directory locked, so that the writer's progress is current.
+            self._writer = TopicWriter(self._request.out, self._request.options.topic)
         probes = live.probes(200 * MS)
         # A busy task misses probes, so its last reply is kept.
         source = self._source = probes.get(SOURCE) or self._source

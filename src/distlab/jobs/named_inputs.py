@@ -31,18 +31,18 @@ def find_inputs(texts: Sequence[str], out: Path) -> tuple[list[Input], list[Path
         for name, pattern in _pieces(text):
             patterns.setdefault(name, []).append(pattern)
     inputs = []
-    skipped = []
+    skipped: list[Path] = []
     for name, own in sorted(patterns.items()):
         topics = [each for each in own if each.startswith(TOPIC) and not _exists(each)]
         paths = [each for each in own if each not in topics]
         if len(paths) == 1 and was_followed(out) and _is_between_files(paths[0]):
-            files, left_out = [Path(paths[0]).expanduser()], []
+            files = [Path(paths[0]).expanduser()]
         else:
             files, left_out = find_files(paths, out)
+            skipped += left_out
         inputs.append(
             Input(name, files, [each.removeprefix(TOPIC) for each in dict.fromkeys(topics)])
         )
-        skipped += left_out
     return inputs, unread(skipped, [file for each in inputs for file in each.files])
 
 

@@ -171,7 +171,11 @@ def _reset(out: Path, reason: str) -> None:
     if any(entry.name != STATE for entry in out.iterdir()):
         raise UnusableJob(f"{out} has the output of an earlier run, and {reason}. {START_AGAIN}")
     # Nothing was published, which is usual while a user corrects the first mistakes in a job.
-    for file in (out / STATE / "job.json", out / STATE / _FOLLOWED, *(out / STATE).glob("*.log")):
+    for file in (
+        out / STATE / _FOLLOWED,
+        *(out / STATE).glob("*.json"),
+        *(out / STATE).glob("*.log"),
+    ):
         file.unlink(missing_ok=True)
     with contextlib.suppress(FileNotFoundError):
         shutil.rmtree(cluster_folder(out))

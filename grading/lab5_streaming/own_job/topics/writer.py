@@ -7,6 +7,7 @@ in flight. No transaction is involved, so consumers need no isolation level.
 
 from __future__ import annotations
 
+from contextlib import closing
 from pathlib import Path
 from urllib.parse import quote
 from zlib import crc32
@@ -26,6 +27,13 @@ _HEADER_BYTES, _RECORD_BYTES = 61, 13
 _LAST_FIRST_SEQUENCE = 1 << 30
 """Above this number, the next batch gets a new producer ID, so that sequence numbers never wrap around."""
 _REPLICAS = 3
+
+
+def require_writable(topic: str) -> None:
+    """Raise ``UnusableJob`` if a writer could not start, so that no job runs in vain."""
+    release.require_idempotence()
+    with closing(Connection(f"topic {topic!r}")) as connection:
+        connection.require_cluster()
 
 
 class TopicWriter:

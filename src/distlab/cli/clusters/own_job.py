@@ -42,7 +42,6 @@ from distlab.jobs import (
     UnusableJob,
 )
 from distlab.jobs.finding import find_files, input_lines, unread
-from distlab.jobs.inputs import ReplacedInput
 from distlab.jobs.job_file import digest_of
 from distlab.jobs.named_inputs import TOPIC, Input, find_inputs
 from distlab.jobs.output import SUCCESS, Identity, check_store, claimed, mark_followed, mark_success
@@ -256,7 +255,7 @@ def _watch(
 
 
 def _report_failure(screen: Screen, lab: Lab, failure: Failure) -> int:
-    if failure.error in (JobFailed.__name__, UnusableJob.__name__, ReplacedInput.__name__):
+    if failure.error in (JobFailed.__name__, UnusableJob.__name__):
         return _report(screen, failure.error, failure.reason.partition(": ")[2])
     lines = [f"{failure.address} has failed: {failure.reason}", *_lab_frames(failure.report)]
     lines.append(
@@ -277,4 +276,4 @@ def _report(screen: Screen, kind: str, text: str) -> int:
     text = re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", lambda found: ascii(found[0])[1:-1], text)
     first, *more = adapt_commands(text).splitlines()
     screen.lines([styled(first, "bad"), *map(styled, more)])
-    return FAILED if kind == JobFailed.__name__ else USAGE
+    return USAGE if kind == UnusableJob.__name__ else FAILED
