@@ -30,6 +30,7 @@ MAIN_TABLES = {
     "commands": ("total", "start"),
     "famous-bugs": ("found", "walks"),
     "log": ("produce", "p50"),
+    "streaming-job": ("rate", "cpu", "memory"),
     "tasks": ("rate",),
     "tail": ("rate", "p99"),
 }

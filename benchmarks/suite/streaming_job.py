@@ -6,7 +6,6 @@ import json
 import subprocess
 import sys
 import tempfile
-import time
 from collections import Counter
 from collections.abc import Callable
 from datetime import UTC, datetime
@@ -15,6 +14,7 @@ from pathlib import Path
 from random import Random
 
 from benchmarks.common import servers
+from benchmarks.common.footprint import footprint_of
 from benchmarks.suite.recorder import Recorder
 
 JOBS = Path(__file__).resolve().parents[1] / "streaming"
@@ -67,16 +67,16 @@ def _bytewax(processes: int, out: Path) -> None:
 def streaming_job(recorder: Recorder) -> None:
     count = recorder.size(1_000_000, 5_000)
     recorder.table("rate", "Sums per user and minute, from file to file", "events/s")
+    recorder.table("cpu", "CPU time of all processes", "seconds")
+    recorder.table("memory", "Peak memory of all processes", "MB")
     expected = write_events(recorder.folder / "events.jsonl", count)
 
     def measure(run: Callable[[Path], None]) -> dict[str, float]:
         with tempfile.TemporaryDirectory(dir=recorder.folder) as out:
-            began = time.perf_counter()
-            run(Path(out))
-            seconds = time.perf_counter() - began
+            used = footprint_of(partial(run, Path(out)))
             if results_in(Path(out)) != expected:
                 raise RuntimeError("the output is wrong")
-        return {"rate": count / seconds}
+        return {"rate": count / used.seconds, "cpu": used.cpu_seconds, "memory": used.megabytes}
 
     missing = recorder.packages("bytewax")
     systems = {
@@ -84,4 +84,4 @@ def streaming_job(recorder: Recorder) -> None:
         "Bytewax": missing or partial(measure, partial(_bytewax, 1)),
         "Bytewax(2)": missing or partial(measure, partial(_bytewax, 2)),
     }
-    recorder.compare(f"{count:,} events", ("rate",), systems)
+    recorder.compare(f"{count:,} events", ("rate", "cpu", "memory"), systems)

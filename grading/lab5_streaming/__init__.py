@@ -28,6 +28,7 @@ LAB = Lab(
             resumes=True,
             stored_by=("sinks",),
             named_inputs=True,
+            preloaded=("own_job.live_task", "own_job.keyed_function", "own_job.keyed_windows"),
         ),
         # Parts 5D2 and 5E1 run the rest of own_job in a system test.
         modules=(

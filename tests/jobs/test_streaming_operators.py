@@ -92,7 +92,7 @@ def test_a_round_is_no_longer_than_the_slowest_task_allows():
 
 def test_the_input_may_end_only_after_every_window_has_fired(reference):
     windows, context = deploy("window1-0", ".window(tumbling(1)).count()")
-    send(windows, context, (0, 1))
+    send(windows, context, (0, [1]))
     with raises(reference.window_recovery.WrongWindows, "no window has emitted 1 record"):
         windows.on_end(context)
     windows.on_watermark(context, 10**6)
@@ -103,7 +103,9 @@ def test_the_input_may_end_only_after_every_window_has_fired(reference):
 @pytest.mark.parametrize("watermark", [-1, 5 * 10**6], ids=["in order", "behind"])
 def test_a_sum_holds_panes_and_not_records(shape, watermark):
     windows, context = deploy("window1-0", f".window({shape}).sum()")
-    send(windows, context, *((time * 10**4, time / 7) for time in range(5000)), watermark=watermark)
+    send(
+        windows, context, *((time * 10**4, [time / 7]) for time in range(5000)), watermark=watermark
+    )
     assert len(windows.held) <= 3
     assert len(msgspec.msgpack.encode(windows.snapshot(context))) < 1000
 
@@ -121,7 +123,7 @@ def test_a_failed_window_function_is_reported_with_its_window():
 )
 def test_a_window_operator_that_misplaces_a_pane_is_blamed(reference, tag, ids, message):
     windows, context = deploy("window1-0", ".window(session(1)).count()")
-    send(windows, context, (5, 1), (3, 1))
+    send(windows, context, (5, [1]), (3, [1]))
     windows.inner_context.emit(reference.stream.records_of([("'a'", 0, ids)]), tag)
     with raises(reference.window_recovery.WrongWindows, message):
         windows.pass_on(context)

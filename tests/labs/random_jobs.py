@@ -105,7 +105,7 @@ def check_random_job(solution, seed):
     settings = Settings(
         job=JobFile(__name__),
         files=files,
-        batch=random.choice([2, 5, 9, 30]),
+        batch=random.choice([1, 2, 5, 9, 30]),
         pace=10 * MS,
         checkpoint_pause=random.choice([0, 30 * MS]),
         seed=seed,

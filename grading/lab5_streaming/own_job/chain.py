@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable
 from itertools import count
 from typing import Any
@@ -41,6 +40,7 @@ class Chain:
         self._counter = count()
         self._lines: dict[str, list[bytes]] = {}
         self._size = 0
+        self._growing: list[dict[Any, Any]] = []
         self._outlets = {
             node: Outlet(*context.partitioner(target.name))
             for node, target in self._stage.targets.items()
@@ -63,20 +63,26 @@ class Chain:
 
         return write
 
-    def to_state(self, node: Node, step: Transform | None, is_fresh: bool) -> Push:
-        assert node.step is not None
+    def to_state(self, node: Node, is_fresh: bool) -> Push:
+        head = node.step
+        assert head is not None
+        if head.select:
+            return self._to_sum(node)
+        encode: Encode = self._whole_record
+        if head.kind == "process":
+            # A value is pickled immediately, unless nothing can modify it until its whole parcel is pickled.
+            encode = _as_it_is if is_fresh else _value_only
+        return self._sender(node, encode)
+
+    def _sender(self, node: Node, encode: Encode) -> Push:
         outlet = self._outlets[node]
         routes, counter, stage = outlet.routes, self._counter, self._stage.number
-        encode = self._encoder(node.step, is_fresh)
 
         def send(key: Any, value: Any) -> None:
             try:
                 text, append = routes[key]
             except (KeyError, TypeError):
-                try:
-                    text, append = outlet.route(key)
-                except Exception as error:
-                    raise self.failure(error, step, key, (value,)) from None
+                text, append = outlet.route(key)  # the caller reports a value that cannot be a key
             try:
                 encoded = encode(key, value)
             except (Exception, SystemExit) as error:
@@ -89,31 +95,49 @@ class Chain:
 
         return send
 
-    def _encoder(self, step: Transform, is_fresh: bool) -> Encode:
-        """A value is pickled immediately, unless nothing can modify it until its whole parcel is pickled."""
-        if step.kind == "process":
-            if is_fresh:
-                return lambda key, value: value
-            return lambda key, value: within_limit(pickled(value))
-        if step.select is None:
-            return self._whole_record
-        assert step.windows is not None
-        select, offset = step.select, step.windows.offset
-        pane = math.gcd(step.windows.size, step.windows.slide)
+    def _to_sum(self, node: Node) -> Push:
+        """Send a key's terms for one pane as a single row, whose list grows until the round ends.
 
-        def term(key: Any, value: Any) -> Any:
-            number = select(value)
+        That changes no result, because their windows are open throughout. A session also needs each term's time.
+        """
+        head = node.step
+        assert head is not None
+        assert head.windows is not None
+        assert head.select is not None
+        select, offset, width = head.select, head.windows.offset, head.windows.pane
+        is_session = head.windows.kind == "session"
+        send = self._sender(node, _as_it_is)
+        growing: dict[Any, tuple[int, int, list[Any]]] = {}
+        self._growing.append(growing)
+
+        def add(key: Any, value: Any) -> None:
             time = self.time
-            if time > self.watermark and type(number) in NUMBERS:
-                return number
-            if time == NO_TIME:
-                raise ValueError(NO_TIME_ADVICE)
-            # Only a record whose pane has ended can be late, and it must then be saved whole.
-            if time - (time - offset) % pane + pane - 1 <= self.watermark:
-                return within_limit(pickled((key, number, value)))
-            return number if type(number) in NUMBERS else within_limit(pickled((key, number)))
+            try:
+                term = select(value)
+                if time > self.watermark and type(term) in NUMBERS:
+                    try:
+                        start, end, terms = growing[key]
+                    except (KeyError, TypeError):
+                        start = end = 0
+                    if start <= time < end:
+                        terms.append(term)
+                        return
+                if time == NO_TIME:
+                    raise ValueError(NO_TIME_ADVICE)
+                start = time - (time - offset) % width
+                # Only a record whose pane has ended can be late, and it must then be saved whole.
+                if start + width - 1 <= self.watermark:
+                    send(key, within_limit(pickled((key, term, value))))
+                elif type(term) not in NUMBERS:
+                    send(key, within_limit(pickled((key, term))))
+                else:
+                    send(key, terms := [term])
+                    if not is_session:
+                        growing[key] = start, start + width, terms
+            except (Exception, SystemExit) as error:
+                raise self.failure(error, head, key, (value,)) from None
 
-        return term
+        return add
 
     def _whole_record(self, key: Any, value: Any) -> bytes:
         if self.time == NO_TIME:
@@ -135,6 +159,8 @@ class Chain:
 
     def end_round(self, header: Round) -> None:
         self.flush_lines()
+        for growing in self._growing:
+            growing.clear()
         for node, outlet in self._outlets.items():
             try:
                 batches = outlet.batches(header)
@@ -152,3 +178,11 @@ class Chain:
         *facts: str,
     ) -> JobFailed:
         return failure(error, step, key, value, *facts, *self.origin())
+
+
+def _as_it_is(key: Any, value: Any) -> Any:
+    return value
+
+
+def _value_only(key: Any, value: Any) -> bytes:
+    return within_limit(pickled(value))

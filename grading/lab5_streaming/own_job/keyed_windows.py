@@ -8,7 +8,6 @@ gets *markers*, which hold nothing, at the first and the last time of a pane.
 from __future__ import annotations
 
 import heapq
-import math
 import pickle
 import traceback
 from dataclasses import dataclass
@@ -57,7 +56,8 @@ class JobWindows(KeyedOperator, RecoverableWindows):
 
     def open(self, context: Context) -> None:
         super().open(context)
-        self._width = math.gcd(self.size, self.slide)
+        assert self.step.windows is not None
+        self._width = self.step.windows.pane
         self._panes: dict[PaneId, _Pane] = {}
         """The panes that may still grow."""
         self._unmarked: dict[PaneId, _Pane] = {}
@@ -68,24 +68,25 @@ class JobWindows(KeyedOperator, RecoverableWindows):
     def take(self, context: Context, header: Round, rows: list[Row]) -> None:
         panes, offset, width = self._panes, self.offset, self._width
         is_session = self.kind == "session"
-        for watermark, _, _, text, key, time, term in rows:
+        for watermark, _, _, text, key, time, terms in rows:
             if time <= watermark and watermark > self.inner_context.watermark:
                 self.advance(context, watermark)  # this decides whether the record is late
             blob = None
-            if type(term) is bytes:
-                blob = term
-                if self.step.select is None or type(term := pickle.loads(blob)[1]) not in NUMBERS:
+            if type(terms) is bytes:
+                blob = terms
+                terms = [pickle.loads(blob)[1]] if self.step.select else [None]
+                if type(terms[0]) not in NUMBERS:
                     self._new.append((text, time, blob))
                     continue
             pane_id = text, (time - offset) // width
             pane = panes.get(pane_id)
             if pane is None:
-                panes[pane_id] = pane = _Pane(pane_id, key, [term], time, time, blob)
+                panes[pane_id] = pane = _Pane(pane_id, key, terms, time, time, blob)
                 self._new.append((text, time, pane))
                 if blob is not None:  # no record may join a pane that is late
                     self._settle(context)
                 continue
-            pane.terms.append(term)
+            pane.terms += terms
             if len(pane.terms) > _MAX_TERMS:
                 pane.terms = compacted(pane.terms)
             if is_session:

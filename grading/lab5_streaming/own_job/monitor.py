@@ -34,7 +34,7 @@ class Monitor:
         if self._request.options.topic and not self._writer:
             # Only now is the output directory locked, so that the writer's progress is current.
             self._writer = TopicWriter(self._request.out, self._request.options.topic)
-        probes = live.probes(200 * MS)
+        probes = live.probes(500 * MS)
         # A busy task misses probes, so its last reply is kept.
         source = self._source = probes.get(SOURCE) or self._source
         sink = self._sink = probes.get(SINK) or self._sink

@@ -10,9 +10,10 @@ import time
 from collections.abc import Callable
 
 from distlab.core import Message
-from grading.lab5_streaming.own_job.stages import Settings
+from grading.lab5_streaming.own_job.stages import JobStage, Settings
 
 ROUND_SECONDS = 0.1
+_SUM_FACTOR = 10
 
 
 class JobPace(Message, frozen=True):
@@ -24,6 +25,11 @@ class JobPace(Message, frozen=True):
 def clock_for(settings: Settings) -> Callable[[], float]:
     """Return a clock in seconds. A node's own clock stands still in a handler, and a simulated step takes no time."""
     return time.perf_counter if settings.seed is None else lambda: 0.0
+
+
+def most_events(settings: Settings, source: JobStage) -> int:
+    """Limit the rounds that are under way when a step suddenly becomes slow. A sum calls no function for a row."""
+    return settings.batch * (_SUM_FACTOR if source.targets and source.feeds_only_sums else 1)
 
 
 class Pacer:

@@ -23,7 +23,7 @@ from distlab.streams.lines import START, Position
 from distlab.streams.plan import Source
 from grading.lab5_streaming.own_job.chain import Chain
 from grading.lab5_streaming.own_job.context import JobContext, job_context
-from grading.lab5_streaming.own_job.pacing import ROUND_SECONDS, Pacer, clock_for
+from grading.lab5_streaming.own_job.pacing import ROUND_SECONDS, Pacer, clock_for, most_events
 from grading.lab5_streaming.own_job.reading.files import FileSplit, LogSplit
 from grading.lab5_streaming.own_job.reading.merged import MergedInput, Split
 from grading.lab5_streaming.own_job.rounds import Round
@@ -73,7 +73,7 @@ class FileSource(Operator):
         self._chain = Chain(job)
         self._chain.origin = self._origin
         self._clock = clock_for(job.settings)
-        self._pacer = Pacer(job.settings.batch)
+        self._pacer = Pacer(most_events(job.settings, job.stage))
         self._split = 0
         self.paces = dict.fromkeys(job.task.config.paced_by, 1)
         job.watch(1, self._max_delay, _NEVER_IDLE)
@@ -135,7 +135,7 @@ class FileSource(Operator):
     def poll(self, context: Context) -> int | None:
         state = self.state
         began = self._clock()
-        limit = min(self._pacer.events, *self.paces.values(), self._settings.batch)
+        limit = min([self._pacer.events, *self.paces.values()])
         try:
             events = self._read(limit, began)
         except UnusableJob as error:  # the command recognizes a task's error by its class's name

@@ -94,11 +94,13 @@ def stateful_consumers(start: Node) -> Iterator[tuple[Node, bool]]:
 
 
 class Ends(Protocol):
-    """What a runtime does with a value after its stateless steps. ``step`` is the last of them."""
+    """What a runtime does with a value after its stateless steps."""
 
-    def to_output(self, step: Transform | None) -> Push: ...
+    def to_output(self, step: Transform | None) -> Push:
+        """``step`` is the job's last one, which gets the blame for a value that JSON cannot hold."""
+        ...
 
-    def to_state(self, node: Node, step: Transform | None, is_fresh: bool) -> Push:
+    def to_state(self, node: Node, is_fresh: bool) -> Push:
         """A *fresh* value comes straight from a source, so no other code can modify it later."""
         ...
 
@@ -114,14 +116,14 @@ def linked(start: Node, ends: Ends, fail: Fail) -> Push:
         if not node.consumers:
             return ends.to_output(node.step)
         if len(node.consumers) == 1:
-            return into(node.consumers[0], node, is_shared, is_fresh)
-        return _forked([into(consumer, node, True, False) for consumer in node.consumers])
+            return into(node.consumers[0], is_shared, is_fresh)
+        return _forked([into(consumer, True, False) for consumer in node.consumers])
 
-    def into(node: Node, previous: Node, is_shared: bool, is_fresh: bool) -> Push:
+    def into(node: Node, is_shared: bool, is_fresh: bool) -> Push:
         step = node.step
         assert step is not None
         if step.has_state:
-            return ends.to_state(node, previous.step, is_fresh)
+            return ends.to_state(node, is_fresh)
         if (node, is_shared, is_fresh) not in known:
             if step.kind in ("map", "flat_map"):
                 push = _applied(step, after(node, False, False), fail, copies=is_shared)

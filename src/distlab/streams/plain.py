@@ -87,15 +87,13 @@ class PlainRun:
 
         return write
 
-    def to_state(self, node: Node, step: Transform | None, is_fresh: bool) -> Push:
+    def to_state(self, node: Node, is_fresh: bool) -> Push:
         def add(key: Any, value: Any) -> None:
-            culprit = step
+            text = key_text(key)  # the caller reports a value that cannot be a key
             try:
-                text = key_text(key)
-                culprit = node.step
                 self._steps[node].add(text, key, value)
             except (Exception, SystemExit) as error:
-                raise failure(error, culprit, key, (value,)) from error
+                raise failure(error, node.step, key, (value,)) from error
 
         return add
 

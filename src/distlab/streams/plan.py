@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -59,6 +60,11 @@ class Windows:
     size: int
     slide: int
     offset: int = 0
+
+    @property
+    def pane(self) -> int:
+        """The longest duration that divides the distance between any two bounds of windows. For sessions, the gap."""
+        return math.gcd(self.size, self.slide)
 
 
 class Branch(NamedTuple):

@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from distlab.cli.clusters.doubts import doubts
+from distlab.cli.clusters.job_nodes import preloading
 from distlab.cli.clusters.preparation import why_not
 from distlab.cli.clusters.screens import Head, painter
 from distlab.cli.clusters.surroundings import status_page
@@ -78,7 +79,8 @@ def run_job(lab: Lab, solution: str, command: JobCommand) -> int:
     lab = load_definition(jobs.solution_of or host)
     screen = Screen()
     try:
-        return _run(screen, host, jobs, solution, command)
+        with preloading(host, solution, _ignored(jobs, command), jobs.preloaded):
+            return _run(screen, host, jobs, solution, command)
     except (JobFailed, UnusableJob) as error:
         return _report(screen, type(error).__name__, str(error))
     except ProgramError as error:
@@ -94,8 +96,7 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
     lab = load_definition(jobs.solution_of or host)
     inputs, skipped = _find_inputs(jobs, command)
     files = [file for each in inputs for file in each.files]
-    ignored = () if command.options.crash else jobs.only_for_crashes
-    loaded, replaced = load_whole(lab, solution, is_prior=True, ignoring=ignored)
+    loaded, replaced = load_whole(lab, solution, is_prior=True, ignoring=_ignored(jobs, command))
     try:
         launch = importlib.import_module(f"grading.{host}.own_job.launch")
         stored_by = {name: loaded.module(name).__file__ or "" for name in jobs.stored_by}
@@ -148,6 +149,10 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
     screen.lines([styled(f"  {ending}", "good"), *(styled(f"  {line}") for line in summary)])
     screen.lines(warnings)
     return PASSED
+
+
+def _ignored(jobs: Jobs, command: JobCommand) -> Sequence[str]:
+    return () if command.options.crash else jobs.only_for_crashes
 
 
 def _find_inputs(jobs: Jobs, command: JobCommand) -> tuple[list[Input], list[Path]]:

@@ -47,6 +47,8 @@ class Jobs(Struct, frozen=True, kw_only=True):
     """Another lab, if the parts and modules belong to its solution."""
     named_inputs: bool = False
     """Whether ``INPUT`` may give names to its files, and may name topics."""
+    preloaded: Sequence[str] = ()
+    """The modules that are imported once for all of the job's nodes. They must start no thread."""
 
 
 class System(Struct, frozen=True, kw_only=True):

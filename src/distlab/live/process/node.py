@@ -76,6 +76,10 @@ _HOUR_MS: Final = 3_600_000
 """The maximum poll timeout, in milliseconds. The operating system rejects timeouts of many days."""
 
 
+preloaded: dict[str, protocol.Layers] = {}
+"""The overlays with which the fork server has imported a lab, if it has."""
+
+
 def prepare() -> None:
     """Import the modules that every node needs. This runs once, in the fork server."""
     offer()
@@ -123,13 +127,23 @@ def _next_word(channel: protocol.Channel) -> Any:
 
 
 def set_up_imports(program: protocol.Program) -> None:
-    """Give this process the supervisor's search path and overlays. This discards the overlays' imported modules."""
+    """Give this process the supervisor's search path and overlays. Modules of other overlays are discarded."""
     sys.path[:] = program.search
     os.chdir(program.cwd)
+    if preloaded == program.overlays:
+        inherited.update(preloaded)
+        return
+    if preloaded:  # a file was saved while the two processes were loading it
+        forget_labs()
     for package, layers in program.overlays.items():
         pins = {name: Path(path) for name, path in layers.pins.items()}
         overlay(package, [Path(folder) for folder in layers.folders], pins)
         inherited.add(package)
+
+
+def forget_labs() -> None:
+    for name in [name for name in sys.modules if name.partition(".")[0] in ("grading", "labs")]:
+        del sys.modules[name]
 
 
 def _program(spec: protocol.StartNode) -> type[Node]:

@@ -21,7 +21,7 @@ import subprocess
 import sys
 import threading
 import traceback
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from queue import SimpleQueue
 from struct import Struct as Layout
@@ -134,6 +134,18 @@ def fork_server() -> ForkServer:
             _fork_server = ForkServer()
             atexit.register(_close_if_ours, _fork_server)
         return _fork_server
+
+
+@contextlib.contextmanager
+def using(server: ForkServer) -> Iterator[None]:
+    """Let the live runs in this block use another server, and then close it."""
+    global _fork_server  # noqa: PLW0603
+    earlier, _fork_server = _fork_server, server
+    try:
+        yield
+    finally:
+        _fork_server = earlier
+        server.close()
 
 
 def _close_if_ours(server: ForkServer) -> None:

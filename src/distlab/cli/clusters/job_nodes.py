@@ -1,0 +1,45 @@
+"""The fork server of a job's cluster, which loads the solution while the command does the same.
+
+Otherwise, each node would import the lab after the command has, and again after each crash.
+"""
+
+from __future__ import annotations
+
+import importlib
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+
+from distlab.live.process import node
+from distlab.live.supervision.launch_spec import overlays
+from distlab.live.system.forkserver import ForkServer, using
+
+begin = node.begin
+
+
+@contextmanager
+def preloading(
+    lab: str, solution: str, ignoring: Sequence[str], modules: Sequence[str]
+) -> Iterator[None]:
+    """Fork the nodes of live runs from a process that has imported these modules of the lab, if there are any."""
+    if not modules:
+        yield
+        return
+    with using(ForkServer(__name__, [lab, solution, ",".join(ignoring), *modules])):
+        yield
+
+
+def prepare(lab: str, solution: str, ignoring: str, *modules: str) -> None:
+    from distlab.grade.solution import load_definition, load_whole
+
+    node.prepare()
+    try:
+        load_whole(load_definition(lab), solution, is_prior=True, ignoring=ignoring.split(","))
+        for module in modules:
+            importlib.import_module(f"grading.{lab}.{module}")
+    except (
+        Exception,
+        SystemExit,
+    ):  # the command reports it, or else the node that needs the module
+        node.forget_labs()
+    else:
+        node.preloaded.update(overlays())
