@@ -38,7 +38,7 @@ MAIN_TABLES = {
 HEADLINES = (
     ("mapreduce-job", "plain, 12,000,000 words", "Dask", "MapReduce counts {} words"),
     ("quorum", "32 clients", "etcd", "With 32 clients, Raft commits {} synced writes"),
-    ("streaming-job", "1,000,000 events", "Bytewax(2)", "The stream processor sums {} events"),
+    ("streaming-job", "1,000,000 events", "Bytewax", "The stream processor sums {} events"),
 )
 """The benchmark, row, peer and wording of each figure on the front pages."""
 FRONT_PAGES = (PAGES.parents[1] / "README.md", PAGES.parent / "index.md")

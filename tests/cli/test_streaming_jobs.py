@@ -48,7 +48,7 @@ def running(project, *options):
             process.kill()
 
 
-@pytest.mark.parametrize("number", [0, 1])
+@pytest.mark.parametrize("number", [0, 1, 2])
 def test_the_examples_give_the_output_on_the_page(project, number):
     (project / "docs").symlink_to(root() / "docs")
     name, source = re.findall(r'title="(.+?)"\n(.*?)```', PAGE, re.DOTALL)[number]
@@ -56,7 +56,7 @@ def test_the_examples_give_the_output_on_the_page(project, number):
     assert (project / name).read_text().endswith(source)
     said = output_of(project, "from-make", *words.split())
     assert "your code in this run: 5A1, 5B2, 5E1" in said
-    assert ("kill -9" if "CRASH" in words else "late records: 1") in said
+    assert ["late records: 1", "kill -9", "line 1: 'order, time, item'"][number] in said
     assert sorted((project / file).read_text().splitlines()) == lines.splitlines()
     if number == 0:
         assert json.loads((project / "visits/late.jsonl").read_text())["record"]["page"] == "/cart"
@@ -149,6 +149,22 @@ def test_a_mistake_in_a_job_is_explained(project, advice):
     assert advice in run(project, job, code=code)
 
 
+def test_a_task_that_always_dies_at_one_record_ends_the_job(project):
+    job = (
+        KEYED + '.process(lambda e, state: [e] if e["n"] else __import__("signal").raise_signal(9))'
+    )
+    said = run(project, job, code=FAILED)
+    assert "state1-0 was killed by SIGKILL 5 times" in said
+    assert "job.py, line 2" in said
+
+
+def test_a_task_that_crashes_shows_the_line(project):
+    job = KEYED + '.process(\n lambda e, state: __import__("ctypes").string_at(0))'
+    said = run(project, job, code=FAILED)
+    assert "state1-0 has failed: its process ended with signal 11" in said
+    assert "job.py, line 3" in said
+
+
 def test_a_sink_that_loses_output_does_not_succeed(project):
     sink = project / "labs/lab5_streaming/sinks.py"
     sink.write_text(sink.read_text().replace("self.outside.commit", "self.outside.abort"))
@@ -159,11 +175,13 @@ def test_a_withheld_part_is_named(project):
     (project / "grading").unlink()
     shutil.copytree(root() / "grading/lab5_streaming", project / "grading/lab5_streaming")
     embargo = {"assignment": "hw5", "due": "Friday", "position": 0}
-    withheld = dict.fromkeys(["5A1", "5A2", "5C1", "5D2"], embargo)
+    withheld = dict.fromkeys(["5A1", "5A2", "5C1", "5C2", "5D2"], embargo)
     (project / "grading/released.json").write_text(
         json.dumps({"assignments": [], "withheld": withheld})
     )
     assert "this job needs 5D2, which" in run(project, "read_jsonl()", code=SETUP)
+    joined = f"{KEYED}.interval_join({KEYED}, 0, 1)"
+    assert "this job needs 5C1, 5C2, 5D2, which" in run(project, joined, code=SETUP)
 
 
 def test_grading_runs_a_whole_job_which_costs_no_points(tmp_path):

@@ -54,7 +54,7 @@ class Deaths:
         stage = self._stages.get(task.rpartition("-")[0])
         if stage and stage.number:
             file, line = stage.head.place
-            lines.append(f"  It runs the steps from {os.path.relpath(file)}, line {line}.")
+            lines.append(f"  It runs the step in {os.path.relpath(file)}, line {line}.")
         elif stage:
             lines.append(
                 "  It reads the input, and runs the steps before the first one with state."

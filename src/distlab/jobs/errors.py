@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from distlab.core.errors import StudentError
 
 _NOT_THE_USERS = ("distlab", "grading")
-_LIBRARIES = (sysconfig.get_path("stdlib"), sysconfig.get_path("purelib"), "<")
+LIBRARIES = (sysconfig.get_path("stdlib"), sysconfig.get_path("purelib"), "<")
 _MAX_FRAMES = 8
 _short = reprlib.Repr()
 _short.maxstring = _short.maxother = 200
@@ -32,6 +32,14 @@ def shown(value: object) -> str:
     return _short.repr(value)[:600]
 
 
+def described(place: tuple[str, int]) -> list[str]:
+    file, line = place
+    return [
+        f"  {os.path.relpath(file)}, line {line}",
+        f"      {linecache.getline(file, line).strip()}",
+    ]
+
+
 def failure_in_job(
     error: BaseException, place: tuple[str, int] | None, facts: Sequence[str]
 ) -> JobFailed:
@@ -40,12 +48,11 @@ def failure_in_job(
     for frame, line in traceback.walk_tb(error.__traceback__):
         package = frame.f_globals.get("__name__", "").partition(".")[0]
         file = frame.f_code.co_filename
-        if package not in _NOT_THE_USERS and not file.startswith(_LIBRARIES):
+        if package not in _NOT_THE_USERS and not file.startswith(LIBRARIES):
             places.append((file, line))
     if place and not places:
         places.append(place)
     lines = [f"{type(error).__name__}: {str(error)[:600]}"]
-    for file, line in places[-_MAX_FRAMES:]:
-        lines.append(f"  {os.path.relpath(file)}, line {line}")
-        lines.append(f"      {linecache.getline(file, line).strip()}")
+    for each in places[-_MAX_FRAMES:]:
+        lines += described(each)
     return JobFailed("\n".join([*lines, *(f"  {fact}" for fact in facts)]))

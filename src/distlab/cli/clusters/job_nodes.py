@@ -5,15 +5,15 @@ Otherwise, each node would import the lab after the command has, and again after
 
 from __future__ import annotations
 
+import faulthandler
 import importlib
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from typing import NoReturn
 
 from distlab.live.process import node
 from distlab.live.supervision.launch_spec import overlays
 from distlab.live.system.forkserver import ForkServer, using
-
-begin = node.begin
 
 
 @contextmanager
@@ -26,6 +26,11 @@ def preloading(
         return
     with using(ForkServer(__name__, [lab, solution, ",".join(ignoring), *modules])):
         yield
+
+
+def begin(*descriptors: int) -> NoReturn:
+    faulthandler.enable(2, all_threads=False)  # a user's library may crash the interpreter
+    node.begin(*descriptors)
 
 
 def prepare(lab: str, solution: str, ignoring: str, *modules: str) -> None:

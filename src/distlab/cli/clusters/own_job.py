@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import importlib
-import re
 import signal
 import sys
 import time
@@ -13,13 +12,14 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from distlab.cli.clusters.doubts import doubts
+from distlab.cli.clusters.job_failures import report, report_failure
 from distlab.cli.clusters.job_nodes import preloading
 from distlab.cli.clusters.preparation import why_not
 from distlab.cli.clusters.screens import Head, painter
 from distlab.cli.clusters.surroundings import status_page
 from distlab.cli.clusters.undeclared_system import system_of
 from distlab.cli.clusters.user_file import import_file
-from distlab.cli.program import FAILED, INTERRUPTED, PASSED, USAGE, usage
+from distlab.cli.program import INTERRUPTED, PASSED, usage
 from distlab.cli.state_folder import own_folder
 from distlab.cli.terminal.screen import Screen, styled
 from distlab.cli.views.live_parts import whose_parts
@@ -47,7 +47,7 @@ from distlab.jobs.job_file import digest_of
 from distlab.jobs.named_inputs import TOPIC, Input, find_inputs
 from distlab.jobs.output import SUCCESS, Identity, check_store, claimed, mark_followed, mark_success
 from distlab.jobs.stored_inputs import as_stored, relative_names
-from distlab.live import Failure, FolderStore, Live, ProgramError, as_event
+from distlab.live import FolderStore, Live, ProgramError, as_event
 from distlab.live.records.follow import Follower
 from distlab.live.storage.inventory import INVENTORIES, STORE, Inventory
 from distlab.live.system.machine import usable_cores
@@ -82,9 +82,9 @@ def run_job(lab: Lab, solution: str, command: JobCommand) -> int:
         with preloading(host, solution, _ignored(jobs, command), jobs.preloaded):
             return _run(screen, host, jobs, solution, command)
     except (JobFailed, UnusableJob) as error:
-        return _report(screen, type(error).__name__, str(error))
+        return report(screen, type(error).__name__, str(error))
     except ProgramError as error:
-        return _report_failure(screen, lab, error.failure)
+        return report_failure(screen, lab, error.failure)
     except KeyboardInterrupt:
         then = "continues from the last checkpoint" if jobs.resumes else "starts the job again"
         screen.say(f"stopped. The same command {then}.")
@@ -257,28 +257,3 @@ def _watch(
             if status.is_done:
                 return status.lines
             live.run_for(_POLL)
-
-
-def _report_failure(screen: Screen, lab: Lab, failure: Failure) -> int:
-    if failure.error in (JobFailed.__name__, UnusableJob.__name__):
-        return _report(screen, failure.error, failure.reason.partition(": ")[2])
-    lines = [f"{failure.address} has failed: {failure.reason}", *_lab_frames(failure.report)]
-    lines.append(
-        f"If you wrote that part of the runtime, make grade LAB={lab.number} may show the bug."
-    )
-    return _report(screen, JobFailed.__name__, "\n".join(lines))
-
-
-def _lab_frames(report: str) -> list[str]:
-    """Return the last few frames of a node's report, without those of the code that connects the lab's parts."""
-    lines = report.splitlines()[2:]
-    frames = zip(lines[::2], lines[1::2], strict=False)
-    return [f"{place}\n{code}" for place, code in frames if "grading/" not in place][-4:]
-
-
-def _report(screen: Screen, kind: str, text: str) -> int:
-    # File names and exceptions may hold control characters.
-    text = re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", lambda found: ascii(found[0])[1:-1], text)
-    first, *more = adapt_commands(text).splitlines()
-    screen.lines([styled(first, "bad"), *map(styled, more)])
-    return USAGE if kind == UnusableJob.__name__ else FAILED

@@ -328,7 +328,7 @@ class Supervisor(Controls):
     ) -> None:
         if ended is None:
             reason = f"its process ended with {f'signal {-code}' if code < 0 else f'code {code}'}"
-            ended = protocol.Ended(reason, f"{reason}\n{self._last_errors()}")
+            ended = protocol.Ended(reason, f"{reason}\n{self._last_errors(code)}")
         if ended.report:
             slot.has_failed = True
             self._note(Kind.CRASH, ended.report, slot.address, incarnation)
@@ -336,8 +336,12 @@ class Supervisor(Controls):
                 Failure(slot.address, incarnation, ended.reason, ended.report, ended.error)
             )
 
-    def _last_errors(self) -> str:
-        return "\n".join(self._errors.read_text(errors="replace").splitlines()[-20:])
+    def _last_errors(self, code: int = 0) -> str:
+        text = self._errors.read_text(errors="replace")
+        start = text.rfind("Fatal Python error")
+        if code < 0 and start >= 0:  # its stack begins with the innermost call
+            return "\n".join(text[start:].splitlines()[:20])
+        return "\n".join(text.splitlines()[-20:])
 
     # -- messages -------------------------------------------------------------------------------------------------
 
