@@ -123,6 +123,7 @@ FOR_LAB_AUTHORS = (
     "distlab.grade.solution",
     "distlab.grade.sqlite_bench",
     "distlab.grade.stability",
+    "distlab.grade.project.kept_cluster",
     "distlab.grade.project.system",
     "distlab.grade.unit_tests",
     "distlab.grade.uptime",

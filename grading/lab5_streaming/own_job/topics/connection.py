@@ -9,10 +9,9 @@ from typing import Any
 
 from distlab.core import Fail, Ok, Operation, Outcome
 from distlab.core.errors import DistlabError
-from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.kept_cluster import connect_to
+from distlab.grade.project.kept_cluster import connect_to, missing_parts
 from distlab.jobs import UnusableJob
-from distlab.live.supervision.control_socket import ControlClient, NotRunning
+from distlab.live import ControlClient, NotRunning
 from grading.lab5_streaming.own_job.topics import release, requests
 from grading.lab5_streaming.own_job.topics.requests import Description
 
@@ -120,14 +119,14 @@ class Connection:
         except DistlabError as error:
             if "has no operation" not in str(error):
                 raise UnusableJob(f"{self._subject}: {error}") from None
-            advice = adapt_commands("Stop it, and start it again: make live LAB=2 KEEP=1")
             raise UnusableJob(
-                f"lab 2's cluster was started by an older release, which cannot serve jobs. {advice}"
+                "lab 2's cluster was started by an older release, which cannot serve jobs. "
+                "Stop it, and start it again: make live LAB=2 KEEP=1"
             ) from None
 
 
 def _withheld_advice() -> str:
-    parts = ", ".join(release.missing_parts())
+    parts = ", ".join(missing_parts(release.LAB))
     return parts and f"\nFirst write these parts, whose solutions this release withholds: {parts}"
 
 

@@ -6,6 +6,8 @@ from pathlib import Path
 
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import lab_argument, root
+from distlab.grade.project.released import withheld_parts
+from distlab.grade.project.stubs import parts_with_stubs
 from distlab.live.supervision.control_socket import ControlClient, NotRunning
 
 
@@ -21,3 +23,12 @@ def connect_to(lab_name: str) -> ControlClient:
         if not (root() / "grading").is_dir():
             advice = "Name the course's directory: export DISTLAB_ROOT=/path/to/course"
         raise NotRunning(f"lab {number}'s cluster is not running in {root()}. {advice}") from None
+
+
+def missing_parts(lab_name: str) -> list[str]:
+    """Return the parts, such as ``2F``, that the release withholds and the student has not written. It loads no lab."""
+    withheld = withheld_parts(root())
+    unwritten: set[str] = set()
+    for file in (root() / "labs" / lab_name).glob("*.py") if withheld else ():
+        unwritten.update(f"{lab_argument(lab_name)}{code}" for code in parts_with_stubs(file))
+    return sorted(unwritten.intersection(withheld))
