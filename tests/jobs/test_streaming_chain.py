@@ -76,6 +76,12 @@ def test_a_value_that_cannot_reach_the_next_stage_is_reported_with_its_key():
         push(TO_STATE, lambda: 0)
 
 
+@pytest.mark.parametrize("step", ["count()", "apply(len)"])
+def test_a_value_without_a_time_cannot_enter_a_window(step):
+    with raises(JobFailed, "this value has no event time"):
+        push(f".union(read_jsonl(time='t')).key_by(len).window(tumbling(1)).{step}", {})
+
+
 def test_a_late_record_that_json_cannot_hold_is_saved_as_text():
     line = late_line("a", datetime(2030, 1, 1, tzinfo=UTC), 1j)
     assert json.loads(line)["record"] == "1j"

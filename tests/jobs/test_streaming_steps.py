@@ -3,6 +3,7 @@
 import doctest
 import inspect
 import math
+import re
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from fractions import Fraction
@@ -16,7 +17,6 @@ from distlab.jobs import JobFailed
 from distlab.streams import read_jsonl, tumbling
 from distlab.streams.sums import compacted, total
 from distlab.testing import run_job
-from tests.jobs.job_files import raises
 
 EVENTS = read_jsonl(time="t", unit="s")
 KEYED = EVENTS.key_by(lambda event: "all")
@@ -97,14 +97,19 @@ MISTAKES = {
     "timer: 1970-01-02": KEYED.process(setting(timedelta(1)), on_timer=lambda time, state: 1 / 0),
     "it was emitted at the input's end": FINAL.window(tumbling(1)).count(),
     "this value has no event time": FINAL.process(lambda event, state: [state.time]),
+    "cannot be written as JSON": EVENTS.map(iter),
+    "record: [{'t': 0}]": KEYED.window(tumbling(1)).apply(int),
+    "cannot be saved": KEYED.process(lambda event, state: [], lambda: 0),
     "its source has no time=": FINAL.interval_join(KEYED, 0, 1),
 }
 
 
 @pytest.mark.parametrize("advice", MISTAKES)
-def test_a_mistake_with_time_is_explained(advice):
-    with raises(JobFailed, advice):
+def test_a_mistake_is_explained(advice):
+    with pytest.raises(JobFailed) as caught:
         run_job(MISTAKES[advice], [{"t": 0}])
+    # The message also quotes the job's line, which has the advice in this file.
+    assert advice in re.sub(r"\n {6}.*", "", str(caught.value))
 
 
 @given(
