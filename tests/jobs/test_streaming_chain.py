@@ -82,6 +82,11 @@ def test_a_value_without_a_time_cannot_enter_a_window(step):
         push(f".union(read_jsonl(time='t')).key_by(len).window(tumbling(1)).{step}", {})
 
 
+def test_a_failed_term_of_a_sum_is_reported_with_its_key():
+    with raises(JobFailed, "record: 'ab'\n  key: 2"):
+        push(".union(read_jsonl(time='t')).key_by(len).window(tumbling(1)).sum(int)", "ab")
+
+
 def test_a_late_record_that_json_cannot_hold_is_saved_as_text():
     line = late_line("a", datetime(2030, 1, 1, tzinfo=UTC), 1j)
     assert json.loads(line)["record"] == "1j"

@@ -115,7 +115,9 @@ def test_several_rotations_are_read_in_order_without_other_logs(opened):
         append(name, f"n\n{number * 11}\n", time=number * 100)
     later = opened(reader, follow=False, stream=read_csv())
     assert [record["n"] for record in news(later)] == ["2", "33", "44", "55"]
-    assert later.splits[0].note == "app.log was rotated, and the job continued in app.log.3"
+    assert later.splits[0].note.startswith(
+        "app.log was rotated; the job reads the rest of app.log.3"
+    )
 
 
 @pytest.mark.parametrize("text", ["", "4\n5\n6\n7\n"])

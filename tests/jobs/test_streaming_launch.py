@@ -7,7 +7,9 @@ import pytest
 
 from distlab.jobs import UnusableJob
 from distlab.jobs.named_inputs import Input
+from distlab.jobs.output import mark_followed
 from tests.jobs.job_files import (
+    OUT,
     directory_fixture,
     raises,
     reference_fixture,
@@ -77,6 +79,13 @@ def test_each_different_header_is_shown():
         "header of input-0, line 2: 'n, day'",
         "header of input-3, line 1: 'day, n'",
     ]
+
+
+def test_a_job_that_has_followed_its_input_cannot_be_checked():
+    (OUT / "_state").mkdir(parents=True)
+    mark_followed(OUT)
+    with raises(UnusableJob, "CHECK=1 cannot repeat a job that has followed"):
+        prepare(check=True)
 
 
 def test_hours_are_refused_before_the_job_starts():

@@ -68,6 +68,15 @@ def test_a_file_may_grow_before_the_job_has_reached_its_end():
     assert source.state.count == 2
 
 
+def test_a_file_that_is_replaced_while_it_is_read_is_refused_as_bad_input():
+    source, context = deploy("source-0")
+    source.poll(context)
+    Path("input-0").rename("moved")
+    with closing(source.input), raises(UnusableJob, "was rewritten or replaced") as caught:
+        read_all(source, context)
+    assert caught.type is UnusableJob
+
+
 def test_a_topic_must_keep_its_partitions():
     source, context = deploy("source-0")
     with raises(UnusableJob, "no longer has the partitions"):

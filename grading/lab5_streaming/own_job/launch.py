@@ -83,6 +83,8 @@ def _check_options(request: JobRequest, graph: Graph) -> None:
     options = request.options
     if options.follow and options.check:
         raise UnusableJob("CHECK=1 needs the end of the input: remove it or FOLLOW=1")
+    if options.check and was_followed(request.out):
+        raise UnusableJob("CHECK=1 cannot repeat a job that has followed its input: remove it")
     for each in request.named_inputs:
         if options.check and each.topics:
             raise UnusableJob("CHECK=1 needs input that cannot change: remove it, or read files")

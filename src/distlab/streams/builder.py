@@ -101,7 +101,14 @@ class Stream(Generic[_T]):
         def _needs_a_key(self, *arguments: object, **options: object) -> NoReturn:
             raise TypeError('call key_by first; for all values together, key_by(lambda _: "all")')
 
+        def _needs_a_window(self, *arguments: object, **options: object) -> NoReturn:
+            raise TypeError(
+                "count, sum and apply follow window(...). For one total per key, map each value to "
+                "(key, number), and add reduce(lambda a, b: (a[0], a[1] + b[1]), final=True)"
+            )
+
         window = process = reduce = connect = interval_join = join = co_group = _needs_a_key
+        count = sum = apply = _needs_a_window
 
 
 class KeyedStream(Stream[_T], Generic[_K, _T]):

@@ -103,7 +103,7 @@ class LogSplit(FileSplit):
             if self._has(rotated, position):
                 if self._start_of(rotated) == self._start_of(path):
                     return [path]  # it was edited after it was copied, and is refused
-                self.note = f"{path} was rotated, and the job continued in {rotated}"
+                self.note = f"{path} was rotated; the job reads the rest of {rotated.name}, and then the newer files"
                 return [rotated, *rotated_after(path, rotated), path]
         if self.first != START and self._has(path, self.first):
             return [path]
