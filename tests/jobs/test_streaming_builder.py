@@ -118,7 +118,7 @@ def test_a_wrong_option_of_a_source_is_refused(options, error, message):
 
 UNTIMED = read_jsonl(name="table").key_by(len)
 MISTAKES = {
-    "For one total per key": lambda: KEYED.count(),
+    "For one total per key": KEYED.count,
     "union takes streams": lambda: STREAM.union([STREAM]),
     "connect takes a stream with keys": lambda: KEYED.connect(STREAM),
     "join takes a stream with keys": lambda: KEYED.join(STREAM, tumbling(1)),

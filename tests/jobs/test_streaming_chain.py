@@ -6,7 +6,9 @@ from datetime import UTC, datetime
 import pytest
 
 from distlab.jobs import JobFailed
+from distlab.streams import read_jsonl
 from distlab.streams.encoding import late_line
+from distlab.streams.graph import Graph
 from tests.jobs.job_files import (
     deployed,
     directory_fixture,
@@ -85,6 +87,12 @@ def test_a_value_without_a_time_cannot_enter_a_window(step):
 def test_a_failed_term_of_a_sum_is_reported_with_its_key():
     with raises(JobFailed, "record: 'ab'\n  key: 2"):
         push(".union(read_jsonl(time='t')).key_by(len).window(tumbling(1)).sum(int)", "ab")
+
+
+def test_records_that_may_share_an_object_are_not_sent_together():
+    plain, shared = (read_jsonl(types={"n": convert}) for convert in (int, {"1": []}.get))
+    assert Graph(plain.source, ()).roots[0].is_fresh
+    assert not Graph(shared.source, ()).roots[0].is_fresh
 
 
 def test_a_late_record_that_json_cannot_hold_is_saved_as_text():

@@ -4,6 +4,7 @@ import gzip
 import os
 import shutil
 from contextlib import ExitStack
+from copy import copy
 from itertools import takewhile
 from pathlib import Path
 
@@ -25,11 +26,9 @@ def opened():
 
         def opened(earlier=None, follow=True, stream=None, names=(LOG,), clock=float):
             source = (stream or read_lines()).source
-            first = earlier.splits[0].first if earlier else (0, 0)
-            splits = [
-                streaming("reading.files").LogSplit(source, str(name), follow, first)
-                for name in names
-            ]
+            logs = streaming("reading.logs")
+            memory = copy(earlier.splits[0].memory) if earlier else logs.LogMemory()
+            splits = [logs.LogSplit(source, str(name), follow, copy(memory)) for name in names]
             positions = earlier.positions if earlier else [(0, 0)] * len(names)
             merged = streaming("reading.merged").MergedInput(splits, positions, clock)
             stack.callback(merged.close)
@@ -118,6 +117,52 @@ def test_several_rotations_are_read_in_order_without_other_logs(opened):
     assert later.splits[0].note.startswith(
         "app.log was rotated; the job reads the rest of app.log.3"
     )
+
+
+@pytest.mark.parametrize("rotation", ROTATIONS)
+@pytest.mark.parametrize(
+    ("stream", "start"),
+    [(read_csv(), "n\n"), (read_lines(), "started\n"), (read_csv(types={"n": str}), "Title\nn\n")],
+    ids=["only a header", "a constant first line", "a title"],
+)
+@pytest.mark.parametrize("read", ["", "1\n"])
+def test_a_new_file_may_begin_like_the_old_one(opened, rotation, stream, start, read):
+    append("app.log.7", start + "0\n")
+    append(LOG, start + read)
+    news(reader := opened(stream=stream))
+    append(LOG, "2\n")
+    ROTATIONS[rotation]()
+    append(LOG, start + "3\n")
+    later = news(opened(reader, follow=False, stream=stream))
+    assert later == (["2", "started", "3"] if start == "started\n" else [{"n": "2"}, {"n": "3"}])
+
+
+def test_a_copy_of_the_log_is_no_rotation(opened):
+    append(LOG, "1\n")
+    news(reader := opened())
+    append(LOG, "2\n")
+    shutil.copy(LOG, "app.log.1")
+    append(LOG, "3\n")
+    assert news(opened(reader)) == ["2", "3"]
+
+
+def test_a_rotation_while_the_job_catches_up_skips_no_file(opened):
+    append(LOG, "1\n")
+    news(reader := opened())
+    append(LOG, "2\n3\n")
+    append("app.log.1", "4\n", time=100)  # the names decide the order, and not the times
+    compress("app.log.2.gz")
+    append(LOG, "5\n")
+    later = opened(reader, follow=False)
+    assert next(iter(later))[-1] == "2"
+    for old, new in (
+        ("app.log.2.gz", "app.log.3.gz"),
+        ("app.log.1", "app.log.2"),
+        (LOG, "app.log.1"),
+    ):
+        Path(old).rename(new)
+    append(LOG, "6\n")
+    assert news(later) == ["3", "4", "5", "6"]
 
 
 @pytest.mark.parametrize("text", ["", "4\n5\n6\n7\n"])

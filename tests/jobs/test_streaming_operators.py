@@ -29,11 +29,13 @@ def deploy(address, steps="", text=LINE):
     return deployed(streaming("launch").prepare(request), address)
 
 
-def send(operator, context, *values, watermark=-1, is_whole=True):
-    """Pass a round with these times and values for the key 'a'."""
+def send(operator, context, *values, watermark=-1, is_whole=True, key="a"):
+    """Pass a round with these times and values for one key."""
     from labs.lab5_streaming.stream import records_of
 
-    rows = [(watermark, n, (), "'a'", "a", time, value) for n, (time, value) in enumerate(values)]
+    rows = [
+        (watermark, n, (), repr(key), key, time, value) for n, (time, value) in enumerate(values)
+    ]
     parcel = pickle.dumps((len(rows), watermark, False, rows))
     operator.on_records(context, records_of([("0", 0, (parcel, is_whole))]), 0)
 
@@ -91,6 +93,33 @@ def test_the_record_that_makes_the_others_late_is_named():
     assert why_late.startswith("input-0, line 5 has the time 2096-10-02 07:06:40, and 2 of")
 
 
+def test_a_job_of_an_earlier_release_continues_after_a_rotation():
+    source, context = deploy("source-0", text=LINE * 2)
+    with closing(source.input):
+        source.poll(context)
+        snapshot = stored(source, context)[:4]
+    Path("input-0").rename("input-0.1")
+    Path("input-0").write_bytes(b'{"at": 2}')
+    source.restore(context, snapshot)
+    read_all(source, context)
+    assert source.state.count == 3
+
+
+@pytest.mark.parametrize(
+    ("steps", "events"),
+    [
+        (".flat_map(lambda e: ['x' * 100_000] * 11).reduce(max)", 1),
+        (".flat_map(lambda e: ['x' * 100_000] * 11)", 1),
+        (".flat_map(lambda e: range(100)).reduce(max)", 20),
+        (".flat_map(lambda e: range(100)).window(tumbling(1)).count()", 50),
+    ],
+)
+def test_a_round_is_bounded_by_its_rows_and_their_size(steps, events):
+    source, _ = deploy("source-0", steps, LINE * 100)
+    with closing(source.input):
+        assert source._read(50, float("inf")) == events
+
+
 def test_a_round_is_no_longer_than_the_slowest_task_allows():
     source, context = deploy("source-0", ".reduce(max)", LINE * 100)
     with closing(source.input):
@@ -117,6 +146,20 @@ def test_a_sum_holds_panes_and_not_records(shape, watermark):
     )
     assert len(windows.held) <= 3
     assert len(msgspec.msgpack.encode(windows.snapshot(context))) < 1000
+
+
+def test_subtasks_with_different_watermarks_continue_as_one(reference):
+    snapshots, emitted = [], []
+    for key, watermark in (("a", 10**6), ("b", 0)):
+        windows, context = deploy("window1-0", ".window(tumbling(1)).count()")
+        send(windows, context, (5, [1]), (10**6 + 5, [1]), key=key)
+        windows.on_watermark(context, watermark)
+        snapshots.append(stored(windows, context))
+    windows, context = deploy("window1-0", ".window(tumbling(1)).count()")
+    windows.push = lambda key, result: emitted.append((key, result.end.second))
+    windows.restore(context, *reference.process.redistributed(snapshots, 1))
+    windows.on_watermark(context, 10**7)
+    assert sorted(emitted) == [("a", 2), ("b", 1), ("b", 2)]
 
 
 def test_a_failed_window_function_is_reported_with_its_window():
@@ -168,6 +211,12 @@ def test_a_join_forgets_the_values_that_nothing_can_match():
     assert "job values" in str(stored(join, context)["groups"])
     join.on_watermark(context, 3 * 10**6)
     assert "'a'" not in str(stored(join, context)["groups"])
+
+
+def test_a_join_does_not_compare_values_that_are_far_apart():
+    join, context = deploy("join1-0", ".interval_join(keyed, 0, 1)")
+    send(join, context, *((second * 10**6, side("left")) for second in range(200)))
+    assert max(map(len, join._held.values())) <= 5
 
 
 def test_a_join_that_invents_a_pair_is_blamed():

@@ -56,6 +56,24 @@ def test_a_branch_does_not_see_what_another_one_modifies():
     ]
 
 
+def test_a_branch_does_not_see_what_key_by_removes():
+    job = EVENTS.key_by(lambda event: event.pop("t")).union(EVENTS)
+    assert run_job(job, [{"t": 1}]) == [{}, {"t": 1}]
+
+
+def test_many_timers_may_each_set_one_more():
+    def start(event, state):
+        for day in range(1, 1100):
+            state.set_timer(timedelta(day))
+
+    def again(time, state):
+        yield time.hour
+        if not time.hour:
+            state.set_timer(timedelta(hours=1))
+
+    assert sum(run_job(KEYED.process(start, on_timer=again), [{"t": 0}])) == 1099
+
+
 def test_a_timer_fires_before_the_record_that_makes_it_due():
     def on_value(event, state):
         state.set_timer(timedelta(seconds=60))
@@ -113,12 +131,12 @@ def test_a_mistake_is_explained(advice):
 
 
 @given(
-    st.lists(st.floats(-1e300, 1e300) | st.integers(-(2**53), 2**53), min_size=1), st.integers(0, 9)
+    st.lists(st.floats(-1e300, 1e300) | st.integers(-(2**70), 2**70), min_size=1), st.integers(0, 9)
 )
 def test_a_sum_is_rounded_once_however_it_is_grouped(numbers, cut):
     integers = sum(each for each in numbers if isinstance(each, int))
     floats = [Fraction(each) for each in numbers if isinstance(each, float)]
-    expected = float(Fraction(float(integers)) + sum(floats)) if floats else integers
+    expected = float(integers + sum(floats)) if floats else integers
     assert repr(total(compacted(numbers[cut:]) + numbers[:cut]) + 0) == repr(expected)
 
 

@@ -206,11 +206,11 @@ def test_plain_lines_keep_their_text_however_they_were_saved(reader):
 def test_a_pattern_gives_a_line_its_fields_its_types_and_its_time(reader):
     pattern = r"(?P<t>\d+) (?P<n>\d*)(?: (?P<rest>.+))?"
     stream = read_lines(pattern=pattern, time="t", unit="s", types={"n": int}, skip_bad_lines=True)
-    first, bad, latin, last = reader(stream, b"at 7 8 ok\nnothing\n9 1 \xe9\n9 ")
+    first, bad, latin, last = reader(stream, b"at 7 8 ok\nnothing\n9 1 \xe9\n9 2")
     assert (first[0], first[-1]) == (7 * 10**6, {"t": "7", "n": 8, "rest": "ok"})
     assert (bad[-1].line, bad[-1].reason) == (2, "it does not match the source's pattern")
     assert "not UTF-8" in latin[-1].reason
-    assert last[-1] == {"t": "9", "n": None, "rest": None}
+    assert last[-1] == {"t": "9", "n": 2, "rest": None}
 
 
 @pytest.mark.parametrize("separator", ",;\t|")
@@ -235,7 +235,6 @@ def test_an_empty_cell_is_none_unless_its_function_accepts_it(reader):
     assert list(record.values()) == [None, None, None, None, "", 0, "1"]
 
 
-@pytest.mark.parametrize("separator", "\t|")
 @pytest.mark.parametrize(
     "rows",
     [
@@ -246,8 +245,8 @@ def test_an_empty_cell_is_none_unless_its_function_accepts_it(reader):
         [["1", '"a']],
     ],
 )
-def test_stray_quotes_are_text_in_a_table_that_does_not_quote(reader, separator, rows):
-    text = "\n\n".join(map(separator.join, [["x", "y"], *rows]))
+def test_stray_quotes_are_text_in_a_table_that_does_not_quote(reader, rows):
+    text = "\n\n".join(map("\t".join, [["x", "y"], *rows]))
     assert [list(each.values()) for each in records(reader(read_csv(), text))] == rows
 
 
@@ -256,6 +255,24 @@ def test_a_spreadsheet_s_tsv_keeps_its_quoted_cells(reader, cell):
     rows = [[cell, "1"], ["2", cell], ["3", "4"]]
     csv.writer(text := io.StringIO(), delimiter="\t").writerows([["x", "y"], *rows])
     assert [list(each.values()) for each in records(reader(read_csv(), text.getvalue()))] == rows
+
+
+def test_bars_keep_their_quoted_cells_of_several_lines(reader):
+    text = 'id|cmd\n1|"cd\nls | wc"\n2|"a" b'
+    assert [each["cmd"] for each in records(reader(read_csv(), text))] == ["cd\nls | wc", '"a" b']
+
+
+def test_the_separator_of_a_table_without_a_header_is_not_guessed(reader):
+    stream = read_csv(columns=["id", "tags"])
+    assert records(reader(stream, "1,a|b\n2,c"))[0] == {"id": "1", "tags": "a|b"}
+    with pytest.raises(UnusableJob, match="name the right one with separator="):
+        records(reader(stream, "1,a|b\n2,c|d"))
+
+
+def test_a_job_that_skips_bad_lines_skips_those_with_an_empty_number():
+    assert run_job(read_csv(types={"n": int}, skip_bad_lines=True), ["a,n", "x,", "y,1"]) == [
+        {"a": "y", "n": 1}
+    ]
 
 
 def test_quoting_decides_what_is_ambiguous(reader):

@@ -20,6 +20,7 @@ from labs.lab5_streaming.stream import records_of
 TO_SINK = "output"
 """The tag of the edges to the sink. The key of their records is the output file, and each value has whole lines."""
 _BATCH_BYTES = 1 << 20
+_BYTES_PER_ROW = 512
 
 Encode = Callable[[Any, Any], Any]
 """Returns a row's value, given the key and the user's value."""
@@ -35,6 +36,8 @@ class Chain:
         self.path: tuple[Any, ...] = ()
         self.origin: Callable[[], list[str]] = list
         """Returns the lines that say where the current record comes from."""
+        self.room = self._full_room = context.settings.batch
+        """How many more rows and lines fit in this round. A large one counts as several."""
         self._stage = context.stage
         self._emit = context.emit
         self._counter = count()
@@ -87,6 +90,7 @@ class Chain:
                 encoded = encode(key, value)
             except (Exception, SystemExit) as error:
                 raise self.failure(error, node.step, key, (value,)) from None
+            self.room -= 1 + len(encoded) // _BYTES_PER_ROW if type(encoded) is bytes else 1
             if stage:
                 path = *self.path, stage, next(counter)
                 append((self.watermark, self.number, path, text, key, self.time, encoded))
@@ -147,6 +151,7 @@ class Chain:
     def write(self, file: str, line: bytes) -> None:
         self._lines.setdefault(file, []).append(line)
         self._size += len(line)
+        self.room -= 1 + len(line) // _BYTES_PER_ROW
         if self._size > _BATCH_BYTES:
             self.flush_lines()
 
@@ -157,7 +162,10 @@ class Chain:
             self._lines.clear()
             self._size = 0
 
-    def end_round(self, header: Round) -> None:
+    def end_round(self, header: Round) -> int:
+        """Send the round's lines and parcels, and return the parcels' bytes."""
+        size = 0
+        self.room = self._full_room
         self.flush_lines()
         for growing in self._growing:
             growing.clear()
@@ -167,7 +175,9 @@ class Chain:
             except (TypeError, RecursionError) as error:  # a key, or a result of ``types``
                 raise failure(error, node.step, None, ()) from None
             for batch in batches:
+                size += sum(len(piece) for piece, _ in batch.values)
                 self._emit(batch, self._stage.targets[node].name)
+        return size
 
     def failure(
         self,

@@ -2,13 +2,20 @@
 
 That class matches IDs, so this operator holds the values. It gets coarse times, called *ticks*: a correct solution
 may take time for each unit of its interval, and needs fewer timers. The pairs are then tested with the exact times.
+
+A solution may also compare a value with all that it holds for the key. Its keys are therefore *buckets*: a key of the
+job together with a span of ticks. A left value goes to its own bucket, and a right one to each that may match it.
 """
 
 from __future__ import annotations
 
 import pickle
+from collections import defaultdict
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
+
+import msgspec
 
 from distlab.jobs import JobFailed
 from distlab.jobs.output import LATE
@@ -19,17 +26,19 @@ from grading.lab5_streaming.own_job.rounds import Round, Row
 from labs.lab5_streaming.eventtime import MIN_TIME, Due
 from labs.lab5_streaming.joins import Join
 from labs.lab5_streaming.operators import Context
-from labs.lab5_streaming.process import Function, Here
-from labs.lab5_streaming.stream import Key, Records
+from labs.lab5_streaming.process import Function, Group, Here, Saved, plain
+from labs.lab5_streaming.stream import Key, Records, key_group
 from labs.lab5_streaming.timers import Timers
 
 _TICKS = 16
 """The number of ticks in the join's interval."""
+_BUCKET = 4 * _TICKS
 _OURS = "job values"
 """The name of this operator's own state and timers, next to those of the solution."""
 
 
 class _Held(NamedTuple):
+    id: int
     expiry: int
     """The last tick that can match."""
     time: int
@@ -76,26 +85,32 @@ class JobJoin(KeyedOperator, Function):
             if time <= watermark:
                 self.chain.write(LATE, late_line(key, as_datetime(time), value))
             else:
-                self._add(text, int(value[0] == "right"), time, blob)
-                self._emit_pairs(text, key)
+                self._emit_pairs(key, self._add(text, int(value[0] == "right"), time, blob))
         self._held.limit()
 
-    def _add(self, text: str, side: int, time: int, blob: bytes) -> None:
-        tick = (time + self._shifts[side]) // self._tick
-        expiry = tick + (self._join.before if side else self._join.after)
+    def _add(self, text: str, side: int, time: int, blob: bytes) -> list[tuple[_Held, _Held]]:
+        """Pass a value to the solution, and return the pairs that it finds, in the order of their arrival."""
+        join, tick = self._join, (time + self._shifts[side]) // self._tick
+        first, last = (tick - join.after, tick + join.before) if side else (tick, tick)
         self._next_id += 1
-        self._held[text][self._next_id] = _Held(expiry, time, blob)
-        self.store.set_timer(Due(expiry, text, _OURS))
-        self._join.on_element(Here(self._inner, self.store, text, tick, side), self._next_id)
+        new = _Held(self._next_id, tick + (join.before if side else join.after), time, blob)
+        pairs = []
+        for span in range(first // _BUCKET, last // _BUCKET + 1):
+            bucket = f"{span} {text}"
+            held = self._held[bucket]
+            held[new.id] = new
+            self.store.set_timer(Due(new.expiry, bucket, _OURS))
+            join.on_element(Here(self._inner, self.store, bucket, tick, side), new.id)
+            for left, right in self._inner.pairs:
+                if left not in held or right not in held:
+                    raise JobFailed("the join of part 5C2 has emitted a pair that does not match")
+                pairs.append((held[left], held[right]))
+            self._inner.pairs.clear()
+        return sorted(pairs)
 
-    def _emit_pairs(self, text: str, key: Any) -> None:
-        held = self._held[text]
+    def _emit_pairs(self, key: Any, pairs: list[tuple[_Held, _Held]]) -> None:
         lower, upper = self.step.bounds
-        pairs, self._inner.pairs = sorted(self._inner.pairs), []
-        for pair in pairs:
-            if not all(each in held for each in pair):
-                raise JobFailed("the join of part 5C2 has emitted a pair that does not match")
-            left, right = held[pair[0]], held[pair[1]]
+        for left, right in pairs:
             if lower <= right.time - left.time <= upper:
                 self.chain.time = max(left.time, right.time)
                 self.push(key, (_value_in(left), _value_in(right)))
@@ -117,20 +132,36 @@ class JobJoin(KeyedOperator, Function):
     def snapshot(self, context: Context) -> Any:
         self._held.write_back()
         self.store.items(_OURS, True)[:] = [self._next_id]
-        return super().snapshot(context)
+        # After a change of parallelism, a bucket must be where the job's key is.
+        return _regrouped(super().snapshot(context), lambda bucket: str(bucket).partition(" ")[2])
 
     def restore(self, context: Context, kept: Any) -> None:
-        self._join.restore(self._inner, kept)
+        self._join.restore(self._inner, _regrouped(kept, lambda bucket: bucket))
         self._next_id = max(self.store.items(_OURS, True))
 
-    def _load(self, text: Key) -> dict[int, _Held]:
-        stored = self.store.read(_OURS, text)
-        entries = {} if stored is None else pickle.loads(as_bytes(stored))
-        return {number: _Held(*fields) for number, fields in entries.items()}
+    def _load(self, bucket: Key) -> dict[int, _Held]:
+        stored = self.store.read(_OURS, bucket)
+        entries = [] if stored is None else pickle.loads(as_bytes(stored))
+        return {fields[0]: _Held(*fields) for fields in entries}
 
-    def _save(self, text: Key, held: dict[int, _Held]) -> None:
-        entries = {number: tuple(each) for number, each in held.items()}
-        self.store.write(_OURS, text, as_text(pickled(entries)) if held else None)
+    def _save(self, bucket: Key, held: dict[int, _Held]) -> None:
+        entries = list(map(tuple, held.values()))
+        self.store.write(_OURS, bucket, as_text(pickled(entries)) if held else None)
+
+
+def _regrouped(snapshot: Any, key_of: Callable[[Key], Key]) -> Any:
+    """Move each bucket's state and timers to the key group of another key."""
+    saved = msgspec.convert(snapshot, Saved)
+    cells = defaultdict[int, dict[str, dict[Key, Any]]](dict)
+    timers = defaultdict[int, list[Due]](list)
+    for group in saved.groups.values():
+        for name, values in group.cells.items():
+            for bucket, value in values.items():
+                cells[key_group(key_of(bucket))].setdefault(name, {})[bucket] = value
+        for due in group.timers:
+            timers[key_group(key_of(due.key))].append(due)
+    groups = {n: Group(cells[n], tuple(timers[n])) for n in sorted({*cells, *timers})}
+    return plain(msgspec.structs.replace(saved, groups=groups))
 
 
 def _value_in(held: _Held) -> Any:

@@ -10,10 +10,10 @@ import time
 from collections.abc import Callable
 
 from distlab.core import Message
-from grading.lab5_streaming.own_job.stages import JobStage, Settings
+from grading.lab5_streaming.own_job.stages import Settings
 
 ROUND_SECONDS = 0.1
-_SUM_FACTOR = 10
+_EVENTS_PER_ROW = 10
 
 
 class JobPace(Message, frozen=True):
@@ -27,9 +27,9 @@ def clock_for(settings: Settings) -> Callable[[], float]:
     return time.perf_counter if settings.seed is None else lambda: 0.0
 
 
-def most_events(settings: Settings, source: JobStage) -> int:
-    """Limit the rounds that are under way when a step suddenly becomes slow. A sum calls no function for a row."""
-    return settings.batch * (_SUM_FACTOR if source.targets and source.feeds_only_sums else 1)
+def most_events(settings: Settings) -> int:
+    """A round may have more events than rows, because filters and sums send fewer rows than they get."""
+    return _EVENTS_PER_ROW * settings.batch
 
 
 class Pacer:

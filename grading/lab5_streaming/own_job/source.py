@@ -24,7 +24,8 @@ from distlab.streams.plan import Source
 from grading.lab5_streaming.own_job.chain import Chain
 from grading.lab5_streaming.own_job.context import JobContext, job_context
 from grading.lab5_streaming.own_job.pacing import ROUND_SECONDS, Pacer, clock_for, most_events
-from grading.lab5_streaming.own_job.reading.files import FileSplit, LogSplit
+from grading.lab5_streaming.own_job.reading.files import FileSplit
+from grading.lab5_streaming.own_job.reading.logs import LogMemory, LogSplit
 from grading.lab5_streaming.own_job.reading.merged import MergedInput, Split
 from grading.lab5_streaming.own_job.rounds import Round
 from labs.lab5_streaming.eventtime import MIN_TIME
@@ -34,6 +35,7 @@ _NEVER_IDLE = 10**17
 _WAIT_FOR_LINES = 100 * MS
 _MAX_SAVED_TEXT = 100_000
 _EVENTS_PER_LOOK_AT_CLOCK = 16
+_ROUND_BYTES = 4 << 20
 
 
 class Leader(Struct, array_like=True):
@@ -55,7 +57,8 @@ class SourceState(Struct, array_like=True):
     has_ended: bool = False
     is_waiting: bool = False
     """Whether a followed input had nothing more."""
-    firsts: dict[int, Position] = {}
+    logs: dict[int, LogMemory] | None = None
+    """The memory of each split that is a log. Earlier releases did not store whether a file was followed."""
     leader: Leader = msgspec.field(default_factory=Leader)
     worst_leader: Leader = msgspec.field(default_factory=Leader)
 
@@ -73,13 +76,16 @@ class FileSource(Operator):
         self._chain = Chain(job)
         self._chain.origin = self._origin
         self._clock = clock_for(job.settings)
-        self._pacer = Pacer(most_events(job.settings, job.stage))
+        self._pacer = Pacer(most_events(job.settings))
         self._split = 0
         self.paces = dict.fromkeys(job.task.config.paced_by, 1)
         job.watch(1, self._max_delay, _NEVER_IDLE)
 
     def restore(self, context: Context, kept: Any) -> None:
         state = self.state = msgspec.convert(kept or [], SourceState)
+        if state.logs is None:
+            may_be_log = len(state.positions) == 1 and not state.has_ended
+            state.logs = {0: LogMemory()} if may_be_log else {}
         job = job_context(context)
         splits: list[Split] = []
         self._pushes: list[Push] = []
@@ -108,8 +114,10 @@ class FileSource(Operator):
     def _file_split(self, context: JobContext, source: Source, name: str, index: int) -> Split:
         if self._settings.seed is not None:
             return FileSplit(source, name, lambda name: io.BytesIO(context.store.get(name)))
-        if self._settings.may_rotate:
-            return LogSplit(source, name, self._follows, self.state.firsts.get(index, START))
+        logs = self.state.logs
+        assert logs is not None
+        if self._settings.may_rotate or index in logs:
+            return LogSplit(source, name, self._follows, logs.setdefault(index, LogMemory()))
         size = Path(name).stat().st_size
         return FileSplit(source, name, lambda name: InputFile(Path(name)), size)
 
@@ -127,9 +135,6 @@ class FileSource(Operator):
 
     def snapshot(self, context: Context) -> Any:
         self.state.positions = self.input.positions
-        for index, split in enumerate(self.input.splits):
-            if isinstance(split, LogSplit):
-                self.state.firsts[index] = split.first
         return self.state
 
     def poll(self, context: Context) -> int | None:
@@ -140,10 +145,12 @@ class FileSource(Operator):
             events = self._read(limit, began)
         except UnusableJob as error:  # the command recognizes a task's error by its class's name
             raise UnusableJob(str(error)) from None
-        self._pacer.update(events, self._clock() - began)
+        seconds = self._clock() - began
         state.has_ended = self.input.has_ended
         if events or state.has_ended:
-            self._chain.end_round(Round(events, self._chain.watermark, state.has_ended))
+            size = self._chain.end_round(Round(events, self._chain.watermark, state.has_ended))
+            # The size of records that are pickled together is known only now.
+            self._pacer.update(events, max(seconds, ROUND_SECONDS * size / _ROUND_BYTES))
         if state.latest > MIN_TIME:
             # Even without new records, because a periodic watermark may have been unsent at the restored checkpoint.
             job_context(context).seen(0, (state.latest,))
@@ -175,6 +182,8 @@ class FileSource(Operator):
                     state.worst_leader = state.leader
             chain.time = time
             pushes[self._split](None, record)
+            if chain.room <= 0:
+                break
             if not events % _EVENTS_PER_LOOK_AT_CLOCK and self._clock() > began + 2 * ROUND_SECONDS:
                 break
         return events

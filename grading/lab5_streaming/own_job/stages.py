@@ -33,7 +33,7 @@ class Settings(Struct, frozen=True, kw_only=True):
     may_rotate: bool = False
     """Whether this run or an earlier one follows the files."""
     batch: int = 2000
-    """The most events that the source reads in one round, unless it feeds only counts and sums."""
+    """The rows after which the source ends a round. It bounds the work under way when a step suddenly becomes slow."""
     pace: int = 1
     """The microseconds between rounds. With 0, the source's task would not return to its event loop."""
     checkpoint_pause: int = SECOND
@@ -62,10 +62,6 @@ class JobStage:
         step = self.starts[0].step
         assert step is not None
         return step
-
-    @property
-    def feeds_only_sums(self) -> bool:
-        return all(target.head.select for target in self.targets.values())
 
     @property
     def name(self) -> str:

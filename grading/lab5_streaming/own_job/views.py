@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec import Struct
 
 from distlab.streams.event_time import as_datetime
-from grading.lab5_streaming.own_job.reading.files import LogSplit
+from grading.lab5_streaming.own_job.reading.logs import LogSplit
 from grading.lab5_streaming.own_job.source import FileSource
 
 

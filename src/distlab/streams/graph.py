@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
+from decimal import Decimal
 from typing import Any, Protocol
 
 from distlab.jobs import JobFailed, failure_in_job, shown
 from distlab.streams.encoding import copied, several
 from distlab.streams.plan import Source, Transform
 
+_IMMUTABLE = (int, float, str, bool, Decimal)
 Push = Callable[[Any, Any], None]
 """Takes a key and a value."""
 
@@ -43,6 +45,8 @@ class Node:
 
     step: Transform | None
     consumers: list[Node] = field(default_factory=list)
+    is_fresh: bool = False
+    """Whether this is a source whose records share no object that could be modified."""
 
 
 class Graph:
@@ -63,7 +67,8 @@ class Graph:
     def _add(self, source: Source, steps: Sequence[Transform]) -> Node:
         if source not in self.sources:
             self.sources.append(source)
-            self.roots.append(Node(None))
+            is_fresh = all(convert in _IMMUTABLE for convert in source.types.values())
+            self.roots.append(Node(None, is_fresh=is_fresh))
         node = self.roots[self.sources.index(source)]
         for step in steps:
             if id(step) not in self._nodes:
@@ -125,14 +130,14 @@ def linked(start: Node, ends: Ends, fail: Fail) -> Push:
         if step.has_state:
             return ends.to_state(node, is_fresh)
         if (node, is_shared, is_fresh) not in known:
-            if step.kind in ("map", "flat_map"):
-                push = _applied(step, after(node, False, False), fail, copies=is_shared)
-            else:
-                push = _applied(step, after(node, is_shared, is_fresh), fail, copies=False)
-            known[node, is_shared, is_fresh] = push
+            # Copying for each filter would make it expensive to split a stream.
+            copies = is_shared and step.kind not in ("filter", "union")
+            stays_fresh = is_fresh and step.kind not in ("map", "flat_map")
+            push = after(node, is_shared and not copies, stays_fresh)
+            known[node, is_shared, is_fresh] = _applied(step, push, fail, copies)
         return known[node, is_shared, is_fresh]
 
-    return after(start, False, start.step is None)
+    return after(start, False, start.is_fresh)
 
 
 def _forked(branches: Sequence[Push]) -> Push:
@@ -151,7 +156,9 @@ def _applied(step: Transform, push: Push, fail: Fail, copies: bool) -> Push:
 
     def apply(key: Any, value: Any) -> None:
         try:
-            result = function(copied(value) if copies else value)
+            if copies:
+                value = copied(value)
+            result = function(value)
             if kind == "key_by":
                 push(result, value)
             elif kind == "map":

@@ -54,10 +54,9 @@ class Process:
 
     def _fire(self, state: State[Any, Any], time: int) -> None:
         assert self._step.on_timer is not None
-        state.timers.remove(time)
-        self.clock.is_timer = True
+        self.clock.depth = state.timers.pop(time) + 1
         self._call(self._step.on_timer, state, time, as_datetime(time))
-        self.clock.is_timer = False
+        self.clock.depth = 0
 
     def _call(
         self, function: Callable[..., Any], state: State[Any, Any], time: int, *value: Any
@@ -72,7 +71,7 @@ class Process:
                 raise TypeError("this function sets a timer, so process needs on_timer=")
         except (Exception, SystemExit) as error:
             facts = [f"state: {shown(state.value)}"]
-            if self.clock.is_timer:
+            if self.clock.depth:
                 facts.append(f"timer: {value[0]}")
                 value = ()
             raise self._fail(error, self._step, state.key, value, *facts) from None

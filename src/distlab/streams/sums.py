@@ -20,7 +20,11 @@ def total(values: Sequence[Any]) -> Any:
     terms = compacted(values)
     kinds = set(map(type, terms))
     if kinds == {int, float}:
-        return math.fsum(terms)
+        whole = terms[0]
+        while whole:  # a float cannot hold a large integer exactly
+            terms.append(float(whole))
+            whole -= int(terms[-1])
+        return math.fsum(terms[1:])
     return sum(terms)  # one integer, and at most one decimal; floats and decimals do not mix
 
 
