@@ -14,7 +14,11 @@ LAB = Lab(
     variants=variants_in(__name__),
     live={"B": "jobs.live"},
     system=System(
-        jobs=Jobs(options=("args", "reduces", "skip", "check"), only_for_crashes=("C",)),
+        jobs=Jobs(
+            options=("args", "reduces", "skip", "check"),
+            only_for_crashes=("C",),
+            preloaded=("own_job.launch",),
+        ),
         modules=("own_job", "shared"),
     ),
 )

@@ -115,7 +115,7 @@ def test_an_empty_input_is_not_reported_as_bad():
         ({"reduces": 257}, "at most 256 reduce tasks"),
         ({"reduces": -1}, "at most 256 reduce tasks"),
         ({"args": "'a"}, "ARGS cannot be divided into words"),
-        ({"args": "a"}, "only an mrjob program or an App takes arguments"),
+        ({"args": "a"}, "plain functions take no ARGS"),
     ],
 )
 def test_wrong_options_are_refused_before_anything_is_written(options, message):

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from functools import partial
-from itertools import chain
+from itertools import chain, islice
 from pathlib import Path
 
 import msgspec
@@ -19,7 +19,7 @@ from distlab.core import SECOND, Ok, Store
 from distlab.jobs import JobFailed, JobRequest, JobStatus, UnusableJob, publish, shown
 from distlab.jobs.mapreduce.kinds import prepared, program_of
 from distlab.jobs.mapreduce.program import Program, Settings, check_skipped, too_many, words_of
-from distlab.jobs.mapreduce.splits import splits_of
+from distlab.jobs.mapreduce.splits import splits_of, spread
 from distlab.jobs.text import text_of
 from distlab.live import Live
 from grading.lab1_mapreduce.own_job.adapter import (
@@ -36,6 +36,7 @@ CLIENT = "client"
 RESULTS = "part-00000"
 SKIPPED = "_skipped.txt"
 _MAPS_PER_WORKER = 2
+_MAX_SMALL_MAPS = 64
 
 Files = Iterable[tuple[str, Iterable[bytes]]]
 Runtime = Callable[[Store, JobSpec], Generator[str, None, None]]
@@ -45,7 +46,7 @@ Runtime = Callable[[Store, JobSpec], Generator[str, None, None]]
 class Driver:
     def __init__(self, request: JobRequest, workers: int) -> None:
         self._request = request
-        program, self._steps = _program_and_steps(request)
+        program, self._steps, self.notes = _program_and_steps(request)
         self.kind = program.kind
         self._encoding = program.encoding
         self._workers = workers
@@ -69,8 +70,14 @@ class Driver:
         paths = self._request.files
         for settings in self._steps:
             size = sum(path.stat().st_size for path in paths)
-            inputs = yield from self._copy(store, settings.step, files, size)
-            paths = yield from self._run_step(runtime, store, settings, inputs)
+            splits = splits_of(files, size // (_MAPS_PER_WORKER * self._workers))
+            first = list(islice(splits, self._workers + 1))
+            # A small input keeps its single reducer, whose output is sorted.
+            reduces = min(self._workers, len(first))
+            first = _spread(first, settings, self._workers)
+            inputs = yield from self._copy(store, settings.step, chain(first, splits))
+            step = structs.replace(settings, reduces=reduces)
+            paths = yield from self._run_step(runtime, store, step, inputs)
             files = [(f"the output of step {settings.step + 1}", _blocks(paths))]
         out = self._request.out
         lines = sum(block.count(b"\n") for block in _blocks(paths))
@@ -82,12 +89,12 @@ class Driver:
         yield JobStatus([*self._summary, f"results: {lines:,} in {out / RESULTS}"], None, True)
 
     def _copy(
-        self, store: Store, step: int, files: Files, size: int
+        self, store: Store, step: int, splits: Iterable[bytes]
     ) -> Generator[JobStatus, None, tuple[str, ...]]:
         keys: list[str] = []
         copied = 0
         shown_at = time.monotonic()
-        for split in splits_of(files, size // (_MAPS_PER_WORKER * self._workers)):
+        for split in splits:
             keys.append(f"in/{step}/{len(keys)}")
             store.append(keys[-1], split)
             copied += len(split)
@@ -113,6 +120,10 @@ class Driver:
         keys = [part_key(name, part) for part in range(spec.reduces)]
         manifests = _manifests(spec, map(store.get, filter(store.exists, keys)))
         self._count(label, manifests)
+        if spec.reduces > 1:
+            self._summary.append(
+                f"{label}reduce tasks: {spec.reduces}, each with its own keys and sorted output"
+            )
         if self._request.options.check:
             yield JobStatus([f"{label}running sequentially, for comparison"], name)
             verdict = check_step(store, spec, list(_lines(_files(manifests))))
@@ -125,7 +136,7 @@ class Driver:
         with users_code():
             program = program_of(settings)
             wanted = self._request.options.reduces or program.reduces
-            reduces = (wanted or min(self._workers, len(inputs))) if program.has_reducer else 1
+            reduces = (wanted or settings.reduces) if program.has_reducer else 1
             app = f"{Adapter.__module__}:{Adapter.__name__}"
             spec = JobSpec(name, app, inputs, reduces, split_size=max(map(store.size, inputs)))
             settings = prepared(settings, store, inputs, reduces)
@@ -147,16 +158,33 @@ class Driver:
             self._summary.append(f"  {name if name.isprintable() else shown(name)}: {count:,}")
 
 
-def _program_and_steps(request: JobRequest) -> tuple[Program, list[Settings]]:
+def _program_and_steps(request: JobRequest) -> tuple[Program, list[Settings], list[str]]:
     options = request.options
     first = Settings(request.job, words_of(options.args), options.skip)
+    notes: list[str] = []
     with users_code():
         program = program_of(first)
         steps = [structs.replace(first, step=step) for step in range(program.steps)]
         for step in map(program_of, steps):  # refuses an unsupported step before any runs
             if not 0 <= (options.reduces or step.reduces or 0) <= MAX_REDUCES:
-                raise UnusableJob(f"a job has at most {MAX_REDUCES} reduce tasks: add REDUCES=8")
-    return program, steps
+                raise UnusableJob(
+                    f"a job has at most {MAX_REDUCES} reduce tasks: "
+                    "if its result does not depend on their number, add REDUCES=8"
+                )
+            notes += (f"note: {note}" for note in step.notes)
+    return program, steps, list(dict.fromkeys(notes))
+
+
+def _spread(first: list[bytes], settings: Settings, workers: int) -> list[bytes]:
+    """Divide an input further if its first splits are all that it has, and too few."""
+    with users_code():
+        program = program_of(settings)
+    if len(first) > workers:
+        return first
+    count = min(program.maps or workers, _MAX_SMALL_MAPS)
+    if count <= len(first):
+        return first
+    return spread(first, count, divides_files=program.maps_any_lines or bool(program.maps))
 
 
 def _on_workers(live: Live, store: Store, spec: JobSpec) -> Generator[str, None, None]:

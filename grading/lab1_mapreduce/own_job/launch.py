@@ -34,7 +34,7 @@ def prepare(request: JobRequest) -> PreparedJob:
     driver = Driver(request, len(workers))
     recovers = options.crash or "C" not in request.unwritten or "B" in request.unwritten
     return PreparedJob(
-        about=[f"{driver.kind}; workers: {len(workers)}"],
+        about=[f"{driver.kind}; workers: {len(workers)}", *driver.notes],
         parts=PARTS,
         cluster=_cluster(workers, recovers),
         crashes=_crashes(workers),

@@ -27,7 +27,10 @@ def prepare(request: JobRequest) -> SubmittedJob:
     cpus = sum(node.cpus for node in client.cluster().nodes)
     driver = Driver(request, min(cpus, 32))
     return SubmittedJob(
-        about=[f"{driver.kind}; its tasks run on lab 3's cluster, which has {cpus} CPUs"],
+        about=[
+            f"{driver.kind}; its tasks run on lab 3's cluster, which has {cpus} CPUs",
+            *driver.notes,
+        ],
         parts=PARTS,
         run=partial(driver.run, partial(_run_step, client, request)),
     )

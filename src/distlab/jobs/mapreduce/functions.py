@@ -17,6 +17,7 @@ from distlab.jobs import JobFailed, UnusableJob, failure_in_job, shown
 from distlab.jobs.mapreduce.program import Program, Settings, refuse_names
 from distlab.jobs.mapreduce.rows import line_of, sort_key
 from distlab.jobs.mapreduce.splits import Segment
+from distlab.jobs.mapreduce.variables import has_variables
 
 
 class FunctionProgram(Program):
@@ -119,6 +120,7 @@ class PlainProgram(FunctionProgram):
         self._takes_file = len(names) == 2
         if len(names) not in (1, 2) or (self._takes_file and names[0] == "line"):
             raise UnusableJob("define map as map(line) or map(file, line)")
+        self.maps_any_lines = not has_variables(module)
         if isinstance(getattr(module, "counters", None), dict):
             self.counters = module.counters
             for name in self.counters:  # every task imports the file

@@ -11,10 +11,10 @@ from msgspec import structs
 
 from distlab.core import Store
 from distlab.jobs import UnusableJob
+from distlab.jobs.mapreduce.command_program import CommandProgram
 from distlab.jobs.mapreduce.functions import PlainProgram
 from distlab.jobs.mapreduce.mrjob_steps import MRJobProgram
 from distlab.jobs.mapreduce.program import Program, Settings
-from distlab.jobs.mapreduce.streaming import CommandProgram
 
 
 def program_of(settings: Settings) -> Program:
@@ -29,11 +29,13 @@ def program_of(settings: Settings) -> Program:
             settings, app
         )
         return program
-    if settings.args:
-        raise UnusableJob("only an mrjob program or an App takes arguments: remove ARGS")
     if isinstance(getattr(module, "mapper", None), str):
         return CommandProgram(settings, module)
     if hasattr(module, "map"):
+        if settings.args:
+            raise UnusableJob(
+                "plain functions take no ARGS: define their settings in the job's file"
+            )
         return PlainProgram(settings, module)
     raise UnusableJob(
         'the file must define a function called map, a command as in mapper = "cat", or a subclass of App or '

@@ -5,20 +5,17 @@ from __future__ import annotations
 import codecs
 import contextlib
 import os
-import re
 from pathlib import Path
 from typing import Any, BinaryIO
 
 from distlab.core import Store
 from distlab.jobs import UnusableJob, failure_in_job
 from distlab.jobs.mapreduce.commands import run_command
+from distlab.jobs.mapreduce.jobconf import PARTITIONER, SORT_VALUES, JobConf
 from distlab.jobs.mapreduce.program import Settings
 from distlab.jobs.mapreduce.streaming import ROLES, StreamingProgram
 
-_UNSUPPORTED = ("hadoop_input_format", "hadoop_output_format", "partitioner", "libjars", "archives")
-_CHANGES_RESULTS = re.compile(
-    r"stream\.|map(red|reduce)?\..*(partition|comparator|separator|delimiter)|textinputformat\."
-)
+_UNSUPPORTED = ("hadoop_input_format", "hadoop_output_format", "libjars", "archives")
 _RUNNER_OPTIONS = (
     "args",
     "runner",
@@ -47,24 +44,31 @@ class MRJobProgram(StreamingProgram):
         if not steps:
             raise UnusableJob(f"{cls.__name__} has no steps: define mapper, reducer or steps")
         self._step = steps[settings.step]
-        conf = options["jobconf"] | self._step.get("jobconf", {})
-        if name := _unsupported(job, self._step, conf):
+        if name := _unsupported(job, self._step):
             raise UnusableJob(f"{name} is not supported; this program needs one of mrjob's runners")
         self.roles = self._step.keys() & ROLES
-        self.sorts_values = bool(options["sort_values"])
-        reduces = conf.get("mapreduce.job.reduces", conf.get("mapred.reduce.tasks"))
-        self.reduces = None if reduces is None else int(reduces)
+        given = options["jobconf"] | self._step.get("jobconf", {})
+        if job.partitioner():
+            given[PARTITIONER] = job.partitioner()
+        conf = JobConf(given)
+        if options["sort_values"]:
+            with_sorting = JobConf(SORT_VALUES | given)
+            # Without settings of its own, sorting whole lines has the same effect, and leaves them unchanged.
+            self.sorts_values = not (conf.sets_keys or conf.notes)
+            conf = conf if self.sorts_values else with_sorting
+        self.configure(conf)
+        self.reduces = conf.reduces
+        if conf.reduces is None and (
+            conf.sets_keys or _reduces_across_keys(job.steps()[settings.step])
+        ):
+            self.reduces = 1  # Hadoop's default
         self.has_reducer = "reducer" in self.roles and self.reduces != 0
         self._files: list[str] = options["upload_files"] + options["upload_dirs"]
         self._args = [
             str(_existing(each["path"])) if isinstance(each, dict) else each
             for each in job._non_option_kwargs()["extra_args"]
         ]
-        self._environment = {
-            key.replace(".", "_"): str(value).lower() if isinstance(value, bool) else str(value)
-            for key, value in (conf | (job.options.cmdenv or {})).items()
-            if value is not None
-        }
+        self._environment = conf.environment | (job.options.cmdenv or {})
 
     def prepare(self, store: Store, inputs: tuple[str, ...]) -> tuple[bytes, ...]:
         """Link the program's FILES and DIRS into its working directory."""
@@ -101,6 +105,10 @@ class MRJobProgram(StreamingProgram):
         raise failure_in_job(failure, None, [f"in the {role} of step {self.settings.step + 1}"])
 
 
+def _reduces_across_keys(step: Any) -> bool:
+    return any(step[name] for name in ("reducer_init", "reducer_final", "reducer_cmd"))
+
+
 def _existing(name: str) -> Path:
     path = Path(os.path.expandvars(name)).expanduser().absolute()
     if not path.exists():
@@ -108,7 +116,7 @@ def _existing(name: str) -> Path:
     return path
 
 
-def _unsupported(job: Any, step: dict[str, Any], conf: dict[str, Any]) -> str | None:
+def _unsupported(job: Any, step: dict[str, Any]) -> str | None:
     if step["type"] != "streaming":
         return f"a {step['type']} step"
     if step.get("input_manifest"):
@@ -119,4 +127,4 @@ def _unsupported(job: Any, step: dict[str, Any], conf: dict[str, Any]) -> str | 
     for name in _RUNNER_OPTIONS:
         if value := getattr(job.options, name, None):
             return f"{name}={value} in ARGS"
-    return next((f"the jobconf {key}" for key in conf if _CHANGES_RESULTS.match(key)), None)
+    return None

@@ -17,6 +17,13 @@ from distlab.jobs import JobFailed, JobFile, UnusableJob, shown
 from distlab.jobs.mapreduce.splits import Segment
 
 Partitioner = Callable[[bytes, int], int]
+_HADOOP_NAMES = {
+    "partition": "an App can define its partitions. If it means something else, rename it",
+    "partitioner": "Hadoop Streaming commands and mrjob take one",
+    "jobconf": "Hadoop Streaming commands and mrjob take it",
+    "inputformat": "the job needs Hadoop, because only lines are read here",
+    "outputformat": "the job needs Hadoop, because only lines are written here",
+}
 
 
 class Settings(Struct, frozen=True):
@@ -47,6 +54,12 @@ class Program(ABC):
     has_reducer = True
     reduces: int | None = None
     """The number of reduce tasks, if the program needs a particular one."""
+    maps: int | None = None
+    """The number of map tasks, if the program asks for one."""
+    maps_any_lines = False
+    """Whether it keeps nothing between lines, so that even a small file can be divided among tasks."""
+    notes: Sequence[str] = ()
+    """What the command must tell the user about this step."""
 
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
@@ -105,11 +118,13 @@ def too_many(limit: int) -> str:
     return f"there are more bad records than SKIP={limit} allows"
 
 
-def refuse_names(module: ModuleType, expected: dict[str, str]) -> None:
+def refuse_names(
+    module: ModuleType, expected: dict[str, str], supported: Sequence[str] = ()
+) -> None:
     """Refuse a name that this kind of program would silently ignore. ``expected`` maps it to the right name."""
     for name, right in expected.items():
         if hasattr(module, name) and not hasattr(module, right):
             raise UnusableJob(f"the file defines {name}; in this kind of job, call it {right}")
-    for name in ("partition", "partitioner", "inputformat", "outputformat", "jobconf"):
-        if hasattr(module, name):
-            raise UnusableJob(f"{name} is not supported in this kind of job: remove or rename it")
+    for name, advice in _HADOOP_NAMES.items():
+        if hasattr(module, name) and name not in supported:
+            raise UnusableJob(f"{name} is not supported in this kind of job: {advice}")

@@ -64,6 +64,31 @@ def splits_of(files: Iterable[tuple[str, Iterable[bytes]]], size: int) -> Iterat
     yield _object(header, held)
 
 
+def spread(splits: list[bytes], count: int, *, divides_files: bool) -> list[bytes]:
+    """Return the same lines in about ``count`` objects, so that a slow mapper can use all workers on a small input."""
+    segments = [segment for split in splits for segment in segments_in(split)]
+    share = max(1, -(-sum(len(each.lines) for each in segments) // count))
+    tasks: list[list[Segment]] = [[]]
+    used = 0
+    for file, first, lines in segments:
+        start = 0
+        while True:
+            if used >= share and lines:
+                tasks.append([])
+                used = 0
+            end = start + share - used if divides_files else len(lines)
+            tasks[-1].append(Segment(file, first + start, lines[start:end]))
+            used += len(tasks[-1][-1].lines)
+            start = end
+            if start >= len(lines):
+                break
+    objects = []
+    for task, own in enumerate(tasks):
+        header = Header(task, [(each.file, each.first, len(each.lines)) for each in own])
+        objects.append(_object(header, [line + b"\n" for each in own for line in each.lines]))
+    return objects
+
+
 def _object(header: Header, blocks: list[bytes]) -> bytes:
     return b"".join([json.dumps(header).encode(), b"\n", *blocks])
 

@@ -1,4 +1,4 @@
-"""Programs that follow Hadoop Streaming: they read and write lines, and a line's key ends at its first tab."""
+"""Programs that follow Hadoop Streaming: they read and write lines, whose keys :mod:`.jobconf` defines."""
 
 from __future__ import annotations
 
@@ -10,13 +10,15 @@ import sys
 from abc import abstractmethod
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator
+from functools import partial
+from itertools import chain
 from pathlib import Path
-from types import ModuleType
 from typing import BinaryIO
 
-from distlab.jobs import JobFailed, UnusableJob
-from distlab.jobs.mapreduce.commands import run_command
-from distlab.jobs.mapreduce.program import Program, Settings, refuse_names
+from distlab.jobs import JobFailed
+from distlab.jobs.mapreduce.bad_lines import find_bad_lines, without
+from distlab.jobs.mapreduce.jobconf import Format, JobConf
+from distlab.jobs.mapreduce.program import Partitioner, Program
 from distlab.jobs.mapreduce.rows import terminated
 from distlab.jobs.mapreduce.splits import Segment
 
@@ -26,32 +28,71 @@ _COUNTER = re.compile(rb"reporter:counter:([^,]*),([^,]*),(-?\d+)\s*")
 
 class StreamingProgram(Program):
     roles: Collection[str]
+    conf: JobConf
     sorts_values = False
+    """Whether each key's lines are sorted, without any of the settings that define keys."""
+
+    def configure(self, conf: JobConf) -> None:
+        self.conf = conf
+        self.notes = conf.notes
+        self.maps = conf.maps
+        self._raw_keys: dict[bytes, bytes] = {}
+        """The key that each result of the job's comparator stands for."""
 
     @abstractmethod
     def execute(self, role: str, stdin: BinaryIO, stdout: BinaryIO, stderr: BinaryIO) -> None:
         """Run the mapper, combiner or reducer. Raises ``JobFailed``."""
 
     def map_only(self, task: int, segments: Iterable[Segment], out: BinaryIO) -> None:
-        if "combiner" in self.roles:
+        if "combiner" in self.roles and self.conf.reduces != 0:
             out.writelines(self.map(task, segments).values())
             return
         for output in self._mapped(task, segments):
-            shutil.copyfileobj(output, out)
+            self._write(output, out, self.conf.mapped)
 
     def map(self, task: int, segments: Iterable[Segment]) -> dict[bytes, bytes]:
-        groups = self._grouped(self._mapped(task, segments))
-        if "combiner" in self.roles:
+        mapped = self.conf.mapped
+        groups = self._grouped(self._mapped(task, segments), mapped)
+        if "combiner" in self.roles and groups:
+            # A combiner writes the lines that it reads. If their separator is not the mapper's, it is a reducer's.
+            combined = self.conf.reduced._replace(joiner=mapped.joiner)
             with self._output("combiner", (groups.pop(key) for key in sorted(groups))) as output:
-                groups = self._grouped([output])
+                groups = self._grouped(
+                    [output], mapped if mapped.separator == mapped.joiner else combined
+                )
         return groups
 
+    def partitions(self, keys: list[bytes], partition_of: Partitioner) -> list[list[bytes]]:
+        if not self.conf.has_partitioner:
+            return super().partitions(keys, partition_of)
+        return super().partitions(keys, self.conf.partition_of)
+
     def partition_key(self, key: bytes) -> bytes:
-        return key.partition(b"\0\0")[0] if self.sorts_values else key
+        return key.partition(b"\0\0")[0] if self.sorts_values else self._raw_keys.get(key, key)
 
     def reduce(self, task: int, values: BinaryIO, out: BinaryIO) -> None:
+        # Hadoop discards whatever a reducer without input writes.
+        if not os.fstat(values.fileno()).st_size:
+            return
         self._describe_task("r", task)
-        self._run("reducer", values, out)
+        conf = self.conf
+        if "reducer" not in self.roles:
+            shutil.copyfileobj(values, out)
+        elif conf.sets_output:
+            with self.settings.temporary_file() as output:
+                self._run("reducer", values, output)
+                output.seek(0)
+                self._write(output, out, conf.reduced)
+        else:
+            self._run("reducer", values, out)
+
+    def _write(self, output: BinaryIO, out: BinaryIO, form: Format) -> None:
+        """Copy a task's last output to its result, with the separator of the job's output."""
+        form = form._replace(joiner=self.conf.reduced.joiner)
+        if self.conf.sets_output or form.separator != form.joiner:
+            out.writelines(form.split(line)[1] for line in output)
+        else:
+            shutil.copyfileobj(output, out)
 
     def _describe_task(self, phase: str, task: int) -> None:
         os.environ.update(
@@ -61,8 +102,14 @@ class StreamingProgram(Program):
             mapreduce_job_reduces=str(self.settings.reduces if self.has_reducer else 0),
         )
 
-    def _grouped(self, outputs: Iterable[BinaryIO]) -> dict[bytes, bytes]:
+    def _grouped(self, outputs: Iterable[BinaryIO], form: Format) -> dict[bytes, bytes]:
+        """Return the lines for the reducer, under keys that sort in the job's order."""
         groups: dict[bytes, bytearray] = defaultdict(bytearray)
+        if self.conf.sets_keys:
+            for key, line in map(form.split, chain.from_iterable(outputs)):
+                groups[key] += line
+            self._raw_keys = {self.conf.order_of(key): key for key in groups}
+            return {order: bytes(groups[key]) for order, key in self._raw_keys.items()}
         sorts_values = self.sorts_values
         for output in outputs:
             for line in output:
@@ -87,33 +134,19 @@ class StreamingProgram(Program):
                 yield output
 
     def _good_lines(self, segment: Segment, failure: JobFailed) -> list[bytes]:
-        """Find the lines on which the mapper fails by bisection, and reject them."""
+        """Find the lines on which the mapper fails, and reject them."""
         file, first, lines = segment
         whole = JobFailed(f"{failure}\n  input: {file}, lines {first} to {first + len(lines) - 1}")
         if not lines or self._failure_on([]):
             raise JobFailed(
                 f"{whole if lines else failure}\n  The mapper also fails without input."
             )
-        good: list[bytes] = []
-        start = 0
-        latest: JobFailed | None = failure
-        while latest:
-            # Each trial includes the earlier lines, because a mapper may need them, such as a CSV header.
-            low, high = start, len(lines)
-            while high - low > 1:
-                middle = (low + high) // 2
-                if self._failure_on(good + lines[start:middle]):
-                    high = middle
-                else:
-                    low = middle
-            confirmed = self._failure_on(good + lines[start:high])
-            if not confirmed or low == high:
-                raise whole
-            self.reject(confirmed, file, first + low, lines[low])
-            good += lines[start:low]
-            start = high
-            latest = self._failure_on(good + lines[start:])
-        return good + lines[start:]
+        bad = find_bad_lines(lines, self._failure_on, self.settings.skip - len(self.skipped) + 1)
+        if not bad:
+            raise whole
+        for index, cause in bad.items():
+            self.reject(cause, file, first + index, lines[index])
+        return without(lines, list(bad))
 
     def _failure_on(self, lines: list[bytes]) -> JobFailed | None:
         counted = self.counters.copy()
@@ -149,9 +182,7 @@ class StreamingProgram(Program):
                 self._read_reports(stderr)
                 raise
             self.counters.update(self._read_reports(stderr))
-        size = stdout.seek(0, os.SEEK_END)
-        if size and os.pread(stdout.fileno(), 1, size - 1) != b"\n":
-            stdout.write(b"\n")
+        _end_lines(stdout)
 
     def _read_reports(self, stderr: BinaryIO) -> Counter[str]:
         """Return the counters in a command's standard error, and copy its other lines to the worker's log."""
@@ -166,27 +197,15 @@ class StreamingProgram(Program):
         return counters
 
 
-class CommandProgram(StreamingProgram):
-    kind = "Hadoop Streaming commands"
-    reduces = 1  # Hadoop's default, on which a reducer such as "wc -l" relies
-
-    def __init__(self, settings: Settings, module: ModuleType) -> None:
-        super().__init__(settings)
-        refuse_names(module, {"reduce": "reducer", "combine": "combiner"})
-        self._directory = Path(module.__file__ or "").parent
-        self._commands: dict[str, str] = {}
-        for role in ROLES:
-            command = getattr(module, role, None)
-            if command in (None, "NONE"):
-                continue
-            if not isinstance(command, str) or not command.strip():
-                raise UnusableJob(f'{role} must be a command, as in {role} = "cat"')
-            if command == "aggregate" or command.startswith("org.apache."):
-                raise UnusableJob(f"the Java {role} {command} is not supported: use a command")
-            self._commands[role] = command
-        self.roles = self._commands.keys()
-        self.has_reducer = "reducer" in self.roles
-
-    def execute(self, role: str, stdin: BinaryIO, stdout: BinaryIO, stderr: BinaryIO) -> None:
-        with contextlib.chdir(self._directory):
-            run_command(self._commands[role], stdin, stdout, stderr)
+def _end_lines(output: BinaryIO) -> None:
+    """End every line with LF. In a command's output, Hadoop also takes CR and CRLF for the end of a line."""
+    output.seek(0)
+    if any(b"\r" in block for block in iter(partial(output.read, 1 << 20), b"")):
+        output.seek(0)
+        text = output.read().replace(b"\r\n", b"\n").replace(b"\r", b"\n")
+        output.seek(0)
+        output.truncate()
+        output.write(text)
+    size = output.seek(0, os.SEEK_END)
+    if size and os.pread(output.fileno(), 1, size - 1) != b"\n":
+        output.write(b"\n")

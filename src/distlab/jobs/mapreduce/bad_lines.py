@@ -1,0 +1,70 @@
+"""Finds the lines on which a mapper fails, although it only reports that a whole run has failed.
+
+A line is bad if the mapper accepts the good lines before it, but not those and the line. Testing that for each line
+would repeat the whole split each time. The trials therefore get only the first and the latest good lines, such as a
+CSV header. If a sample of their findings does not hold with all earlier lines, the search is repeated with those.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from distlab.jobs import JobFailed
+
+Trial = Callable[[list[bytes]], JobFailed | None]
+"""Runs the mapper, and returns its failure."""
+_CONTEXT = 50
+
+
+def find_bad_lines(lines: list[bytes], trial: Trial, most: int) -> dict[int, JobFailed]:
+    """Return the failures of the first ``most`` bad lines, by index. It is empty if no line is to blame."""
+    for context in (_CONTEXT, len(lines)):
+        bad = _search(lines, trial, most, context)
+        if bad and _holds(lines, trial, list(bad), is_complete=len(bad) < most):
+            return bad
+        if len(lines) <= 2 * _CONTEXT:
+            break
+    return {}
+
+
+def without(lines: Sequence[bytes], indexes: Sequence[int]) -> list[bytes]:
+    left_out = set(indexes)
+    return [line for index, line in enumerate(lines) if index not in left_out]
+
+
+def _search(lines: list[bytes], trial: Trial, most: int, context: int) -> dict[int, JobFailed]:
+    """Move through the lines in steps, which halve after a failure and double after a success."""
+    bad: dict[int, JobFailed] = {}
+    good: list[bytes] = []
+    start = 0
+    step = max(1, len(lines) // 2)
+    is_narrowing = False
+    while start < len(lines) and len(bad) < most:
+        before = good[:context] + good[max(context, len(good) - context) :]
+        chunk = lines[start : start + step]
+        failure = trial(before + chunk)
+        if failure is None:
+            good += chunk
+            start += len(chunk)
+            is_narrowing &= step > 1
+            step = (step + 1) // 2 if is_narrowing else 2 * step
+        elif len(chunk) > 1:
+            step = (len(chunk) + 1) // 2
+            is_narrowing = True
+        elif trial(before):
+            return {}
+        else:
+            # The next bad line is probably about as far away as this one was.
+            step = max(1, start - next(reversed(bad), -1) - 1)
+            bad[start] = failure
+            start += 1
+            is_narrowing = False
+    return bad
+
+
+def _holds(lines: list[bytes], trial: Trial, bad: list[int], is_complete: bool) -> bool:
+    sample = {bad[-1], *(bad[(1 << power) - 1] for power in range(len(bad).bit_length()))}
+    for index in sample:
+        if not trial([*without(lines[:index], bad), lines[index]]):
+            return False
+    return not trial(without(lines if is_complete else lines[: bad[-1]], bad))
