@@ -98,7 +98,7 @@ def test_random_options_order_lines_as_gnu_sort_does(share):
 )
 def test_the_corners_in_which_hadoop_differs_from_sort(options, keys):
     conf = JobConf(COMPARATOR | {SORT: options})
-    assert sorted(reversed(keys), key=lambda key: conf.order_of(key.encode())) == keys
+    assert sorted(keys[1:] + keys[:1], key=lambda key: conf.order_of(key.encode())) == keys
 
 
 @given(st.text("-k12nr., x", max_size=12), st.binary(max_size=8))

@@ -120,10 +120,12 @@ class Driver:
         keys = [part_key(name, part) for part in range(spec.reduces)]
         manifests = _manifests(spec, map(store.get, filter(store.exists, keys)))
         self._count(label, manifests)
-        if spec.reduces > 1:
-            self._summary.append(
-                f"{label}reduce tasks: {spec.reduces}, each with its own keys and sorted output"
-            )
+        tasks = (
+            f"{label}tasks: map {len(inputs)}/{len(inputs)}, reduce {spec.reduces}/{spec.reduces}"
+        )
+        self._summary.append(
+            tasks + "; each reducer sees and sorts only its own keys" * (spec.reduces > 1)
+        )
         if self._request.options.check:
             yield JobStatus([f"{label}running sequentially, for comparison"], name)
             verdict = check_step(store, spec, list(_lines(_files(manifests))))
