@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import linecache
 import os
 import reprlib
@@ -11,6 +12,7 @@ from collections.abc import Sequence
 
 from distlab.core.errors import StudentError
 
+FULL_DISK = (errno.ENOSPC, errno.EDQUOT)
 _NOT_THE_USERS = ("distlab", "grading")
 LIBRARIES = (sysconfig.get_path("stdlib"), sysconfig.get_path("purelib"), "<")
 _MAX_FRAMES = 8

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import os
 import re
+from pathlib import Path
 
 import distlab
 from distlab.cli.program import FAILED, USAGE
@@ -11,8 +13,25 @@ from distlab.grade.lab import Lab
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import root
 from distlab.jobs import JobFailed, UnusableJob
-from distlab.jobs.errors import LIBRARIES, described
-from distlab.live import Failure
+from distlab.jobs.errors import FULL_DISK, LIBRARIES, described
+from distlab.live import Failure, ProgramError
+
+
+def is_about_a_full_disk(error: Exception) -> bool:
+    """The cause may have crossed processes as text. An error in the user's own line may be about another disk."""
+    text = error.failure.reason if isinstance(error, ProgramError) else str(error)
+    return ", line " not in text and any(os.strerror(code) in text for code in FULL_DISK)
+
+
+def report_full_disk(screen: Screen, out: Path, resumes: bool) -> int:
+    advice = "Free some space, and repeat the command to continue from the last checkpoint"
+    if not resumes:
+        advice = "It also needs room there for its decompressed input and its shuffle: free some, or choose another OUT"
+    return report(
+        screen,
+        UnusableJob.__name__,
+        f"the job has stopped, because the disk of {out} is full.\n{advice}",
+    )
 
 
 def report_failure(screen: Screen, lab: Lab, failure: Failure) -> int:
@@ -50,4 +69,4 @@ def report(screen: Screen, kind: str, text: str) -> int:
     text = re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", lambda found: ascii(found[0])[1:-1], text)
     first, *more = adapt_commands(text).splitlines()
     screen.lines([styled(first, "bad"), *map(styled, more)])
-    return USAGE if kind == UnusableJob.__name__ else FAILED
+    return FAILED if kind == JobFailed.__name__ else USAGE

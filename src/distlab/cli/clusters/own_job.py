@@ -12,7 +12,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from distlab.cli.clusters.doubts import doubts
-from distlab.cli.clusters.job_failures import report, report_failure
+from distlab.cli.clusters.job_failures import (
+    is_about_a_full_disk,
+    report,
+    report_failure,
+    report_full_disk,
+)
 from distlab.cli.clusters.job_nodes import preloading
 from distlab.cli.clusters.preparation import why_not
 from distlab.cli.clusters.screens import Head, painter
@@ -23,6 +28,7 @@ from distlab.cli.program import INTERRUPTED, PASSED, usage
 from distlab.cli.state_folder import own_folder
 from distlab.cli.terminal.screen import Screen, styled
 from distlab.cli.views.live_parts import whose_parts
+from distlab.core.errors import DistlabError
 from distlab.core.overlay import text_of
 from distlab.core.values import MS
 from distlab.faults import QUIET
@@ -81,10 +87,14 @@ def run_job(lab: Lab, solution: str, command: JobCommand) -> int:
     try:
         with preloading(host, solution, _ignored(jobs, command), jobs.preloaded):
             return _run(screen, host, jobs, solution, command)
-    except (JobFailed, UnusableJob) as error:
-        return report(screen, type(error).__name__, str(error))
-    except ProgramError as error:
-        return report_failure(screen, lab, error.failure)
+    except (DistlabError, OSError) as error:
+        if is_about_a_full_disk(error):
+            return report_full_disk(screen, command.out, jobs.resumes)
+        if isinstance(error, ProgramError):
+            return report_failure(screen, lab, error.failure)
+        if isinstance(error, JobFailed | UnusableJob):
+            return report(screen, type(error).__name__, str(error))
+        raise
     except KeyboardInterrupt:
         then = "continues from the last checkpoint" if jobs.resumes else "starts the job again"
         screen.say(f"stopped. The same command {then}.")

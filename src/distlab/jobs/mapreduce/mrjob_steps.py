@@ -10,6 +10,7 @@ from typing import Any, BinaryIO
 
 from distlab.core import Store
 from distlab.jobs import UnusableJob, failure_in_job
+from distlab.jobs.errors import FULL_DISK
 from distlab.jobs.mapreduce.commands import run_command
 from distlab.jobs.mapreduce.jobconf import PARTITIONER, SORT_VALUES, JobConf
 from distlab.jobs.mapreduce.program import Settings
@@ -98,6 +99,8 @@ class MRJobProgram(StreamingProgram):
                 job = self._cls([f"--{role}", f"--step-num={self.settings.step}", *self._args])
                 job.sandbox(stdin, stdout, stderr).execute()
             except (Exception, SystemExit) as error:
+                if isinstance(error, OSError) and error.errno in FULL_DISK:
+                    raise  # no record is to blame, so none may be skipped
                 failure = error
             else:
                 return
