@@ -49,6 +49,7 @@ FOR_LAB_AUTHORS = (
     "distlab.batch.job_array",
     "distlab.batch.notation",
     "distlab.batch.protocol",
+    "distlab.batch.slurm.launch",
     "distlab.batch.tables",
     "distlab.hosted",
     "distlab.hosted.labs",

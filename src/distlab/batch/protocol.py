@@ -14,6 +14,8 @@ from distlab.core.values import Address, Operation
 MASTER: Final = Address("am")
 MAX_TASKS: Final = 10_000
 MAX_NUMBER: Final = 10**9
+MAX_COMMAND_BYTES: Final = 1 << 20
+DEFAULT_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 Number = Annotated[int, Meta(ge=0, le=MAX_NUMBER)]
 Name = Annotated[str, Meta(max_length=100)]
@@ -53,6 +55,54 @@ class Submit(Operation, frozen=True):
     requeue: bool = True
     token: Name = ""
     """A random string, with which a repeated request returns the first one's ID."""
+
+
+class After(StrEnum):
+    """The types of Slurm's dependencies."""
+
+    START = "after"
+    OK = "afterok"
+    NOT_OK = "afternotok"
+    ANY = "afterany"
+    CORRESPONDING = "aftercorr"
+    SINGLETON = "singleton"
+
+
+class Condition(Struct, frozen=True, forbid_unknown_fields=True):
+    kind: After
+    job: Number = 0
+    task: Number | None = None
+
+    def __str__(self) -> str:
+        if self.kind is After.SINGLETON:
+            return self.kind.value
+        return f"{self.kind}:{self.job}" + ("" if self.task is None else f"_{self.task}")
+
+
+class Dependency(Struct, frozen=True, forbid_unknown_fields=True):
+    conditions: Annotated[tuple[Condition, ...], Meta(max_length=MAX_TASKS)] = ()
+    is_any_enough: bool = False
+
+
+class SubmitScript(Submit, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    """Accept a batch script, whose name and arguments are in ``command``. Each task of an array takes a job ID.
+
+    It is a separate operation so that an older cluster refuses it, and a spool that contains it.
+    """
+
+    script: OsText
+    input: OsText = os.devnull
+    output: OsText = "slurm-%j.out"
+    error: OsText = "slurm-%j.out"
+    """The three files are Slurm's patterns, relative to ``directory``."""
+    appends: bool = False
+    dependency: Dependency = Dependency()
+    project: OsText = ""
+    """The directory in which the script's own ``sbatch`` finds the cluster."""
+
+    def id_offset(self, task: int) -> int:
+        """Return a task's job ID minus the array's. As in Slurm, the last task has the array's ID."""
+        return (self.array.index(task) + 1) % len(self.array) if self.array else 0
 
 
 class Cancel(Operation, frozen=True):
@@ -126,6 +176,11 @@ class JobInfo(Struct, frozen=True, kw_only=True):
 
 def log_file(directory: str | Path, task: int, attempt: int) -> Path:
     return Path(directory, f"{task}.{attempt}.log")
+
+
+def output_links(log: Path) -> tuple[Path, Path]:
+    """Return the symbolic links to the output file and the error file of a script's attempt. Either may be missing."""
+    return log.with_suffix(".out.log"), log.with_suffix(".err.log")
 
 
 class QueueInfo(Struct, frozen=True, kw_only=True):
