@@ -11,7 +11,8 @@ import time
 from pathlib import Path
 from typing import Final
 
-from distlab.batch.protocol import State, Submit, TaskInfo, log_file
+from distlab.batch.protocol import State, Submit, SubmitScript, TaskInfo, log_file
+from distlab.batch.slurm.launch import task_variables
 from distlab.core import Job, JobContext, Steps, Store
 from distlab.core.errors import StoreUnavailable
 from grading.lab3_scheduler.playground.command import Command, Ending, run_command
@@ -100,14 +101,15 @@ class RunAttempt(Job, frozen=True):
         return f"its container was lost {len(lost)} times" if len(lost) >= MAX_LOSSES else ""
 
     def _variables(self, job: Submit, attempt: int) -> dict[str, object]:
-        variables = {
+        variables: dict[str, object] = {
             "DISTLAB_JOB_ID": self.job,
             "DISTLAB_TASK_ID": self.task,
             "DISTLAB_ATTEMPT": attempt,
             "DISTLAB_NODE": self.container.lease.node,
-            "SLURM_JOB_ID": self.job,
-            "SLURM_CPUS_PER_TASK": job.cpus,
         }
+        if isinstance(job, SubmitScript):
+            return variables | task_variables(job, self.job, self.task, attempt)
+        variables |= {"SLURM_JOB_ID": self.job, "SLURM_CPUS_PER_TASK": job.cpus}
         if job.array:
             variables |= {"SLURM_ARRAY_JOB_ID": self.job, "SLURM_ARRAY_TASK_ID": self.task}
         return variables

@@ -11,6 +11,7 @@ from typing import Any
 from msgspec import structs
 
 from distlab.batch.protocol import MASTER, ClusterInfo
+from distlab.batch.slurm.launch import GENERATED_FILES
 from distlab.batch.tables import queue_lines
 from distlab.core import SECOND, Address
 from distlab.core.cluster import Cluster, Member
@@ -53,7 +54,7 @@ def playground(
         about.append("without 3E1, the death of the resource manager restarts all running tasks")
     cluster = _cluster(settings, parts, str(spool))
     copies = [
-        Copies([MASTER], folder=spool, unlisted=["*.log"]),
+        Copies([MASTER], folder=spool, unlisted=["*.log", *GENERATED_FILES]),
         # These disks only count their nodes' starts, which matters to a manager that remembers the last one.
         Copies([MANAGER, MASTER, *settings.node_names], needed=0, restarts=[MANAGER]),
     ]

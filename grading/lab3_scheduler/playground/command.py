@@ -3,6 +3,9 @@
 A container ends with SIGKILL, so it cannot clean up. It therefore forks a *monitor*, which leaves the node's process
 group, starts the command, and kills all its processes as soon as the container's socket closes. If the monitor is
 killed instead, the container does that. If both are, the leader of the command's process group kills that group.
+
+A batch script leads its own group, as in Slurm, so a *guard* outside the group does the leader's work. Other commands
+do not, because ``setsid`` would then fork, and the task would end early.
 """
 
 from __future__ import annotations
@@ -26,7 +29,8 @@ import msgspec
 from msgspec import Struct
 
 from distlab.batch.notation import memory_text
-from distlab.batch.protocol import State, Submit, to_bytes
+from distlab.batch.protocol import DEFAULT_PATH, State, Submit, SubmitScript, to_bytes
+from distlab.batch.slurm import launch
 from distlab.live.system import process_tree
 
 GRACE_SECONDS: Final = 3
@@ -97,7 +101,9 @@ class _Monitor:
         self._output, self._commands_output = os.pipe()
         os.set_blocking(self._output, False)
         self._child_exits = _signal_pipe()
-        self._leader = process_tree.start_group_leader()
+        self._is_script = isinstance(command.job, SubmitScript)
+        self._guard = _start_guard() if self._is_script else process_tree.start_group_leader()
+        self._group = self._guard.pid
         self._started = self._memory_checked = time.monotonic()
         self._exit_code: int | None = None
 
@@ -105,13 +111,15 @@ class _Monitor:
         try:
             process = self._start()
         except OSError as error:
-            ending = _failure_to_start(self._command.job, error)
+            explain = _failure_of_script if self._is_script else _failure_to_start
+            ending = explain(self._command, error)
             self._log.write(f"distlab: {ending.reason}\n".encode())
         else:
             ending = self._supervise(process.pid)
-        with contextlib.suppress(OSError):  # the command may have killed its own group
-            os.killpg(self._leader.pid, signal.SIGKILL)
-        self._leader.wait()
+        for group in (self._group, self._guard.pid):
+            with contextlib.suppress(OSError):  # the command may have killed its own group
+                os.killpg(group, signal.SIGKILL)
+        self._guard.wait()
         process_tree.kill_descendants()
         self._copy_output()
         return ending
@@ -129,35 +137,64 @@ class _Monitor:
         # Nodes ignore SIGINT, and nohup ignores SIGHUP. A program would inherit that.
         for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
             signal.signal(number, signal.SIG_DFL)
+        if isinstance(job, SubmitScript):
+            return self._start_script(job, environment)
+        program = None
+        if not job.environment:  # a JSON request; Python's default path still takes precedence
+            environment[b"PATH"] = os.fsencode(":".join([DEFAULT_PATH, *os.get_exec_path()]))
+            if b"/" not in (name := to_bytes(job.command[0])):
+                program = shutil.which(name, path=os.defpath)
         return subprocess.Popen(
             list(map(to_bytes, job.command)),
+            executable=program,
             cwd=to_bytes(job.directory),
             env=environment,
             umask=job.umask,
             stdin=subprocess.DEVNULL,
             stdout=self._commands_output,
             stderr=self._commands_output,
-            process_group=self._leader.pid,
+            process_group=self._group,
         )
+
+    def _start_script(
+        self, job: SubmitScript, environment: Mapping[bytes, bytes]
+    ) -> subprocess.Popen[bytes]:
+        variables = {os.fsdecode(name): os.fsdecode(value) for name, value in environment.items()}
+        script = launch.prepare(job, variables, self._command.log)
+        process = subprocess.Popen(
+            script.command,
+            cwd=to_bytes(job.directory),
+            env=script.environment,
+            stdin=script.stdin,
+            stdout=script.stdout,
+            stderr=script.stderr,
+            process_group=0,
+        )
+        self._group = process.pid
+        assert self._guard.stdin
+        os.write(self._guard.stdin.fileno(), b"%d\n" % process.pid)
+        return process
 
     def _supervise(self, pid: int) -> Ending:
         while self._wait(pid):
             if self._exit_code is not None:
-                return _ending_of(self._exit_code)
-            if ending := self._command.interruption() or self._exceeded_limit():
+                return self._refusal() or _ending_of(self._exit_code)
+            if ending := self._command.interruption() or self._refusal() or self._exceeded_limit():
                 if ending.state is not State.OUT_OF_MEMORY:
                     self._terminate(pid)
                 return ending
         return Ending(State.PENDING)
 
+    def _refusal(self) -> Ending | None:
+        reason = self._is_script and launch.refusal(self._command.log)
+        return Ending(State.FAILED, reason) if reason else None
+
     def _terminate(self, pid: int) -> None:
         """Let all processes clean up. A shell exits at once, so it is not enough to wait for the first one."""
-        process_tree.terminate_descendants(self._leader.pid)
+        process_tree.terminate_descendants(self._group)
         deadline = time.monotonic() + GRACE_SECONDS
         while time.monotonic() < deadline and self._wait(pid):
-            if self._exit_code is not None and set(process_tree.descendants()) <= {
-                self._leader.pid
-            }:
+            if self._exit_code is not None and set(process_tree.descendants()) <= {self._guard.pid}:
                 return
 
     def _wait(self, pid: int) -> bool:
@@ -202,6 +239,18 @@ class _Monitor:
         return None
 
 
+def _start_guard() -> subprocess.Popen[bytes]:
+    """Start a process that reads a group's ID, and kills that group when its input closes."""
+    return subprocess.Popen(
+        "trap '' HUP INT TERM; read group || exit; read _; kill -s KILL -- -$group",
+        shell=True,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        process_group=0,
+    )
+
+
 def _signal_pipe() -> int:
     """Return a descriptor that becomes readable when a child exits."""
     reader, writer = os.pipe()
@@ -220,8 +269,18 @@ def _ending_of(code: int) -> Ending:
     )
 
 
-def _failure_to_start(job: Submit, error: OSError) -> Ending:
+def _failure_of_script(command: Command, error: OSError) -> Ending:
+    file = os.fsdecode(error.filename or "")
+    if Path(file).parent == command.log.parent:
+        reason = f"cannot run the script: {error.strerror}; check the interpreter in its #! line"
+    else:
+        reason = f"cannot open {file[-200:]!r}: {error.strerror}"
+    return Ending(State.FAILED, reason, 1)
+
+
+def _failure_to_start(command: Command, error: OSError) -> Ending:
     """Explain the error, with the exit code that a shell would return."""
+    job = command.job
     directory = os.fsdecode(to_bytes(job.directory))
     program = os.fsdecode(to_bytes(job.command[0]))
     if os.fsdecode(error.filename or "") == directory != program:

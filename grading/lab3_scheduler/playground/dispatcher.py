@@ -17,8 +17,18 @@ from typing import Final, NamedTuple
 from msgspec import structs
 
 from distlab.batch.client import Rejected
-from distlab.batch.protocol import State, Submit, TaskInfo, to_bytes
+from distlab.batch.protocol import (
+    MAX_COMMAND_BYTES,
+    After,
+    Condition,
+    State,
+    Submit,
+    SubmitScript,
+    TaskInfo,
+    to_bytes,
+)
 from distlab.core import SECOND, Outcome
+from grading.lab3_scheduler.playground.dependencies import Dependencies, Verdict
 from grading.lab3_scheduler.playground.extension import NODE_LEASE, KeptReport, RunningTask
 from grading.lab3_scheduler.playground.job import Job
 from grading.lab3_scheduler.playground.settings import Settings
@@ -28,7 +38,6 @@ from labs.lab3_scheduler.scheduling import Resources
 
 BATCH: Final = 200
 WAITING_JOBS: Final = 8
-MAX_COMMAND_BYTES: Final = 1 << 20
 
 
 class Application(NamedTuple):
@@ -43,6 +52,8 @@ class Dispatcher:
         self.jobs: dict[int, Job] = {}
         self.unfinished: dict[str, dict[int, Job]] = defaultdict(dict)
         """The jobs of each queue, oldest first."""
+        self._held: dict[int, Job] = {}
+        """The jobs with tasks that wait for a dependency, oldest first."""
         self._by_token: dict[str, Job] = {}
         self._applications: dict[str, Application] = {}
         self._name_suffix = os.urandom(4).hex()
@@ -58,6 +69,8 @@ class Dispatcher:
     def _load(self, number: int) -> Job:
         job = self.jobs[number] = Job(number, JobFiles(self._spool, number))
         self._by_token[job.token] = job
+        if job.held:
+            self._held[number] = job
         if job.unfinished:
             self.unfinished[job.queue][number] = job
         return job
@@ -70,16 +83,46 @@ class Dispatcher:
         queue = request.queue or next(iter(self.settings.queues))
         if reason := self.settings.why_impossible(queue, Resources(request.memory, request.cpus)):
             raise Rejected(reason)
-        text = b" ".join(map(to_bytes, (*request.command, request.directory, *request.environment)))
+        words = [*request.command, request.directory, *request.environment]
+        if isinstance(request, SubmitScript):
+            words += [request.script, request.input, request.output, request.error]
+            words += [request.project, request.name]
+            request = self._with_known_jobs(request)
+        text = b" ".join(map(to_bytes, words))
         if len(text) > MAX_COMMAND_BYTES:
             raise Rejected("a command and its environment may have 1 MiB: pass the rest in a file")
         if b"\0" in text:
             raise Rejected("a command and its environment cannot contain a null character")
-        number = next(reversed(self.jobs), 0) + 1
+        number = self.jobs[next(reversed(self.jobs))].ids.stop if self.jobs else 1
         while JobFiles(self._spool, number).directory.exists():  # it has a deleted job's results
             number += 1
         JobFiles(self._spool, number).create(structs.replace(request, queue=queue))
         return self._load(number).number
+
+    def _with_known_jobs(self, request: SubmitScript) -> SubmitScript:
+        """Check the dependency. It can name only earlier jobs, so there are no cycles."""
+        if len(set(request.array)) < len(request.array):
+            raise Rejected("an array has an index twice: remove one")
+        conditions = []
+        for condition in request.dependency.conditions:
+            if condition.kind is After.SINGLETON:
+                conditions.append(condition)
+                continue
+            try:
+                job, task = self.resolve(condition.job, condition.task)
+            except Rejected as error:
+                raise Rejected(f"--dependency={condition}: {error}") from None
+            conditions.append(Condition(condition.kind, job.number, task))
+        dependency = structs.replace(request.dependency, conditions=tuple(conditions))
+        return structs.replace(request, dependency=dependency)
+
+    def resolve(self, number: int, task: int | None) -> tuple[Job, int | None]:
+        """Return the job and task that a user means. The number may be the job ID of one task of a script's array."""
+        if number not in self.jobs and task is None:
+            for job in self.jobs.values():
+                if number in job.ids:
+                    return job, list(job.tasks)[number - job.number - 1]
+        return self.find(number, task), task
 
     def find(self, number: int, task: int | None) -> Job:
         if number not in self.jobs:
@@ -89,7 +132,7 @@ class Dispatcher:
         return self.jobs[number]
 
     def cancel(self, number: int, task: int | None) -> None:
-        job = self.find(number, task)
+        job, task = self.resolve(number, task)
         job.files.cancel(task)
         for each in job.tasks if task is None else [task]:
             job.end_if_cancelled(each)
@@ -138,7 +181,21 @@ class Dispatcher:
         """Return whether this incarnation of the master has started the application."""
         return app.endswith(self._name_suffix)
 
+    def _check_dependencies(self) -> None:
+        dependencies = Dependencies(self.jobs)
+        for job in list(self._held.values()):
+            for task, verdict, reason in dependencies.decisions(job) if job.held else ():
+                if verdict is Verdict.MET:
+                    job.release(task)
+                elif verdict is Verdict.FAILED:
+                    job.abandon(task, reason)
+                else:
+                    job.why_held = reason
+            if not job.held:
+                del self._held[job.number]
+
     def applications_to_start(self) -> Iterator[AppSpec]:
+        self._check_dependencies()
         if not all(self.is_ours(each.app) for each in self.all_running()):
             return  # a retry would overlap the attempt that is being killed
         for jobs in self.unfinished.values():

@@ -4,26 +4,31 @@
     7/3.1.json      the start of attempt 1 of task 3
     7/3.1.log       that attempt's output
     7/3.result      the task's result
-    7/3.cancel      a request to cancel the task; all.cancel is for the whole job
+    7/3.cancel      a request to cancel the task; all.cancel is for the whole job. It may contain a reason
+    7/bin/          for a batch script: its commands, such as srun. 7/slurm_script is the script
+    7/3.1.*.log     for a batch script: links to its output files, and the records of srun
 
-All files but the logs are created atomically and never change. No process therefore holds a lock that a pause could
-prolong, and if two attempts overlap, the first result counts.
+All files but the logs and programs are created atomically and never change. No process therefore holds a lock that
+a pause could prolong, and if two attempts overlap, the first result counts.
 """
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import msgspec
 from msgspec import Struct
 
-from distlab.batch.protocol import Submit, TaskInfo
+from distlab.batch.protocol import Submit, SubmitScript, TaskInfo
 from distlab.core.errors import DistlabError
 from distlab.live import INVENTORIES, FolderStore, Inventory
 
 _Record = TypeVar("_Record")
+_SUBMISSION: Any = Submit | SubmitScript
+_REASON: Any = str | None
 
 
 class Attempt(Struct, frozen=True):
@@ -54,7 +59,7 @@ class JobFiles:
         self._create(self.directory.with_suffix(".json"), submission)
 
     def submission(self) -> Submit:
-        return _read(self.directory.with_suffix(".json"), Submit)
+        return _read(self.directory.with_suffix(".json"), _SUBMISSION)
 
     def attempts(self, task: int) -> list[Attempt]:
         found: list[Attempt] = []
@@ -78,8 +83,16 @@ class JobFiles:
         file = self.directory / f"{result.task}.result"
         return result if self._create(file, result) else _read(file, TaskInfo)
 
-    def cancel(self, task: int | None) -> None:
-        self._create(self.directory / f"{'all' if task is None else task}.cancel", None)
+    def cancel(self, task: int | None, reason: str | None = None) -> None:
+        self._create(self.directory / f"{'all' if task is None else task}.cancel", reason)
+
+    def cancel_reason(self, task: int) -> str:
+        """Return why the cluster has canceled the task, or an empty string if a user has."""
+        for name in (task, "all"):
+            if (file := self.directory / f"{name}.cancel").exists():
+                with contextlib.suppress(DamagedFile):  # the request counts without its reason
+                    return _read(file, _REASON) or ""
+        return ""
 
     def is_cancelled(self, task: int) -> bool:
         return any((self.directory / f"{name}.cancel").exists() for name in ("all", task))

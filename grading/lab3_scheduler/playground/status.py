@@ -80,6 +80,8 @@ class Status:
             return "all nodes are down: see the cluster's terminal"
         if self._is_recovering:
             return "the application master has restarted, and is ending its old containers"
+        if len(job.held) == job.pending:
+            return job.why_held
         if len(job.running) >= job.max_running:
             return f"the array may run only {job.max_running} at a time"
         queue = settings.queues[job.queue]
