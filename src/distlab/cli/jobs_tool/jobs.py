@@ -12,6 +12,7 @@ import msgspec
 from distlab.batch import tables
 from distlab.batch.client import Client
 from distlab.cli.jobs_tool.logs import logs
+from distlab.cli.jobs_tool.sbatch import sbatch
 from distlab.cli.jobs_tool.selection import Selection, selections
 from distlab.cli.jobs_tool.submit import submit
 from distlab.cli.jobs_tool.wait import wait, wait_with_progress
@@ -33,7 +34,7 @@ class _Group(click.Group):
             return INTERRUPTED
 
 
-@click.group(cls=_Group, commands=[submit, logs, wait])
+@click.group(cls=_Group, commands=[submit, sbatch, logs, wait])
 def jobs() -> None:
     """Run commands on lab 3's scheduler. JOB is a job's ID such as 7, or one task such as 7_3."""
 

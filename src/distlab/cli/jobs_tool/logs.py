@@ -11,7 +11,7 @@ from pathlib import Path
 import click
 
 from distlab.batch.client import Client, Rejected
-from distlab.batch.protocol import JobInfo, TaskInfo, log_file
+from distlab.batch.protocol import JobInfo, TaskInfo, log_file, output_links
 from distlab.batch.tables import progress_text, task_name
 from distlab.cli.jobs_tool.selection import Selection, selections
 from distlab.cli.program import usage
@@ -31,26 +31,35 @@ def logs(selected: Sequence[Selection], follow: bool, attempt: int | None) -> No
         files = [log_file(job.log_directory, t.task, attempt or t.attempt) for t in job.tasks]
         if attempt and not any(map(Path.exists, files)):
             raise Rejected(f"there is no attempt {attempt}: see distlab jobs status {job.job}")
+        printed: set[Path] = set()  # the tasks of a script may share a file
         for task, file in zip(job.tasks, files, strict=True):
             if follow and not task.state.is_final:
                 _follow(client, job, task)
-            else:
-                _copy(file, 0)
+                continue
+            for each_file in map(Path.resolve, _files(file)):
+                if each_file not in printed:
+                    printed.add(each_file)
+                    _copy(each_file, 0)
         if not follow and not job.state.is_final:
             click.echo(f"distlab: {progress_text(job)}", err=True)
 
 
 def _follow(client: Client, job: JobInfo, task: TaskInfo) -> None:
-    attempt = position = 0
+    attempt = 0
+    positions: dict[Path, int] = {}
     polls = client.watch(job.job, task.task)
     while not task.state.is_final:
         next(polls, None)
         (task,) = client.show(job.job, task.task).tasks
         if attempt and task.attempt != attempt:
             click.echo(f"distlab: attempt {task.attempt} of {task_name(job, task)}", err=True)
-            position = 0
         attempt = task.attempt
-        position = _copy(log_file(job.log_directory, task.task, attempt), position)
+        for file in _files(log_file(job.log_directory, task.task, attempt)):
+            positions[file] = _copy(file, positions.get(file, 0))
+
+
+def _files(log: Path) -> list[Path]:
+    return [*output_links(log), log]
 
 
 def _copy(log: Path, start: int) -> int:
@@ -65,6 +74,10 @@ def _copy(log: Path, start: int) -> int:
 
 
 def last_lines(log: Path) -> list[str]:
+    return [line for file in _files(log) for line in _tail(file)][-5:]
+
+
+def _tail(log: Path) -> list[str]:
     if not log.exists():
         return []
     with log.open("rb") as file:

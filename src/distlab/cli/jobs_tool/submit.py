@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence
+import re
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +18,14 @@ from distlab.cli.jobs_tool.wait import wait_and_report, wait_with_progress
 from distlab.cli.paths import Typed
 from distlab.cli.program import INTERRUPTED, PASSED, usage
 from distlab.trace.labels import printable
+
+_SLURM_VARIABLES = {
+    "SLURM_ARRAY_JOB_ID",
+    "SLURM_ARRAY_TASK_ID",
+    "SLURM_CPUS_PER_TASK",
+    "SLURM_JOB_ID",
+    "SLURM_SUBMIT_DIR",
+}
 
 
 # Everything after the program's name belongs to the program, even "--help".
@@ -73,9 +82,10 @@ def submit(
     """
     if bool(command) == bool(wrap):
         usage("give either a command or --wrap, as in: distlab jobs submit echo hello")
-    for word in command[:2]:
-        _warn_of_directives(chdir / word)
     array = array or Array()
+    texts = [wrap] if wrap else [*command, *(_script_text(chdir / word) for word in command[:2])]
+    for note in differences_from_sbatch("\n".join(texts), is_array=bool(array.indexes)):
+        click.echo(f"distlab: {note}", err=True)
     job = submission(
         ["/bin/sh", "-c", wrap] if wrap else command,
         chdir.resolve(),
@@ -97,10 +107,23 @@ def submit(
         return INTERRUPTED
 
 
-def _warn_of_directives(script: Path) -> None:
+def differences_from_sbatch(text: str, *, is_array: bool) -> Iterator[str]:
+    """Yield a note for each of Slurm's habits in a command or script that has another result here."""
+    if re.search("(?m)^#SBATCH", text):
+        yield "#SBATCH lines are ignored: give them as options, or use distlab jobs sbatch"
+    used = set(re.findall(r"\bSLURM_[A-Z_]+", text))
+    if is_array and "SLURM_JOB_ID" in used:
+        yield "all tasks have the same SLURM_JOB_ID: for Slurm's meaning, use distlab jobs sbatch"
+    if missing := sorted(used - _SLURM_VARIABLES):
+        yield f"submit does not set {', '.join(missing)}: use distlab jobs sbatch"
+    if re.search(r"(?m)^[ \t]*srun\s", text):
+        yield "submit provides no srun: use distlab jobs sbatch"
+
+
+def _script_text(script: Path) -> str:
     with contextlib.suppress(OSError):
-        if not script.is_file():
-            return
-        with script.open("rb") as file:
-            if b"\n#SBATCH" in b"\n" + file.read(4096):
-                click.echo("distlab: #SBATCH lines are ignored: give them as options", err=True)
+        if script.is_file():
+            with script.open("rb") as file:
+                start = file.read(1 << 16)
+            return "" if b"\0" in start else start.decode(errors="replace")
+    return ""

@@ -53,7 +53,9 @@ def wait_with_progress(client: Client, selected: Sequence[Selection]) -> Iterato
 
 
 def _failures(job: JobInfo) -> Iterator[str]:
-    failed = [task for task in job.tasks if task.state not in (State.COMPLETED, State.CANCELLED)]
+    # A canceled task has a reason only if the user did not cancel it.
+    unremarkable = (State.COMPLETED, State.CANCELLED)
+    failed = [task for task in job.tasks if task.reason or task.state not in unremarkable]
     for task in failed[:_SHOWN_FAILURES]:
         name = task_name(job, task)
         yield f"  {name} {task.state}: {printable(task.reason)}"
