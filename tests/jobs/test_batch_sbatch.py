@@ -9,8 +9,9 @@ import msgspec
 import pytest
 
 from distlab.batch.protocol import After, Condition, Submit, SubmitScript
+from distlab.batch.slurm import srun
 from distlab.batch.slurm.arguments import parse_words, split_directive
-from distlab.batch.slurm.environment import SHIMS, task_variables
+from distlab.batch.slurm.environment import REFUSAL, SHIMS, task_variables
 from distlab.batch.slurm.options import SBATCH, SRUN
 from distlab.batch.slurm.patterns import expand, user_name
 from distlab.batch.slurm.request import build_request, choose_queue
@@ -238,6 +239,24 @@ def test_a_step_that_leaves_room_for_more_tasks_must_ask_for_one():
         check_step_cpus(values, job)
     with pytest.raises(ValueError, match="add -n 1"):
         check_step_cpus({"cpus-per-task": "2"}, job)
+
+
+@pytest.mark.parametrize(
+    ("words", "message", "fails_job"),
+    [
+        ([], "name a program", True),
+        (["no-such-program", ":", "b"], "heterogeneous", True),
+        (["no-such-program"], "not on the PATH", False),
+    ],
+)
+def test_only_a_refused_step_fails_its_job(
+    monkeypatch, capsys, tmp_path, words, message, fails_job
+):
+    monkeypatch.setattr("sys.argv", ["srun", *words])
+    monkeypatch.setenv(REFUSAL, str(tmp_path / "refusal"))
+    assert srun.main() == 2
+    assert message in capsys.readouterr().err
+    assert (tmp_path / "refusal").exists() == fails_job
 
 
 @pytest.mark.parametrize("text", ["#SBATCH -n1", "$SLURM_JOB_ID", "$SLURM_NTASKS", "srun ls"])
