@@ -61,7 +61,7 @@ hint:   ## show the next hint, or a function's next step  [LAB= PART= FUNCTION=]
 warmup: ## predict what happens next in recorded runs  [LAB=]
 quiz:   ## write questions about your own code, or sheets for a class  [PART=2d1 SEED= SUBMISSIONS= SECRET= OUT=]
 own:    ## see which known bugs your own test catches  [LAB=]
-live:   ## run a lab as real processes under real faults  [LAB= PART= INPUT= SOLUTION= KEEP=1 DATA= CONFIG= YES=1 HOSTS= METRICS=1 PORT= JOB= OUT= PARALLELISM= CRASH=1 FOLLOW=1 ARGS= REDUCES= SKIP= CHECK=1 QUEUE= TOPIC=]
+live:   ## run a lab as real processes under real faults  [LAB= PART= INPUT= SOLUTION= KEEP=1 DATA= CONFIG= YES=1 HOSTS= METRICS=1 PORT= JOB= OUT= PARALLELISM= CRASH=1 FOLLOW=1 ARGS= MAPS= REDUCES= SKIP= CHECK=1 QUEUE= TOPIC=]
 # BEGIN UNRELEASED before lab 11
 combine: ## run a capstone on your own earlier labs  [LAB=11 PART= SOLUTION= EARLIER=]
 # END UNRELEASED

@@ -15,7 +15,7 @@ LAB = Lab(
     live={"B": "jobs.live"},
     system=System(
         jobs=Jobs(
-            options=("args", "reduces", "skip", "check"),
+            options=("args", "maps", "reduces", "skip", "check"),
             only_for_crashes=("C",),
             preloaded=("own_job.launch",),
         ),

@@ -29,7 +29,8 @@ LAB = Lab(
             optional_parts=("E1",),
         ),
         jobs=Jobs(
-            options=("args", "reduces", "skip", "check", "queue"), solution_of="lab1_mapreduce"
+            options=("args", "maps", "reduces", "skip", "check", "queue"),
+            solution_of="lab1_mapreduce",
         ),
         modules=("playground", "own_job"),
     ),

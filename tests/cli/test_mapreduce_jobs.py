@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from distlab.cli.program import FAILED, USAGE
+from distlab.cli.program import FAILED, SETUP, USAGE
 from distlab.grade.solution import root
 from distlab.jobs import find_files
 from tests.cli.kept_log import until
@@ -50,6 +50,14 @@ def run(project, job, *options, code=0):
 def results(project):
     assert (project / "out/_SUCCESS").exists()
     return (project / "out/part-00000").read_bytes().splitlines()
+
+
+def test_a_full_disk_gets_a_plain_message_unless_the_user_writes_elsewhere(project):
+    full = "import tempfile, functools\nopened = functools.partial(open, '/dev/full', 'w+b', 0)\n"
+    full += "tempfile.TemporaryFile = lambda dir: opened()\n"
+    assert "the disk of out is full" in run(project, full + "mapper = 'cat'", code=SETUP)
+    elsewhere = "def map(line): open('/dev/full', 'wb', 0).write(b'x')"
+    assert "job.py, line 1" in run(project, elsewhere, code=FAILED)
 
 
 def test_the_examples_give_the_output_on_the_page(project):

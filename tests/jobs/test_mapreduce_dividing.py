@@ -31,8 +31,12 @@ def test_spreading_keeps_every_line_with_its_number(sizes, count, divides_files)
 @pytest.mark.parametrize(
     ("code", "expected"),
     [
-        ("import re, time\nWORD = re.compile('a')\nSTOP = set('abcd')\ncounters = {}", False),
-        ("seen = set()", True),
+        ("import re, time\nWORD = re.compile('a')\nSTOP = frozenset('ab')\ncounters = {}", False),
+        ("from decimal import Decimal\nfrom math import sqrt", False),
+        ("seen = set('abcd')", True),
+        ("class Lines:\n count = 0", True),
+        ("def count(): count.lines = 1", True),
+        ("from tests.jobs.job_files import raises", True),
         ("state = {'header': None}", True),
         ("def skip():\n global first\n first = False", True),
         ("def unique(line, seen=[]): pass", True),
@@ -81,6 +85,6 @@ def test_more_bad_lines_do_not_cost_a_pass_each(every):
 
 def test_a_line_that_needs_a_distant_one_is_not_blamed():
     def is_bad(line, earlier):
-        return line == 1500 or (line == 900 and 200 not in earlier)
+        return line in (10, 20, 1000, 1500) or (line == 900 and 200 not in earlier)
 
-    assert search(list(range(2000)), is_bad)[0] == [1500]
+    assert search(list(range(2000)), is_bad)[0] == [10, 20, 1000, 1500]

@@ -11,11 +11,19 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from distlab.core.objects import Objects
 from distlab.jobs import UnusableJob
 from distlab.jobs.mapreduce.jobconf import JobConf
 from distlab.jobs.mapreduce.key_fields import order_of, parse_options
 from distlab.testing import run_job
-from tests.jobs.job_files import directory_fixture, raises, reference_fixture, run_mapreduce
+from tests.jobs.job_files import (
+    directory_fixture,
+    mapreduce,
+    raises,
+    reference_fixture,
+    request_for,
+    run_mapreduce,
+)
 
 reference = reference_fixture("1")
 directory = directory_fixture()
@@ -149,6 +157,11 @@ def test_the_partitioner_keeps_a_key_s_first_fields_together_with_hadoop_s_hash(
             {"combiner": "cat"},
             ["a.1\tz.z", "a.2\t", "b\t"],
         ),
+        (
+            {"mapreduce.job.reduces": 1, "mapred.textoutputformat.separator": ","},
+            {"mapper": "tr . '\t'", "combiner": "cut -f1,2", "reducer": None},
+            ["a,2", "a,1", "b,"],
+        ),
         ({"my.name": True}, {"mapper": "echo $my_name"}, ["true"]),
         ({}, {"mapper": r"printf 'b\r\na\rc'"}, ["a", "b", "c"]),
         ({}, {"mapper": "true", "combiner": "echo none", "reducer": "echo none"}, []),
@@ -156,6 +169,28 @@ def test_the_partitioner_keeps_a_key_s_first_fields_together_with_hadoop_s_hash(
 )
 def test_separators_and_missing_roles_have_hadoop_s_effect(jobconf, roles, expected):
     assert commands(jobconf, ["b", "a.2", "a.1.z.z"], **roles) == expected
+
+
+@pytest.mark.parametrize(
+    ("code", "options", "tasks"),
+    [
+        ("def map(line): yield line", {}, 4),
+        ("seen = []\ndef map(line): yield line", {}, 1),
+        ("mapper = 'cat'", {}, 1),
+        ("mapper = 'cat'", {"maps": 2}, 2),
+    ],
+)
+def test_a_small_file_is_divided_only_if_that_is_safe_or_wanted(code, options, tasks):
+    request = request_for(code, b"1\n2\n3\n4\n", **options)
+    driver = mapreduce("driver").Driver(request, workers=4)
+    specs = []
+
+    def runtime(store, spec):
+        specs.append(spec)
+        yield ""
+
+    next(driver.run(runtime, Objects()))
+    assert (len(specs[0].inputs), specs[0].reduces) == (tasks, 1)
 
 
 def test_arguments_override_the_job_s_file():
@@ -179,7 +214,8 @@ def test_arguments_override_the_job_s_file():
         ({}, "-inputformat Mine", "-inputformat is not supported"),
         ({}, "-D name", "needs name=value"),
         ({}, "-input data", "name it with INPUT="),
-        ({}, "-files data/stop.txt", "put 'stop.txt' there"),
+        ({}, "-files data/stop.txt", "put 'data/stop.txt' there"),
+        ({}, "-files /dev/null#job.py", "as 'job.py'"),
         ({}, "--top 3", "'--top' in ARGS is unknown"),
     ],
 )
@@ -225,6 +261,8 @@ class Top(MRJob):
             '"b"\t[2]\n"a"\t[9, 10]\n',
         ),
         (f"JOBCONF = {COMPARATOR | {FIELDS: 2, SORT: '-k2,2n'}}", '"b"\t[2]\n"a"\t[9, 10]\n'),
+        ("def reducer(self, key, values): print(key)", "a\nb\n"),
+        ("def reducer_init(self): print('starting')", '"a"\t[9, 10]\n"b"\t[2]\n'),
         ("def reducer_final(self): yield 'end', 1", '"a"\t[9, 10]\n"b"\t[2]\n"end"\t1\n'),
     ],
 )

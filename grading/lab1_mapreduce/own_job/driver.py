@@ -74,7 +74,7 @@ class Driver:
             first = list(islice(splits, self._workers + 1))
             # A small input keeps its single reducer, whose output is sorted.
             reduces = min(self._workers, len(first))
-            first = _spread(first, settings, self._workers)
+            first = _spread(first, settings, self._workers, self._request.options.maps)
             inputs = yield from self._copy(store, settings.step, chain(first, splits))
             step = structs.replace(settings, reduces=reduces)
             paths = yield from self._run_step(runtime, store, step, inputs)
@@ -177,16 +177,17 @@ def _program_and_steps(request: JobRequest) -> tuple[Program, list[Settings], li
     return program, steps, list(dict.fromkeys(notes))
 
 
-def _spread(first: list[bytes], settings: Settings, workers: int) -> list[bytes]:
+def _spread(first: list[bytes], settings: Settings, workers: int, maps: int | None) -> list[bytes]:
     """Divide an input further if its first splits are all that it has, and too few."""
     with users_code():
         program = program_of(settings)
     if len(first) > workers:
         return first
-    count = min(program.maps or workers, _MAX_SMALL_MAPS)
-    if count <= len(first):
+    maps = maps or program.maps
+    count = min(maps or workers, _MAX_SMALL_MAPS)
+    if count <= len(first) or (not maps and program.divisible == "not"):
         return first
-    return spread(first, count, divides_files=program.maps_any_lines or bool(program.maps))
+    return spread(first, count, divides_files=bool(maps) or program.divisible == "by line")
 
 
 def _on_workers(live: Live, store: Store, spec: JobSpec) -> Generator[str, None, None]:

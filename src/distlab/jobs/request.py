@@ -31,6 +31,7 @@ class JobOptions:
     check: bool = False
     queue: str = ""
     topic: str = ""
+    maps: int | None = None
 
     def given(self) -> list[str]:
         return [name for name, value in vars(self).items() if value]

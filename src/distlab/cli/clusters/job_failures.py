@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 
 import distlab
-from distlab.cli.program import FAILED, USAGE
+from distlab.cli.program import FAILED, SETUP, USAGE
 from distlab.cli.terminal.screen import Screen, styled
 from distlab.grade.lab import Lab
 from distlab.grade.project.commands import adapt_commands
@@ -27,11 +27,8 @@ def report_full_disk(screen: Screen, out: Path, resumes: bool) -> int:
     advice = "Free some space, and repeat the command to continue from the last checkpoint"
     if not resumes:
         advice = "It also needs room there for its decompressed input and its shuffle: free some, or choose another OUT"
-    return report(
-        screen,
-        UnusableJob.__name__,
-        f"the job has stopped, because the disk of {out} is full.\n{advice}",
-    )
+    report(screen, "", f"the job has stopped, because the disk of {out} is full.\n{advice}")
+    return SETUP
 
 
 def report_failure(screen: Screen, lab: Lab, failure: Failure) -> int:

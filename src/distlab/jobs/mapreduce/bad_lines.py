@@ -2,25 +2,30 @@
 
 A line is bad if the mapper accepts the good lines before it, but not those and the line. Testing that for each line
 would repeat the whole split each time. The trials therefore get only the first and the latest good lines, such as a
-CSV header. If a sample of their findings does not hold with all earlier lines, the search is repeated with those.
+CSV header. Their findings, or a sample of very many, are checked with all earlier lines. If one fails, the search is
+repeated with those.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
+from itertools import islice
 
 from distlab.jobs import JobFailed
 
 Trial = Callable[[list[bytes]], JobFailed | None]
 """Runs the mapper, and returns its failure."""
 _CONTEXT = 50
+_EXACT_PASSES, _EXACT_LINES = 12, 100_000
+"""Every finding is checked if that costs at most this many passes, or lines."""
 
 
 def find_bad_lines(lines: list[bytes], trial: Trial, most: int) -> dict[int, JobFailed]:
     """Return the failures of the first ``most`` bad lines, by index. It is empty if no line is to blame."""
     for context in (_CONTEXT, len(lines)):
         bad = _search(lines, trial, most, context)
-        if bad and _holds(lines, trial, list(bad), is_complete=len(bad) < most):
+        if bad and _holds(lines, trial, bad, is_complete=len(bad) < most):
             return bad
         if len(lines) <= 2 * _CONTEXT:
             break
@@ -62,8 +67,16 @@ def _search(lines: list[bytes], trial: Trial, most: int, context: int) -> dict[i
     return bad
 
 
-def _holds(lines: list[bytes], trial: Trial, bad: list[int], is_complete: bool) -> bool:
-    sample = {bad[-1], *(bad[(1 << power) - 1] for power in range(len(bad).bit_length()))}
+def _holds(
+    lines: list[bytes], trial: Trial, failures: dict[int, JobFailed], is_complete: bool
+) -> bool:
+    bad = list(failures)
+    sample = set(bad)
+    if sum(bad) > max(_EXACT_PASSES * len(lines), _EXACT_LINES):
+        # A line that only lacks an earlier one tends to fail with another message.
+        kinds = {re.sub(r"\d+|'.*?'", "", str(failures[index])): index for index in bad}
+        sample = {*islice(kinds.values(), _EXACT_PASSES), bad[-1]}
+        sample.update(bad[(1 << power) - 1] for power in range(len(bad).bit_length()))
     for index in sample:
         if not trial([*without(lines[:index], bad), lines[index]]):
             return False

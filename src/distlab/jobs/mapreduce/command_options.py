@@ -62,5 +62,8 @@ def _require_files(files: str, directory: Path) -> None:
     for file in files.split(","):
         path, _, alias = file.partition("#")
         name = alias or Path(path).name
-        if not name or not (directory / name).exists():
-            raise UnusableJob(f"the commands run in {directory}: put {shown(name)} there")
+        there = directory / name
+        if not (name and there.exists()) or (Path(path).exists() and not there.samefile(path)):
+            raise UnusableJob(
+                f"the commands run in {directory}: put {shown(path)} there, as {shown(name)}"
+            )

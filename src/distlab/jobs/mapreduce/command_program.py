@@ -49,9 +49,7 @@ class CommandProgram(StreamingProgram):
         sorts = (conf.sets_keys or conf.reduces) and getattr(module, "reducer", None) != "NONE"
         self.has_reducer = conf.reduces != 0 and ("reducer" in self.roles or bool(sorts))
         if self.has_reducer and "reducer" not in self.roles:
-            # The records then go to the output as they would go to a reducer.
-            conf.mapped = conf.mapped._replace(joiner=conf.reduced.joiner)
-            conf.sets_keys |= conf.sets_output
+            conf.mapped = conf.mapped._replace(joiner=b"\t")  # no reducer reads its separator
 
     def execute(self, role: str, stdin: BinaryIO, stdout: BinaryIO, stderr: BinaryIO) -> None:
         os.environ.update(self._environment)

@@ -120,7 +120,7 @@ class PlainProgram(FunctionProgram):
         self._takes_file = len(names) == 2
         if len(names) not in (1, 2) or (self._takes_file and names[0] == "line"):
             raise UnusableJob("define map as map(line) or map(file, line)")
-        self.maps_any_lines = not has_variables(module)
+        self.divisible = "not" if has_variables(module) else "by line"
         if isinstance(getattr(module, "counters", None), dict):
             self.counters = module.counters
             for name in self.counters:  # every task imports the file

@@ -84,9 +84,11 @@ class JobConf:
         """Later settings override earlier ones, also under another name. Raises ``UnusableJob``."""
         texts = {name: _text(value) for name, value in settings.items() if value is not None}
         self._values = {_OLD_NAMES.get(name, name): text for name, text in texts.items()}
-        self.environment = {
-            re.sub(r"\W", "_", name): text for name, text in (self._values | texts).items()
-        }
+        self.environment: dict[str, str] = {}
+        for name, text in (self._values | texts).items():
+            if name != REDUCES:  # each task learns the actual number
+                # Hadoop replaces all punctuation, but mrjob's own runners only the dots.
+                self.environment |= {re.sub(r"\W", "_", name): text, name.replace(".", "_"): text}
         self.notes: list[str] = []
         """What the user should know about settings that have no effect."""
         self._check_names()
@@ -121,7 +123,7 @@ class JobConf:
 
     def _check_names(self) -> None:
         for name, text in self._values.items():
-            if "\0" in name + text or not name:
+            if "\0" in name + text or not name or "=" in name:
                 raise UnusableJob(
                     f"the setting {shown(name)} needs a name and a value without null characters"
                 )

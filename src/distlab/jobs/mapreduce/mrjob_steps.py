@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import codecs
 import contextlib
+import inspect
+import io
 import os
+import sys
 from pathlib import Path
 from typing import Any, BinaryIO
 
@@ -16,6 +19,7 @@ from distlab.jobs.mapreduce.jobconf import PARTITIONER, SORT_VALUES, JobConf
 from distlab.jobs.mapreduce.program import Settings
 from distlab.jobs.mapreduce.streaming import ROLES, StreamingProgram
 
+_PRINTED = "printed lines, which are in the log here, but would be output on Hadoop"
 _UNSUPPORTED = ("hadoop_input_format", "hadoop_output_format", "libjars", "archives")
 _RUNNER_OPTIONS = (
     "args",
@@ -95,6 +99,8 @@ class MRJobProgram(StreamingProgram):
                 stdin.seek(0)
             as_text: Any = codecs.getwriter("utf-8")(stderr)
             stack.enter_context(contextlib.redirect_stderr(as_text))
+            printed = stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
+            failure: BaseException | None
             try:
                 job = self._cls([f"--{role}", f"--step-num={self.settings.step}", *self._args])
                 job.sandbox(stdin, stdout, stderr).execute()
@@ -103,9 +109,31 @@ class MRJobProgram(StreamingProgram):
                     raise  # no record is to blame, so none may be skipped
                 failure = error
             else:
-                return
+                failure = None
+        if (
+            failure is None
+            and self._prints_its_output(job, role)
+            and not stdout.seek(0, os.SEEK_END)
+        ):
+            stdout.write(printed.getvalue().encode(errors="surrogateescape"))
+        elif text := printed.getvalue():
+            sys.stdout.write(text)
+            self.counters[_PRINTED] += len(text.splitlines())
+        if failure is None:
+            return
         # This is outside the working directory, because the message has paths relative to the user's.
         raise failure_in_job(failure, None, [f"in the {role} of step {self.settings.step + 1}"])
+
+    def _prints_its_output(self, job: Any, role: str) -> bool:
+        """On Hadoop, all printed text is output. In a role that also yields, it is more likely meant for the log."""
+        step = job.steps()[self.settings.step]
+        functions = (step[f"{role}{suffix}"] for suffix in ("_init", "", "_final"))
+        own = (
+            each
+            for each in functions
+            if each and not getattr(each, "__module__", "").startswith("mrjob.")
+        )
+        return not any(map(inspect.isgeneratorfunction, own))
 
 
 def _reduces_across_keys(step: Any) -> bool:

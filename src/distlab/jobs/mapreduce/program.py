@@ -8,7 +8,7 @@ from abc import ABC, abstractmethod
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from types import ModuleType
-from typing import BinaryIO, cast
+from typing import BinaryIO, Literal, cast
 
 from msgspec import Struct
 
@@ -56,8 +56,8 @@ class Program(ABC):
     """The number of reduce tasks, if the program needs a particular one."""
     maps: int | None = None
     """The number of map tasks, if the program asks for one."""
-    maps_any_lines = False
-    """Whether it keeps nothing between lines, so that even a small file can be divided among tasks."""
+    divisible: Literal["not", "by file", "by line"] = "not"
+    """How far a small input can be divided among tasks without changing the result."""
     notes: Sequence[str] = ()
     """What the command must tell the user about this step."""
 

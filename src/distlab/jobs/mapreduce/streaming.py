@@ -29,6 +29,7 @@ _COUNTER = re.compile(rb"reporter:counter:([^,]*),([^,]*),(-?\d+)\s*")
 class StreamingProgram(Program):
     roles: Collection[str]
     conf: JobConf
+    divisible = "by file"
     sorts_values = False
     """Whether each key's lines are sorted, without any of the settings that define keys."""
 
@@ -77,7 +78,9 @@ class StreamingProgram(Program):
         self._describe_task("r", task)
         conf = self.conf
         if "reducer" not in self.roles:
-            shutil.copyfileobj(values, out)
+            mapped = conf.mapped
+            fields = mapped.key_fields if mapped.separator == mapped.joiner else 1
+            self._write(values, out, Format(mapped.joiner, fields, b""))
         elif conf.sets_output:
             with self.settings.temporary_file() as output:
                 self._run("reducer", values, output)
@@ -89,7 +92,7 @@ class StreamingProgram(Program):
     def _write(self, output: BinaryIO, out: BinaryIO, form: Format) -> None:
         """Copy a task's last output to its result, with the separator of the job's output."""
         form = form._replace(joiner=self.conf.reduced.joiner)
-        if self.conf.sets_output or form.separator != form.joiner:
+        if self.conf.sets_output or self.conf.sets_keys:
             out.writelines(form.split(line)[1] for line in output)
         else:
             shutil.copyfileobj(output, out)
