@@ -19,6 +19,8 @@ from distlab.jobs.mapreduce.rows import line_of, sort_key
 from distlab.jobs.mapreduce.splits import Segment
 from distlab.jobs.mapreduce.variables import has_variables
 
+_NOT_PAIRS = frozenset((type(None), str, bytes, tuple, dict))
+
 
 class FunctionProgram(Program):
     """Calls the user's functions, and pickles each key with its values."""
@@ -55,16 +57,17 @@ class FunctionProgram(Program):
     def map(self, task: int, segments: Iterable[Segment]) -> dict[bytes, bytes]:
         groups: dict[Any, list[Any]] = defaultdict(list)
         for file, number, pairs in self._mapped(segments):
-            for pair in pairs:
-                try:
-                    # A word of two letters would unpack too.
-                    key, value = [] if type(pair) is str else pair
+            try:
+                for pair in pairs:
+                    if type(pair) is str:  # a word of two letters would unpack too
+                        raise TypeError
+                    key, value = pair
                     groups[key].append(value)
-                except (TypeError, ValueError):
-                    raise JobFailed(
-                        f"map must yield pairs of a hashable key and a value, not {shown(pair)}\n"
-                        f"  input: {file}, line {number}"
-                    ) from None
+            except (TypeError, ValueError):
+                raise JobFailed(
+                    f"map must yield pairs of a hashable key and a value, not {shown(pair)}\n"
+                    f"  input: {file}, line {number}"
+                ) from None
         encoded: dict[bytes, bytes] = defaultdict(bytes)
         for key, values in groups.items():
             try:
@@ -134,7 +137,7 @@ class PlainProgram(FunctionProgram):
                 f'the line is not {self.encoding}; name its encoding in the job, as in encoding = "cp1252"'
             ) from None
         pairs = self._map(file, text) if self._takes_file else self._map(text)
-        if pairs is None or type(pairs) in (str, bytes, tuple, dict):
+        if type(pairs) in _NOT_PAIRS:
             raise TypeError(f"map must yield its results or return a list, not {shown(pairs)}")
         return list(pairs)
 
