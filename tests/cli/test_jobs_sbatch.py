@@ -53,6 +53,37 @@ def test_a_job_that_slurm_would_run_differently_does_not_complete(cluster):
     assert cluster.jobs("sbatch", "-WQ", "--wrap", "kill -9 $$", code=1)
 
 
+def test_a_script_may_replace_its_path_and_locale(cluster, tmp_path):
+    script = b"""#!/bin/bash
+#SBATCH -o out --export=NONE
+export PATH=/usr/bin:/bin LANG=C SLURM_EXPORT_ENV=ALL
+module load gcc 2>/dev/null && srun echo "$TMPDIR"
+srun printenv LC_CTYPE || LC_CTYPE=POSIX srun printenv LC_CTYPE
+no-such-program 2>/dev/null; echo $?
+"""
+    cluster.jobs("sbatch", "-W", input=script, cwd=tmp_path)
+    assert (tmp_path / "out").read_text() == "/tmp\nPOSIX\n127\n"
+
+
+def test_a_shared_output_file_is_followed_once(cluster, tmp_path):
+    words = (
+        "-a1-2%1",
+        "-o",
+        "out",
+        "--open-mode=append",
+        "--wrap",
+        "sleep 1; echo $SLURM_ARRAY_TASK_ID",
+    )
+    job = sbatch(cluster, *words, cwd=tmp_path)
+    assert cluster.jobs("logs", "-f", str(job)).split() == ["1", "2"]
+
+
+def test_only_a_script_is_searched_for_slurm_variables(cluster, tmp_path):
+    (tmp_path / "file").write_text("echo $SLURM_NTASKS\n")
+    assert "sbatch" in cluster.jobs("submit", "sh", "file", cwd=tmp_path)
+    assert "sbatch" not in cluster.jobs("submit", "wc", "file", cwd=tmp_path)
+
+
 def test_a_request_without_an_environment_gets_a_path(cluster):
     job = cluster.client.submit(Submit(("printenv", "PATH")))
     assert os.environ["PATH"] in cluster.jobs("logs", "-f", str(job))

@@ -224,6 +224,10 @@ def test_a_pattern_is_expanded_once(pattern, name):
     assert expand(pattern, variables("-J %j -a 1-2", 1)) == name
 
 
+def test_a_step_after_a_possible_exit_is_checked_only_when_it_runs():
+    assert request(script=HEAD + "#SBATCH -n2\n[ -e done ] && exit 0\nsrun ./a").job.cpus == 2
+
+
 def test_a_step_has_the_tasks_of_its_job_unless_it_asks_for_one():
     with pytest.raises(ValueError, match="would start 2 tasks"):
         check_step({}, "2")

@@ -21,6 +21,9 @@ STEPS: Final = "DISTLAB_STEPS"
 REFUSAL: Final = "DISTLAB_REFUSAL"
 """The variable that names the file in which ``srun`` explains why the task must fail."""
 
+TYPED_LOCALE: Final = "DISTLAB_LC_CTYPE"
+"""The variable that keeps the script's ``LC_CTYPE`` for ``srun``, because Python replaces the C locale."""
+
 _OF_A_JOB: Final = re.compile(
     "SLURMD_.*|SLURM_((ARRAY|JOB|STEP|SUBMIT|CPUS|MEM_PER|NTASKS|TASK|TASKS)_.*|JOBID|STEPID|NTASKS|NPROCS|NNODES"
     "|NODELIST|NODEID|PROCID|LOCALID|GTIDS|CLUSTER_NAME|RESTART_COUNT|EXPORT_ENV|OVERCOMMIT)"

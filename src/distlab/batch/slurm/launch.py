@@ -12,7 +12,14 @@ from typing import Final, NamedTuple
 
 import distlab
 from distlab.batch.protocol import DEFAULT_PATH, OsText, SubmitScript, output_links, to_bytes
-from distlab.batch.slurm.environment import FALLBACKS, REFUSAL, SHIMS, STEPS, task_variables
+from distlab.batch.slurm.environment import (
+    FALLBACKS,
+    REFUSAL,
+    SHIMS,
+    STEPS,
+    TYPED_LOCALE,
+    task_variables,
+)
 from distlab.batch.slurm.patterns import expand
 from distlab.batch.slurm.script import MISSING_COMMANDS, MODULE_COMMANDS, MODULE_NOTE
 from distlab.batch.slurm.streams import open_input, open_output
@@ -22,6 +29,14 @@ __all__ = ["GENERATED_FILES", "Launch", "prepare", "refusal", "task_variables"]
 _SCRIPT: Final = "slurm_script"
 GENERATED_FILES: Final = (_SCRIPT, "srun", "sbatch", *MODULE_COMMANDS, *MISSING_COMMANDS, "*.new")
 """Patterns for the names of the files that each attempt can recreate."""
+_FIND_SHIM: Final = f"""() {{
+for place in "${SHIMS}" "${SHIMS}/{FALLBACKS}"; do
+    [ -n "${SHIMS}" ] && [ -f "$place/$1" ] && exec "$place/$1" "${{@:2}}"
+done
+echo "$0: line ${{BASH_LINENO[0]}}: $1: command not found" >&2
+return 127
+}}"""
+"""Bash calls this function for a missing command, so ``srun`` still works after a script or profile has reset PATH."""
 
 
 class Launch(NamedTuple):
@@ -45,7 +60,9 @@ def prepare(job: SubmitScript, environment: Mapping[str, str], log: Path) -> Lau
         _write_program(place / name, os.fsencode(f"#!/bin/sh\n{line}\n"))
     _write_program(log.parent / _SCRIPT, to_bytes(job.script))
     variables = {
+        "TMPDIR": "/tmp",  # as in Slurm; otherwise, `cd $TMPDIR` would go to the home directory
         **environment,
+        "BASH_FUNC_command_not_found_handle%%": _FIND_SHIM,
         "PATH": f"{shims}:{environment.get('PATH', DEFAULT_PATH)}:{fallbacks}",
         SHIMS: str(shims),
         STEPS: str(log.with_suffix(".steps.log")),
@@ -88,7 +105,7 @@ def _shims(project: str) -> dict[str, str]:
     """Return the shell's line for each command."""
     root = f"export DISTLAB_ROOT={shlex.quote(project)}; " if project else ""
     shims = {
-        "srun": _python("distlab.batch.slurm.srun"),
+        "srun": f'export {TYPED_LOCALE}="$LC_CTYPE"; ' + _python("distlab.batch.slurm.srun"),
         "sbatch": root + _python("distlab.cli", "jobs", "sbatch"),
     }
     for name in MODULE_COMMANDS:

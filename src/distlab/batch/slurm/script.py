@@ -66,7 +66,7 @@ def _certain_lines(script: str) -> Iterator[str]:
     """Yield the lines up to the first that may skip or quote later ones, or change their number of tasks."""
     for line in script.replace("\\\n", "").split("\n"):
         if not line.lstrip().startswith("#"):
-            if re.search(r"<<|\(\)|^\s*(if|case|function|exit|unset)\b|SLURM_NTASKS=", line):
+            if re.search(r"<<|\(\)|^\s*(if|case|function|unset)\b|\bexit\b|SLURM_NTASKS=", line):
                 return
             yield line
 

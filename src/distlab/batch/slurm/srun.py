@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from distlab.batch.slurm.arguments import Values, check_support, parse_words, value_of
-from distlab.batch.slurm.environment import REFUSAL, STEPS, exported
+from distlab.batch.slurm.environment import REFUSAL, STEPS, TYPED_LOCALE, exported
 from distlab.batch.slurm.options import SRUN
 from distlab.batch.slurm.patterns import expand
 from distlab.batch.slurm.streams import open_input, open_output
@@ -58,6 +58,9 @@ def step_environment(values: Values, environment: Mapping[str, str], step: int) 
 
 
 def main() -> int:
+    os.environ.pop("LC_CTYPE", None)
+    if locale := os.environ.pop(TYPED_LOCALE, ""):
+        os.environ["LC_CTYPE"] = locale
     try:
         _run(sys.argv[1:])
     except (ValueError, OSError) as error:

@@ -31,31 +31,32 @@ def logs(selected: Sequence[Selection], follow: bool, attempt: int | None) -> No
         files = [log_file(job.log_directory, t.task, attempt or t.attempt) for t in job.tasks]
         if attempt and not any(map(Path.exists, files)):
             raise Rejected(f"there is no attempt {attempt}: see distlab jobs status {job.job}")
-        printed: set[Path] = set()  # the tasks of a script may share a file
+        positions: dict[Path, int] = {}  # the tasks of a script may share a file
         for task, file in zip(job.tasks, files, strict=True):
             if follow and not task.state.is_final:
-                _follow(client, job, task)
-                continue
-            for each_file in map(Path.resolve, _files(file)):
-                if each_file not in printed:
-                    printed.add(each_file)
-                    _copy(each_file, 0)
+                _follow(client, job, task, positions)
+            else:
+                _print_new_output(file, positions)
         if not follow and not job.state.is_final:
             click.echo(f"distlab: {progress_text(job)}", err=True)
 
 
-def _follow(client: Client, job: JobInfo, task: TaskInfo) -> None:
+def _follow(client: Client, job: JobInfo, task: TaskInfo, positions: dict[Path, int]) -> None:
     attempt = 0
-    positions: dict[Path, int] = {}
     polls = client.watch(job.job, task.task)
     while not task.state.is_final:
         next(polls, None)
         (task,) = client.show(job.job, task.task).tasks
         if attempt and task.attempt != attempt:
             click.echo(f"distlab: attempt {task.attempt} of {task_name(job, task)}", err=True)
+            positions.clear()  # the new attempt may have rewritten the file
         attempt = task.attempt
-        for file in _files(log_file(job.log_directory, task.task, attempt)):
-            positions[file] = _copy(file, positions.get(file, 0))
+        _print_new_output(log_file(job.log_directory, task.task, attempt), positions)
+
+
+def _print_new_output(log: Path, positions: dict[Path, int]) -> None:
+    for file in map(Path.resolve, _files(log)):
+        positions[file] = _copy(file, positions.get(file, 0))
 
 
 def _files(log: Path) -> list[Path]:

@@ -19,6 +19,7 @@ from distlab.cli.paths import Typed
 from distlab.cli.program import INTERRUPTED, PASSED, usage
 from distlab.trace.labels import printable
 
+_INTERPRETER = re.compile(r"[a-z]*sh|python[\d.]*|perl|ruby|Rscript|julia|node")
 _SLURM_VARIABLES = {
     "SLURM_ARRAY_JOB_ID",
     "SLURM_ARRAY_TASK_ID",
@@ -83,7 +84,10 @@ def submit(
     if bool(command) == bool(wrap):
         usage("give either a command or --wrap, as in: distlab jobs submit echo hello")
     array = array or Array()
-    texts = [wrap] if wrap else [*command, *(_script_text(chdir / word) for word in command[:2])]
+    scripts = (
+        command[:2] if command and _INTERPRETER.fullmatch(Path(command[0]).name) else command[:1]
+    )
+    texts = [wrap] if wrap else [*command, *(_script_text(chdir / word) for word in scripts)]
     for note in differences_from_sbatch("\n".join(texts), is_array=bool(array.indexes)):
         click.echo(f"distlab: {note}", err=True)
     job = submission(
