@@ -116,7 +116,8 @@ def test_empty_input_gives_empty_output(project, kind, solution):
 @pytest.mark.parametrize("kind", ["plain", "streaming", at_night("mrjob")])
 def test_a_bad_record_is_named_and_can_be_skipped(project, kind):
     said = run(project, DIVIDERS[kind], code=FAILED)
-    assert "input: in, line 3: '0'" in said
+    # The two bad lines may be in different tasks, and the first failure ends the job.
+    assert re.search("input: in, line [35]: '0'", said)
     assert ("division by zero" if kind == "streaming" else "6 // int(line)") in said
     assert [each.name for each in (project / "out").iterdir()] == ["_state"]
     assert "skipped: 2" in run(project, DIVIDERS[kind], "--skip=2")
