@@ -82,6 +82,8 @@ def test_only_a_script_is_searched_for_slurm_variables(cluster, tmp_path):
     (tmp_path / "file").write_text("echo $SLURM_NTASKS\n")
     assert "sbatch" in cluster.jobs("submit", "sh", "file", cwd=tmp_path)
     assert "sbatch" not in cluster.jobs("submit", "wc", "file", cwd=tmp_path)
+    (tmp_path / "job").write_text("#!/bin/sh\n#SBATCH -n2\n")
+    assert "lines are ignored" in cluster.jobs("submit", "nice", "./job", cwd=tmp_path)
 
 
 def test_a_request_without_an_environment_gets_a_path(cluster):

@@ -84,10 +84,7 @@ def submit(
     if bool(command) == bool(wrap):
         usage("give either a command or --wrap, as in: distlab jobs submit echo hello")
     array = array or Array()
-    scripts = (
-        command[:2] if command and _INTERPRETER.fullmatch(Path(command[0]).name) else command[:1]
-    )
-    texts = [wrap] if wrap else [*command, *(_script_text(chdir / word) for word in scripts)]
+    texts = [wrap] if wrap else [*command, *_scripts(command, chdir)]
     for note in differences_from_sbatch("\n".join(texts), is_array=bool(array.indexes)):
         click.echo(f"distlab: {note}", err=True)
     job = submission(
@@ -122,6 +119,15 @@ def differences_from_sbatch(text: str, *, is_array: bool) -> Iterator[str]:
         yield f"submit does not set {', '.join(missing)}: use distlab jobs sbatch"
     if re.search(r"(?m)^[ \t]*srun\s", text):
         yield "submit provides no srun: use distlab jobs sbatch"
+
+
+def _scripts(command: Sequence[str], directory: Path) -> Iterator[str]:
+    """Yield the text of the program, and of its first argument unless that is a data file."""
+    yield _script_text(directory / command[0])
+    for word in command[1:2]:
+        text = _script_text(directory / word)
+        if _INTERPRETER.fullmatch(Path(command[0]).name) or re.search("(?m)^#(!|SBATCH)", text):
+            yield text
 
 
 def _script_text(script: Path) -> str:
