@@ -50,7 +50,7 @@ class Monitor:
                     self._has_announced_check = True
                     return JobStatus(["running sequentially, for comparison"], "check")
                 self._check = check_output(self._request, self._graph)
-        # A topic cannot take back results that fail the check.
+        # Results in a topic are permanent, even if they fail the check.
         if self._writer and (is_done or not needs_check(self._request)):
             is_done = self._writer.forward() and is_done
         if is_done:

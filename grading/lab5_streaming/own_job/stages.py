@@ -33,7 +33,7 @@ class Settings(Struct, frozen=True, kw_only=True):
     may_rotate: bool = False
     """Whether this run or an earlier one follows the files."""
     batch: int = 2000
-    """The rows after which the source ends a round. It bounds the work under way when a step suddenly becomes slow."""
+    """The rows after which the source ends a round. It bounds the pending work when a step suddenly becomes slow."""
     pace: int = 1
     """The microseconds between rounds. With 0, the source's task would not return to its event loop."""
     checkpoint_pause: int = SECOND
