@@ -38,6 +38,18 @@ def run(folder, member, port, on_ready):
     serve(playground, folder, lambda moment: None, on_ready=on_ready)
 
 
+def test_ctrl_c_from_a_client_that_has_found_the_cluster_does_not_lose_the_announcement(tmp_path):
+    announced = []
+
+    def announce(endpoint):
+        signal.raise_signal(signal.SIGINT)
+        announced.append(endpoint)
+
+    with pytest.raises(KeyboardInterrupt):
+        run(tmp_path, Member(Mirror), free_ports(["gateway"], "", 0)["gateway"], announce)
+    assert announced
+
+
 @pytest.mark.parametrize("program", [Mirror, Broken])
 def test_the_ports_are_open_when_the_cluster_is_announced(tmp_path, program):
     port = free_ports(["gateway"], "", 0)["gateway"]

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from distlab.core.cluster import Cluster, Member
 from distlab.core.values import MS, Address, Operation
 from distlab.faults import QUIET, Noise
+from distlab.grade.limits.signals import uninterrupted
 from distlab.grade.live import STRIKING, Moment
 from distlab.grade.playground.status_page import StatusPage
 from distlab.grade.project.commands import adapt_commands as adapt_commands
@@ -156,9 +157,11 @@ def serve(
         if page:
             stack.enter_context(page.serving(live))
             stack.enter_context(_written(folder / "page", page.url))
-        stack.enter_context(_written(folder / "endpoint", control.endpoint))
-        stack.enter_context(_written(folder / "door", str(control.path)))
-        on_ready(control.endpoint)
+        # A script may stop the cluster as soon as the files exist, but the announcement can have warnings.
+        with uninterrupted():
+            stack.enter_context(_written(folder / "endpoint", control.endpoint))
+            stack.enter_context(_written(folder / "door", str(control.path)))
+            on_ready(control.endpoint)
         follower = Follower(folder / "events")
         while True:
             lines = [*playground.table(live.probes(_EVERY // 2)), *checks.lines()]
