@@ -114,7 +114,7 @@ test: .venv/stamp-dev ## run the quick checks: lint, import layers and the fast 
 test-all: .venv/stamp-dev ## run all tests: every grader, live runs, the sandbox, real clients, the site, and each Python version
 	@$(BIN)/python -m tools.check
 
-verify-graders: .venv/stamp-dev ## check that our solutions pass and that every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SEARCH=30 SLIPS=100 IDLE=reference NAMED=150 SANDBOX=1]
+verify-graders: .venv/stamp-dev ## check that our solutions pass and that every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SEARCH=30 SLIPS=100 IDLE=reference SAMPLE=25 NAMED=150 SANDBOX=1]
 	@$(run)
 
 regenerate: .venv/stamp-dev ## update all generated files after you change a lab  [LAB= FRESH=1]

@@ -8,7 +8,8 @@ problems. ``--gradings`` and ``--variants`` grade correct programs like submissi
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -21,6 +22,17 @@ from distlab.grader.reports.sources import found_by
 
 if TYPE_CHECKING:
     from distlab.grader.selfcheck.many_seeds import SeedsOfPart
+
+
+class _SolutionOrDirectory(click.Choice[str]):
+    """One of the named solutions, or else a directory, which is converted to an absolute path."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        if value in self.choices:
+            return str(value)
+        if not Path(value).is_dir():
+            self.fail(f"{value!r} is neither a directory nor one of {', '.join(self.choices)}")
+        return str(Path(value).resolve())
 
 
 @click.command()
@@ -57,8 +69,12 @@ if TYPE_CHECKING:
     "--idle",
     is_flag=False,
     flag_value="reference",
-    type=click.Choice(("reference", "alternative")),
-    help="only remove each statement of this solution in turn, and list those that no promise needs",
+    type=_SolutionOrDirectory(("reference", "alternative", "own")),
+    metavar="[reference|alternative|own|DIRECTORY]",
+    help="only change each statement and condition of this solution in turn, and list those that no promise needs",
+)
+@click.option(
+    "--sample", type=click.IntRange(1), help="with --idle: try only this many changes in each part"
 )
 @click.option(
     "--named",
@@ -94,6 +110,7 @@ def verify_graders(
     slips: int | None,
     unnoticed: bool,
     idle: str | None,
+    sample: int | None,
     named: int | None,
     record: bool,
     quick: bool,
@@ -110,6 +127,10 @@ def verify_graders(
         usage("the page shows whole labs: --page goes with neither --part nor --mutant")
     if mutant and len(wanted.labs) != 1:
         usage("name the mutant's lab: --lab 2 --mutant NAME")
+    if sample is not None and idle is None:
+        usage("--sample goes with --idle")
+    if idle is not None and Path(idle).is_absolute() and len(wanted.labs) != 1:
+        usage("name the lab of the solution in that directory: --lab 2 --idle DIRECTORY")
     campaigns = (gradings, variants, search, slips, idle, named)
     if sandbox and (record or page or any(option is not None for option in campaigns)):
         usage("--sandbox goes with --lab, --part, --mutant, --runs, --seed and --quick only")
@@ -123,7 +144,9 @@ def verify_graders(
     if slips is not None:
         return _try_slips(names, wanted.part, slips, seed, unnoticed)
     if idle is not None:
-        return _leave_out_statements(names, wanted.part, idle)
+        from distlab.cli.instructor.idle_code import list_idle_code
+
+        return list_idle_code(names, wanted.part, idle, sample, seed)
     if named is not None:
         return _ask_for_names(names, wanted.part, named, seed)
     kills: dict[str, list[Kill]] = {name: [] for name in names}
@@ -274,30 +297,6 @@ def _try_slips(names: list[str], part: str, count: int, seed: int, list_unnotice
         f"{troubled:,} not, {len(unnoticed):,} keep full points"
     )
     return FAILED if troubled else PASSED
-
-
-def _leave_out_statements(names: list[str], part: str, solution: str) -> int:
-    """Grade a correct solution without each of its statements in turn, and list those that no promise needs."""
-    from distlab.grader.planted.omissions import Omission, outermost
-    from distlab.grader.selfcheck.many_slips import chosen_omissions, try_slips
-
-    tried = errors = 0
-    idle = []
-    for told in try_slips(chosen_omissions(names, part, solution), solution=solution):
-        tried += 1
-        assert isinstance(told.slip, Omission)
-        if told.fault:
-            errors += 1
-            click.echo(f"  BAD   {told.slip.place} {told.slip.kind}: {told.trouble}")
-        elif not told.is_noticed:
-            idle.append(told.slip)
-    for each in outermost(idle):
-        click.echo(f"  idle  {each.place} {each.function.name}: {each.text}")
-    click.echo(
-        f"{tried:,} statements removed, one at a time: {tried - len(idle) - errors:,} needed by a promise, "
-        f"{len(idle):,} idle, {errors:,} grader errors"
-    )
-    return FAILED if errors else PASSED
 
 
 def _ask_for_names(names: list[str], part: str, count: int, seed: int) -> int:

@@ -1,7 +1,7 @@
-"""Grades a correct program that contains one beginner's mistake (a *slip*). This module runs in a child process.
+"""Grades a correct program that contains one mistake. This module runs in a child process.
 
-The program is a copy of the reference in a temporary project, so that its files and lines look like a student's.
-The lab is loaded once, and a forked process grades each mistake with a few runs. Durations are measured in CPU
+The program is a copy of a solution in a temporary project, so that its files and lines look like a student's.
+The lab is loaded once, and a forked process grades each mistake. Durations are measured in CPU
 time, so a busy machine does not affect them. Grading stops at the first failure, except for mistakes that slow
 down every promise.
 """
@@ -9,6 +9,7 @@ down every promise.
 from __future__ import annotations
 
 import contextlib
+import io
 import os
 import resource
 import shutil
@@ -16,8 +17,10 @@ import signal
 import sys
 import tempfile
 import time
+import tokenize
 import traceback
 from collections.abc import Callable, Iterator, Sequence
+from itertools import product
 from pathlib import Path
 
 import msgspec
@@ -27,11 +30,12 @@ from distlab.core.errors import headline
 from distlab.grade.lab import Lab, Part
 from distlab.grade.limits.cpu_limit import RUN_LIMIT, Silence, processor_time
 from distlab.grade.limits.machine_speed import slowness
-from distlab.grade.project.layout import root, solutions_folder
+from distlab.grade.project.layout import root
 from distlab.grade.solution import load_definition, load_solution
 from distlab.grader.engine.grading import Grading
+from distlab.grader.planted.alterations import Alteration
 from distlab.grader.planted.omissions import Omission
-from distlab.grader.planted.slips import Slip
+from distlab.grader.planted.slips import Slip, folder_of, source_of
 from distlab.grader.reports.result import Break, State
 
 SECONDS = 10.0
@@ -45,11 +49,13 @@ _SHARE = 0.2
 
 _COSTLY = frozenset(("never ends", "recurses without end", "prints 100 MB"))
 
+Mistake = Slip | Omission | Alteration
+
 
 class SlipResult(Struct, frozen=True):
     """The grader's result for one inserted mistake."""
 
-    slip: Slip | Omission
+    slip: Mistake
     part: str = ""
     """The part whose grading found the mistake."""
     state: str = ""
@@ -81,15 +87,16 @@ class SlipResult(Struct, frozen=True):
 
 def tried(
     lab_name: str,
-    slips: Sequence[Slip | Omission],
+    slips: Sequence[Mistake],
     progress: Callable[[int, int], None],
     solution: str = "reference",
+    codes: Sequence[str] = (),
 ) -> Iterator[SlipResult]:
-    """Grade the mistakes one after the other. The process must not have loaded a lab before."""
+    """Grade each mistake in the parts with these ``codes``, or in all. No lab may have been loaded before."""
     with project_of_references(lab_name, solution):
         lab = load_definition(lab_name)
         for done, slip in enumerate(slips, start=1):
-            yield graded(lab, slip)
+            yield graded(lab, slip, codes)
             progress(done, len(slips))
 
 
@@ -100,9 +107,8 @@ def project_of_references(lab: str, solution: str = "reference") -> Iterator[Pat
     with tempfile.TemporaryDirectory(prefix="distlab-slips-") as folder:
         place = Path(folder).resolve()
         (place / "grading").symlink_to(judgement)
-        ours = solutions_folder(lab)
         for layer in dict.fromkeys(
-            (judgement / lab / "given", ours / "reference", ours / solution)
+            (judgement / lab / "given", folder_of(lab, "reference"), folder_of(lab, solution))
         ):
             shutil.copytree(
                 layer,
@@ -123,23 +129,25 @@ def project_of_references(lab: str, solution: str = "reference") -> Iterator[Pat
                 os.environ["DISTLAB_ROOT"] = before
 
 
-def graded(lab: Lab, slip: Slip | Omission) -> SlipResult:
-    """Grade the project with this mistake, first with a few runs and then with the default number."""
+def graded(lab: Lab, slip: Mistake, codes: Sequence[str] = ()) -> SlipResult:
+    """Grade the project with this mistake. A slip gets a few runs first, because the time of its report counts."""
     file = root() / "labs" / lab.name / f"{slip.function.module}.py"
-    source = file.read_text()
-    file.write_text(slip.put_into(source))
+    original = file.read_bytes()
+    encoding, _ = tokenize.detect_encoding(io.BytesIO(original).readline)
+    file.write_text(slip.put_into(source_of(file)), encoding)
     try:
         parts = [part for part in lab.parts if slip.function.module in part.modules]
-        for part, runs in [*((part, RUNS) for part in parts), *((part, None) for part in parts)]:
+        parts = [part for part in parts if not codes or part.code in codes]
+        for runs, part in product((RUNS, None) if isinstance(slip, Slip) else (None,), parts):
             told = _in_a_fork(lab, part, slip, runs)
             if told.is_noticed or told.trouble:
                 return told
         return SlipResult(slip)
     finally:
-        file.write_text(source)
+        file.write_bytes(original)
 
 
-def _in_a_fork(lab: Lab, part: Part, slip: Slip | Omission, runs: int | None) -> SlipResult:
+def _in_a_fork(lab: Lab, part: Part, slip: Mistake, runs: int | None) -> SlipResult:
     reader, writer = os.pipe()
     child = os.fork()
     if not child:
@@ -162,22 +170,21 @@ def _in_a_fork(lab: Lab, part: Part, slip: Slip | Omission, runs: int | None) ->
     return msgspec.json.decode(said, type=SlipResult)
 
 
-class _Hasty(Grading):
-    """Stops at the first broken promise or crash."""
-
-    def _is_open(self) -> bool:
-        return not self._findings.broken and not self._crashes.crashed and super()._is_open()
-
-
-def _told(lab: Lab, part: Part, slip: Slip | Omission, runs: int | None) -> SlipResult:
+def _told(lab: Lab, part: Part, slip: Mistake, runs: int | None) -> SlipResult:
     began = _burnt()
     processor_time.share = _SHARE
     told = SlipResult(slip, part.code)
     verdict_at: list[float] = []
     """The CPU time at which the failure is reported, which is before its run is minimized."""
     try:
-        judged = Grading if slip.kind in _COSTLY else _Hasty
-        grading = judged(lab, part, load_solution(lab, part), runs=runs)
+        grading = Grading(
+            lab,
+            part,
+            load_solution(lab, part),
+            runs=runs,
+            keep=isinstance(slip, Slip),  # only a slip's report is checked
+            ends_at_a_failure=slip.kind not in _COSTLY,
+        )
         result = grading.grade(on_verdict=lambda _: verdict_at.append(_burnt()))
         msgspec.json.encode(result)
     except Exception as error:
@@ -191,7 +198,7 @@ def _told(lab: Lab, part: Part, slip: Slip | Omission, runs: int | None) -> Slip
             return SlipResult(slip)
         never = "; ".join(unknown.unseen)
         return msgspec.structs.replace(told, state=unknown.state.value, reason=f"never: {never}")
-    seconds = verdict_at[0] - began
+    seconds = min(verdict_at, default=began) - began
     if bad.state is State.STUCK:
         seconds += RUN_LIMIT * (1 - _SHARE)
     return msgspec.structs.replace(

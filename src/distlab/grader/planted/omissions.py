@@ -9,12 +9,12 @@ from __future__ import annotations
 import ast
 from collections import Counter
 from collections.abc import Iterator
+from typing import ClassVar
 
 from msgspec import Struct, structs
 
 from distlab.grade.lab import Lab
-from distlab.grade.project.layout import solutions_folder
-from distlab.grader.planted.slips import Written, written
+from distlab.grader.planted.slips import Written, sources_of
 
 _WITHOUT_EFFECT = (
     ast.FunctionDef,
@@ -40,6 +40,8 @@ class Omission(Struct, frozen=True, tag=True):
     is_loud: bool = False
     nth: int = 1
     """The statement's position among the function's statements with the same text, from 1."""
+
+    category: ClassVar[str] = "statement"
 
     @property
     def key(self) -> tuple[str, str, str]:
@@ -69,12 +71,9 @@ class Omission(Struct, frozen=True, tag=True):
 def omissions_of(lab: Lab, solution: str = "reference") -> list[Omission]:
     """Return an omission for each statement in the functions that students write."""
     found: list[Omission] = []
-    of_module: dict[str, list[Written]] = {}
-    for function in written(lab, solution):
-        of_module.setdefault(function.module, []).append(function)
-    for module, functions in of_module.items():
-        source = (solutions_folder(lab.name) / solution / f"{module}.py").read_text()
+    for source, functions in sources_of(lab, solution):
         nodes = [n for n in ast.walk(ast.parse(source)) if isinstance(n, ast.stmt) and _counts(n)]
+        nodes = [node for node in nodes if _has_its_own_lines(node, source)]
         for function in functions:
             inside = [n for n in nodes if function.first <= n.lineno <= function.last]
             seen: Counter[str] = Counter()
@@ -101,8 +100,10 @@ def outermost(omissions: list[Omission]) -> Iterator[Omission]:
 
 
 def _counts(node: ast.stmt) -> bool:
-    """Return whether the statement affects a run. Declarations, assertions, docstrings and log calls do not."""
+    """Return whether the statement affects a run. Declarations, assertions, docstrings, stubs and logging do not."""
     match node:
+        case ast.Raise(ast.Call(ast.Name("NotImplementedError"))):
+            return False
         case ast.AnnAssign():
             return node.value is not None
         case ast.Expr(ast.Constant()) | ast.Expr(
@@ -110,6 +111,11 @@ def _counts(node: ast.stmt) -> bool:
         ):
             return False
     return not isinstance(node, _WITHOUT_EFFECT)
+
+
+def _has_its_own_lines(node: ast.stmt, source: str) -> bool:
+    """Return False for a statement such as the ``return`` of ``if done: return``, which is omitted with its ``if``."""
+    return not source.splitlines()[node.lineno - 1].encode()[: node.col_offset].strip()
 
 
 def _omitted(function: Written, node: ast.stmt, source: str) -> Omission:

@@ -11,11 +11,13 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Callable, Iterator
+from importlib.util import decode_source
+from pathlib import Path
 
 from msgspec import Struct
 
 from distlab.grade.lab import Lab
-from distlab.grade.project.layout import solutions_folder
+from distlab.grade.project.layout import root, solutions_folder
 from distlab.grade.project.markers import blocks
 
 
@@ -94,19 +96,39 @@ def _is_simple(line: str) -> bool:
     return not line.strip().startswith(("#", "@"))
 
 
+def folder_of(lab: str, solution: str) -> Path:
+    """Return the directory of ``reference``, ``alternative``, ``own``, or of a solution that is given by its path."""
+    if solution in ("reference", "alternative"):
+        return solutions_folder(lab) / solution
+    return root() / "labs" / lab if solution == "own" else Path(solution)
+
+
+def source_of(file: Path) -> str:
+    """Return a module's text as Python reads it, whatever its encoding and line ends."""
+    return decode_source(file.read_bytes())
+
+
 def written(lab: Lab, solution: str = "reference") -> list[Written]:
-    """Return the functions that students write fully or partly. For the alternative solution, return all functions."""
-    found: list[Written] = []
-    for file in sorted((solutions_folder(lab.name) / solution).glob("*.py")):
-        source = file.read_text()
-        marked = [(block.first, block.last) for block in blocks(source, file.name)]
-        if solution != "reference":
-            marked = [(1, len(source.splitlines()))]
-        for owner, function in _functions(ast.parse(source)):
+    """Return the functions that students write fully or partly. For any other solution, return all functions."""
+    return [function for _, functions in sources_of(lab, solution) for function in functions]
+
+
+def sources_of(lab: Lab, solution: str) -> Iterator[tuple[str, list[Written]]]:
+    """Yield the source of each module that students write, with those of its functions that :func:`written` returns."""
+    modules = {module for part in lab.parts for module in part.modules}
+    for file in sorted(folder_of(lab.name, solution).glob("*.py")):
+        if solution == "own" and file.stem not in modules:
+            continue
+        source = source_of(file)
+        marked = [(1, len(source.splitlines()))]
+        if solution == "reference":
+            marked = [(block.first, block.last) for block in blocks(source, file.name)]
+        found = []
+        for owner, function in _functions(ast.parse(source, str(file))):
             begin, end = function.lineno, function.end_lineno or 0
             if any(begin < last and first <= end + 1 for first, last in marked):
                 found.append(_described(lab.name, file.stem, owner, function, source))
-    return found
+        yield source, found
 
 
 def _functions(tree: ast.AST, owner: str = "") -> Iterator[tuple[str, ast.FunctionDef]]:

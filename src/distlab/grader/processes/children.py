@@ -28,6 +28,7 @@ from distlab.grader.processes.external_files import add_external_files
 from distlab.grader.processes.request import (
     Answer,
     Ask,
+    FindReached,
     Graded,
     Judged,
     Lost,
@@ -111,8 +112,8 @@ class Children:
     @contextlib.contextmanager
     def _child(self, ask: Ask, hash_seed: str) -> Iterator[tuple[int, int, int]]:
         """Fork a child and send it the request. Yield its process ID, its reply pipe and its stack trace pipe."""
-        # A TrySlips child loads the lab from a separate project, so its server must not preload the lab.
-        lab = "" if isinstance(ask, TrySlips) else ask.lab
+        # These children load the lab from a separate project, so their server must not preload the lab.
+        lab = "" if isinstance(ask, TrySlips | FindReached) else ask.lab
         server = self._server(lab, hash_seed)
         with contextlib.ExitStack() as ours:
             with contextlib.ExitStack() as theirs:

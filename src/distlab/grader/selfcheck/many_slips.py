@@ -9,8 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from distlab.grade.solution import load_definition
-from distlab.grader.planted.grade_slips import SlipResult
-from distlab.grader.planted.omissions import Omission, omissions_of
+from distlab.grader.planted.grade_slips import Mistake, SlipResult
 from distlab.grader.planted.slips import Slip, slips_of
 from distlab.grader.processes.children import answers
 from distlab.grader.processes.request import Tried, TrySlips
@@ -30,28 +29,21 @@ def chosen(lab_names: Sequence[str], part: str = "", count: int = 0, seed: int =
     return stream(seed, "slips").sample(slips, min(count, len(slips))) if count else slips
 
 
-def chosen_omissions(
-    lab_names: Sequence[str], part: str = "", solution: str = "reference"
-) -> list[Omission]:
-    """Return an :class:`Omission` for each removable statement in these parts."""
-    found: list[Omission] = []
-    for lab in map(load_definition, lab_names):
-        modules = {module for known in parts_of(lab, part) for module in known.modules}
-        found += [o for o in omissions_of(lab, solution) if o.function.module in modules]
-    return found
-
-
 def try_slips(
-    slips: Sequence[Slip | Omission], jobs: int = 0, solution: str = "reference"
+    slips: Sequence[Mistake],
+    jobs: int = 0,
+    solution: str = "reference",
+    parts: tuple[str, ...] = (),
+    together: int = TOGETHER,
 ) -> Iterator[SlipResult]:
     """Grade these mistakes, and yield the results as they are ready."""
-    by_lab: dict[str, list[Slip | Omission]] = defaultdict(list)
+    by_lab: dict[str, list[Mistake]] = defaultdict(list)
     for slip in slips:
         by_lab[slip.function.lab].append(slip)
     asks = [
-        TrySlips(lab, tuple(of_lab[first : first + TOGETHER]), solution)
+        TrySlips(lab, tuple(of_lab[first : first + together]), solution, parts)
         for lab, of_lab in by_lab.items()
-        for first in range(0, len(of_lab), TOGETHER)
+        for first in range(0, len(of_lab), together)
     ]
     for _, answer in answers(asks, jobs):
         assert isinstance(answer, Tried)
