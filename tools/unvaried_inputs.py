@@ -20,7 +20,6 @@ import sys
 from collections import defaultdict
 from collections.abc import Mapping, Sized
 from enum import Enum
-from functools import lru_cache
 from itertools import islice
 from types import FrameType
 from typing import Any
@@ -163,7 +162,6 @@ class Inputs:
         return lines
 
 
-@lru_cache(maxsize=1024)
 def _field_names(kind: Any) -> tuple[str, ...]:
     """Return the fields of a message or another immutable record. Mutable objects are state, not input."""
     if issubclass(kind, Struct):

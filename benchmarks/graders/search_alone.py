@@ -29,6 +29,7 @@ from distlab.grader.engine.grading import Grading
 from distlab.grader.sandbox.copies import in_copy
 from distlab.grader.stages.added_faults import AddedFaults
 from distlab.grader.stages.adversary import Attacks
+from distlab.grader.stages.crash_points import CrashPoints
 from distlab.grader.stages.guided_runs import GuidedRuns
 from distlab.grader.stages.known_failures import listed
 from distlab.grader.stages.one_node import OneNodeRuns
@@ -40,7 +41,7 @@ Stages = Sequence[type[SearchStage]]
 
 SEARCH: Stages = (RandomRuns, OneNodeRuns, StressRuns, Attacks, GuidedRuns)
 STAGES: dict[str, Stages] = {
-    "Extra faults": (Schedules, AddedFaults),
+    "Extra faults": (Schedules, AddedFaults, CrashPoints),
     "Random runs": (RandomRuns,),
     "Runs of one node": (OneNodeRuns,),
     "Stress runs": (StressRuns,),

@@ -1,16 +1,19 @@
-"""`verify-graders --idle` removes each statement of a correct program, and reports those that no promise needs."""
+"""`verify-graders --idle` changes a correct program, one place at a time, and reports what no promise needs."""
 
 import ast
+from collections import Counter
 from functools import cache
+from random import Random
 
 import pytest
 from click.testing import CliRunner
 
 from distlab.cli.instructor.verify_graders import verify_graders
 from distlab.grade.solution import lab_names, load_lab, root
+from distlab.grader.planted.alterations import alterations_of
 from distlab.grader.planted.omissions import Omission, omissions_of, outermost
 from distlab.grader.planted.slips import written
-from distlab.grader.selfcheck import many_slips
+from distlab.grader.selfcheck.idle_code import even_sample
 
 
 @pytest.mark.repetitive
@@ -39,20 +42,79 @@ def test_of_an_elif_its_own_branch_is_left_out() -> None:
     )
 
 
-def test_an_idle_statement_is_reported_and_is_not_an_error(monkeypatch) -> None:
-    lab = load_lab("lab0")
-    (function,) = [f for f in written(lab) if f.name == "Asker.on_response"]
-    needed = next(o for o in omissions_of(lab) if o.function == function)
-    source = (root() / "solutions/lab0_rpc/reference/echo.py").read_text().splitlines()
-    log_line = next(n for n, line in enumerate(source, 1) if "a damaged response" in line)
-    idle = Omission(function, log_line, log_line, "self.log.warning(...)")
-    monkeypatch.setattr(many_slips, "chosen_omissions", lambda *_: [needed, idle])
-    done = CliRunner().invoke(verify_graders, ["--lab", "0", "--idle"], standalone_mode=False)
-    assert done.return_value == 0
-    assert done.output.splitlines() == [
-        f"  idle  lab0_rpc/echo.py:{log_line} Asker.on_response: self.log.warning(...)",
-        "2 statements removed, one at a time: 1 needed by a promise, 1 idle, 0 grader errors",
+def altered(body, tmp_path):
+    """Return the bodies that the alterations make of a function."""
+    source = f"def f():\n    {body}\n"
+    (tmp_path / "echo.py").write_text(source)
+    changed = [one.put_into(source) for one in alterations_of(load_lab("lab0"), str(tmp_path))]
+    assert all(text.count("\n") == source.count("\n") for text in changed)
+    return {ast.unparse(ast.parse(text).body[0].body) for text in changed}
+
+
+@pytest.mark.parametrize(
+    ("body", "expected"),
+    [
+        ("return 'é' and (b or\n c)", {"'é'", "b or c", "'é' and b", "'é' and c"}),
+        ("return a < b <= c", {"a <= b <= c", "a < b < c"}),
+        ("return (a, b) == (c, d)", {"(a,) == (c,)", "(b,) == (d,)"}),
+        ("return (a, b) in (c, d)", set()),
+        ("return min(a, b)", {"a", "b"}),
+        ("return max(a, b, c)", {"max(a, b)", "max(a, c)", "max(b, c)"}),
+        ("return max(all, key=len)", {"min(all, key=len)"}),
+        ("return a if b else c", {"a", "c"}),
+        ("return [a for a in b if c]", {"[a for a in b if True]"}),
+        ("assert a < b, f'{a or b}'", set()),
+    ],
+)
+def test_conditions_comparisons_fields_and_limits_are_altered(body, expected, tmp_path) -> None:
+    assert altered(body, tmp_path) == {f"return {text}" for text in expected}
+
+
+def test_a_sample_takes_the_categories_in_turn() -> None:
+    lab = load_lab("lab4")
+    changes = [*omissions_of(lab), *alterations_of(lab)]
+    counts = Counter(one.category for one in even_sample(changes, 12, Random(1)))
+    assert counts.total() == 12
+    assert counts["statement"] <= 3
+
+
+def idle(*options):
+    return CliRunner().invoke(verify_graders, ["--lab", "0", "--part", "a", *options])
+
+
+def test_any_solution_can_be_tried_however_it_was_saved(tmp_path) -> None:
+    """Only the new file is changed. Its function has one useless condition, and one statement that never runs."""
+    source = (root() / "solutions/lab0_rpc/reference/framing.py").read_text()
+    (tmp_path / "ours.py").write_text(source)
+    lines = [
+        "# coding: latin-1",
+        "from labs.lab0_rpc.ours import *  # é",
+        "from labs.lab0_rpc import ours",
+        "def unseal(frame):",
+        "    if frame is None:",
+        "        raise ValueError",
+        "    return ours.unseal(frame)",
     ]
+    (tmp_path / "framing.py").write_bytes("\r\n".join(lines).encode("latin-1"))
+    done = idle("--idle", str(tmp_path))
+    assert done.stdout.splitlines() == [
+        "0A: grading the solution unchanged",
+        "  never runs  lab0_rpc/framing.py:6 unseal: raise ValueError",
+        "  idle  lab0_rpc/framing.py:5 unseal: if frame is None:",
+        "3 changes, one at a time: 2 lose points, 1 keep full points, 0 grader errors",
+    ]
+
+
+def test_a_solution_that_fails_unchanged_is_refused() -> None:
+    assert "loses points in 0A without any change" in str(idle("--idle", "own").exception)
+
+
+def test_wrong_options_are_refused(tmp_path) -> None:
+    assert "neither a directory nor one of" in idle("--idle", "nowhere").output
+    assert "has no file of these parts" in idle("--idle", str(tmp_path)).output
+    assert "--sample goes with --idle" in idle("--sample", "3").output
+    done = CliRunner().invoke(verify_graders, ["--idle", str(tmp_path)])
+    assert "name the lab of the solution" in done.output
 
 
 def test_only_the_outermost_of_nested_omissions_is_reported() -> None:

@@ -18,6 +18,7 @@ PARTS = (
         title="Exactly-once effects",
         page="labs/lab0.md#part-0b-exactly-once-effects",
         modules=("client", "server"),
+        enumerates_crashes=True,
         cluster=cluster,
         failure_model=failure_models.CALLS,
         generate=generate,

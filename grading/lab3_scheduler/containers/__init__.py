@@ -49,6 +49,7 @@ PART_A = Part(
     title="RM, NM, AM, leases",
     page=PAGE,
     modules=("leases", "binding", "manager", "node_manager", "master"),
+    enumerates_crashes=True,
     cluster=cluster,
     failure_model=failure_models.CONTAINERS,
     generate=generate.draw_a,

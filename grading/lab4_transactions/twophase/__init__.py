@@ -49,6 +49,7 @@ PART_A = Part(
     title="WAL and two-phase commit",
     page="labs/lab4.md",
     modules=("wal", "locks", "coordinator", "participant"),
+    enumerates_crashes=True,
     cluster=cluster,
     failure_model=failure_models.TWO_PHASE,
     generate=generate,

@@ -43,6 +43,7 @@ PART_D1 = Part(
     title="Barriers",
     page=PAGE,
     modules=("barriers",),
+    enumerates_crashes=True,
     cluster=cluster,
     failure_model=failure_models.CHECKPOINTS,
     generate=partial(
@@ -90,6 +91,7 @@ PART_D2 = Part(
     title="Coordinator and recovery",
     page=PAGE,
     modules=("coordinator",),
+    enumerates_crashes=True,
     cluster=cluster,
     failure_model=failure_models.CHECKPOINTS,
     generate=partial(generate, modes=tuple(Mode), fault_free_share=0.1),

@@ -23,6 +23,7 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Callable, Hashable
+from typing import NamedTuple
 
 from distlab.core.disk import RecordFiles, checked_path, folder_of
 from distlab.core.errors import BadPath, DiskFull, NoSuchFile
@@ -93,6 +94,16 @@ def _apply(content: bytearray, at: int, written: bytes | None) -> None:
 
 _NameChange = tuple[int, str, str | None, str | None, _File | None]
 """A directory change as (sequence number, directory, removed path, added path, file at the added path)."""
+
+
+class Change(NamedTuple):
+    """A change that is not durable yet."""
+
+    verb: str
+    """``append``, ``truncate``, ``create``, ``replace`` or ``delete``."""
+    path: str
+    size: int
+    """The number of appended bytes, and at least 1."""
 
 
 class Mark:
@@ -260,6 +271,20 @@ class Files:
         names_at_risk = [come or go or "" for _, _, go, come, _ in self._name_changes]
         return sorted({*bytes_at_risk, *names_at_risk})
 
+    def changes_at_risk(self) -> list[Change]:
+        """Return the changes that a power failure may keep or lose. Those behind a fence are always lost."""
+        fence, changes = self._fence(), []
+        for path, file in self._names.items():
+            for number, _, data in file.pending:
+                if number < fence:
+                    verb = "truncate" if data is None else "append"
+                    changes.append(Change(verb, path, len(data or b".")))
+        for number, _, go, come, _ in self._name_changes:
+            if number < fence:
+                verb = "replace" if go and come else "create" if come else "delete"
+                changes.append(Change(verb, come or go or "", 1))
+        return changes
+
     def essence(self) -> Hashable:
         """Return a hashable value that is equal for file systems with the same contents and the same crash behavior."""
         known = [*self._names.values(), *self._durable_names.values()]
@@ -298,8 +323,7 @@ class Files:
         changes survive. Changes made after a sync that is still in progress are always lost, unless ``fenced`` is
         False. Pass False to model a process crash on a machine that stays up.
         """
-        fence = min((mark.number for mark in self._fences), default=self._number)
-        fence = fence if fenced else self._number
+        fence = self._fence() if fenced else self._number
         self._fences.clear()
         before_fence = sum(change[0] < fence for change in self._name_changes)
         survivors = keep_names(before_fence)
@@ -342,6 +366,10 @@ class Files:
     def _next(self) -> int:
         self._number += 1
         return self._number - 1
+
+    def _fence(self) -> int:
+        """Return the sequence number of the first change that cannot have reached the device."""
+        return min((mark.number for mark in self._fences), default=self._number)
 
     def _drop_fence(self, mark: Mark) -> None:
         if mark in self._fences:

@@ -29,6 +29,7 @@ from distlab.faults.actions import (
     SlowDisk,
     SlowNode,
     Survival,
+    Survivors,
     Twin,
 )
 from distlab.faults.noise import QUIET, Noise
@@ -70,6 +71,7 @@ __all__ = [
     "SlowDisk",
     "SlowNode",
     "Survival",
+    "Survivors",
     "Trigger",
     "Twin",
 ]

@@ -29,6 +29,15 @@ class Survival(StrEnum):
     """All writes are kept, as when the process is killed (``kill -9``) but the machine stays up."""
 
 
+class Survivors(Struct, frozen=True):
+    """One particular outcome of :attr:`Survival.SOME`, which does not depend on the seed."""
+
+    writes: tuple[float, ...] = ()
+    """The share of each unsynced write that is kept, file by file and oldest first. Further writes are lost."""
+    names: int = 0
+    """The number of unsynced directory changes that are kept, oldest first."""
+
+
 class Action(Struct, frozen=True, tag=True):
     """The base class of all faults."""
 
@@ -108,7 +117,12 @@ class Crash(Action, frozen=True):
     node: str
     restart_after: int | None = None
     """The delay before the node restarts. If it is None, the node stays down until the plan's ``heal_at`` time."""
-    unsynced: Survival = Survival.SOME
+    unsynced: Survival | Survivors = Survival.SOME
+
+    @property
+    def survival(self) -> Survival:
+        """The kind of the crash's outcome."""
+        return Survival.SOME if isinstance(self.unsynced, Survivors) else self.unsynced
 
 
 class FailStop(Action, frozen=True):

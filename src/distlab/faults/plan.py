@@ -10,7 +10,7 @@ import msgspec
 from msgspec import Struct
 
 from distlab.core.errors import ScenarioError
-from distlab.faults.actions import MESSAGE_ACTIONS, AnyAction, Delay
+from distlab.faults.actions import MESSAGE_ACTIONS, AnyAction, Crash, Delay, Survivors
 
 
 class At(Struct, frozen=True, tag=True):
@@ -69,6 +69,11 @@ class Fault(Struct, frozen=True):
     do: AnyAction
 
 
+def _check_survivors(fault: Fault, kept: Survivors) -> None:
+    if kept.names < 0 or not all(0 <= share <= 1 for share in kept.writes):
+        raise ScenarioError(f"{fault}: each share must be from 0 to 1, and names at least 0")
+
+
 class Plan(Struct, frozen=True):
     """The faults to inject in one run."""
 
@@ -100,6 +105,8 @@ class Plan(Struct, frozen=True):
                 value = getattr(fault.do, name, None)
                 if value is not None and value < least:
                     raise ScenarioError(f"{fault}: {name} must be at least {least}")
+            if isinstance(fault.do, Crash) and isinstance(kept := fault.do.unsynced, Survivors):
+                _check_survivors(fault, kept)
             if isinstance(fault.do, Delay) and fault.do.by < 0:
                 raise ScenarioError(f"{fault}: a delay must not be negative")
         if self.heal_at is not None and self.heal_at < 0:

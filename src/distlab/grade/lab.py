@@ -368,6 +368,10 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     """
     steps: Sequence[Step] = ()
     """The order in which to write the part. Reports, hints, the handout and the lab's README follow it."""
+    enumerates_crashes: bool = False
+    """Whether the schedules are repeated with a crash at each write (:mod:`distlab.grader.stages.crash_points`)."""
+    other_files: Sequence[str] = ()
+    """For that stage, patterns such as ``logs/*`` for files that other parts recover, or that nobody reads again."""
 
     def __post_init__(self) -> None:
         model, generate = self.failure_model, self.generate

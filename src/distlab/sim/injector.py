@@ -228,7 +228,7 @@ class Injector:
                 self._for(duration, lambda: sim.network.unclog(links))
             case Crash(node, restart_after, unsynced):
                 address = Address(node)
-                why = f"fault: {unsynced.value} of the unsynced writes kept"
+                why = f"fault: {action.survival.value} of the unsynced writes kept"
                 if sim.crash(address, why, unsynced) and restart_after is not None:
                     sim.after(restart_after, sim.restart, (address, sim.incarnations[address]))
             case FailStop(node):

@@ -273,7 +273,7 @@ def fault_words(action: Any) -> str:
             groups = " | ".join(" ".join(group) for group in known["groups"])
             return f"partition {groups}{_for_duration(known)}"
         case "Crash":
-            return f"{node} crashes, {known.get('unsynced')} of the unsynced data kept"
+            return f"{node} crashes, {survival_of(known)} of the unsynced data kept"
         case "Hold":
             return "from here on, only the chosen events happen"
         case "Release":
@@ -336,3 +336,9 @@ def known_fault(action: Any, message: str = "a message") -> str:
 def printable(text: str) -> str:
     """Escape control characters, so that a name or a line of output cannot control the terminal."""
     return "".join(char if char.isprintable() else ascii(char)[1:-1] for char in text)
+
+
+def survival_of(crash: dict[str, Any]) -> str:
+    """Return the ``Survival`` of a ``Crash`` that comes from :func:`plain`. Particular survivors count as ``some``."""
+    unsynced = crash.get("unsynced", "")
+    return unsynced if isinstance(unsynced, str) else "some"

@@ -30,6 +30,7 @@ from distlab.trace.labels import (
     name_of,
     outcome_words,
     plain,
+    survival_of,
 )
 from distlab.trace.relevance import REPEATED, TIMER, Relevance
 from distlab.trace.story import Story
@@ -396,7 +397,7 @@ class _Composer:
         fault = self.crash_faults.get(event.id)
         if fault is None:
             return local_words(event.kind, plain(event.what))
-        kept = plain(self.by_id[fault].what).get("unsynced", "")
+        kept = survival_of(plain(self.by_id[fault].what))
         return {
             "nothing": "crashes, loses all unsynced data",
             "all": "crashes, its disk stays as it was",

@@ -37,7 +37,7 @@ def observed_model(
     targets = OneMoreFault.of(lab, part).targets_in(cluster)
     planned = [fault for scenario in scenarios for fault in scenario.plan.faults]
     seen = {entry for fault in planned for entry in _entries(fault)}
-    unsynced = {fault.do.unsynced for fault in planned if isinstance(fault.do, Crash)}
+    unsynced = {fault.do.survival for fault in planned if isinstance(fault.do, Crash)}
     for rate, action in NOISE.items():
         if any(getattr(scenario.noise, rate) for scenario in scenarios):
             seen.add((action, ("*", "*")))

@@ -132,8 +132,8 @@ class FailureModel:
                 if longest < 0:
                     return f"The failure model allows no {name} at {where}."
                 return f"The failure model limits a {name} at {where} to {lasting(longest)}."
-        if isinstance(fault.do, faults.Crash) and fault.do.unsynced not in self.survivals():
-            return f"The failure model allows no crash that keeps {fault.do.unsynced} of the unsynced writes."
+        if isinstance(fault.do, faults.Crash) and fault.do.survival not in self.survivals():
+            return f"The failure model allows no crash that keeps {fault.do.survival} of the unsynced writes."
         return None
 
     def _objections(self, scenario: Scenario, cluster: Cluster) -> Iterator[str]:

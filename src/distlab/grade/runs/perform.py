@@ -23,6 +23,7 @@ from distlab.core.errors import (
     is_failure,
     plain,
 )
+from distlab.core.files import Files
 from distlab.core.values import Address, Operation
 from distlab.faults import AnyAction, Fault
 from distlab.grade.lab import EVENT_LIMIT, Part, Promise, Run, Stage
@@ -70,6 +71,8 @@ class Performance(Struct, frozen=True, metaclass=WithOldFields):
     """The unsynced data that each crash destroyed, by event ID. It is captured only in a full recording."""
     mishaps: dict[int, AnyAction] = {}
     """What the noise did to datagrams, by the ID of their send events."""
+    crashed_disk: Files | None = None
+    """A node's files as they were just before the latest crash that named its ``Survivors``."""
 
     @property
     def operations(self) -> int:
@@ -163,6 +166,7 @@ def _performance(run: Run, problem: Problem | None, simulation: Simulation) -> P
         clocks_read=frozenset(simulation.clocks_read),
         losses=simulation.losses,
         mishaps=simulation.network.mishaps,
+        crashed_disk=simulation.crashed_disk,
     )
 
 

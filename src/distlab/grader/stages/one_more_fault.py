@@ -287,7 +287,7 @@ def _in_context(run: Run, nodes: set[Address]) -> Iterator[tuple[Event, tuple[ob
     stories: dict[str, list[str]] = {node: [] for node in nodes}
     """For each node: the labels of all events that it handles, in order."""
     events = run.trace.events
-    labels = [_label(event) if event.node in nodes else "" for event in events]
+    labels = [label_of(event) if event.node in nodes else "" for event in events]
     for event, label in zip(events, labels, strict=True):
         if label and event.kind in _HANDLED:
             stories[event.node].append(label)
@@ -299,7 +299,7 @@ def _in_context(run: Run, nodes: set[Address]) -> Iterator[tuple[Event, tuple[ob
         if not label and not (is_message and event.peer in nodes):
             yield event, None
             continue
-        node, does = (event.node, label) if label else (event.peer, _label(event))
+        node, does = (event.node, label) if label else (event.peer, label_of(event))
         place, times = places[node], done[node].get(does, 0)
         story = stories[node][place - 1 if place else 0 : place if is_message else place + 2]
         yield event, (role_of(node), does, times, *story)
@@ -309,7 +309,8 @@ def _in_context(run: Run, nodes: set[Address]) -> Iterator[tuple[Event, tuple[ob
             done[node][does] = times + 1
 
 
-def _label(event: Event) -> str:
+def label_of(event: Event) -> str:
+    """Describe an event without its names and numbers, such as ``deliver Append``."""
     kind, what = event.kind, event.what
     if kind in _WITH_VERB:
         return f"{kind} {what[0]}"

@@ -173,8 +173,8 @@ class Injector:
     def _strike_node(self, action: Any, slot: Slot) -> None:
         supervisor = self._supervisor
         match action:
-            case Crash(_, restart_after, unsynced):
-                why = f"fault: {unsynced.value} of the unsynced writes kept"
+            case Crash(_, restart_after):
+                why = f"fault: {action.survival.value} of the unsynced writes kept"
                 if supervisor.kill(slot, why) and restart_after is not None:
                     crashed = slot.incarnation
                     supervisor.after(restart_after, lambda: supervisor.restart(slot, crashed))

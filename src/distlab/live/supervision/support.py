@@ -50,10 +50,10 @@ def unsupported(plan: Plan) -> list[str]:
             f"{type(steps[0].do).__name__}: only the simulator can choose every message and timer one by one"
         ]
     return [
-        f"{fault.do.node} cannot lose what it wrote and did not sync ({fault.do.unsynced.value}): "
+        f"{fault.do.node} cannot lose what it wrote and did not sync ({fault.do.survival.value}): "
         "the operating system keeps it"
         for fault in plan.faults
-        if isinstance(fault.do, Crash) and fault.do.unsynced in (Survival.NOTHING, Survival.TORN)
+        if isinstance(fault.do, Crash) and fault.do.unsynced not in (Survival.SOME, Survival.ALL)
     ]
 
 
