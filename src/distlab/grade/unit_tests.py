@@ -33,7 +33,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, ClassVar
 
-from msgspec.structs import astuple, replace
+from msgspec.structs import replace
 
 from distlab.check import Verdict, broken, kept, unknown
 from distlab.core import MS, Message, Operation, Outcome, Ticket, Timer
@@ -45,12 +45,14 @@ from distlab.grade.limits.cpu_limit import next_input as next_input
 from distlab.grade.problems import STEPS_TOLD as STEPS_TOLD
 from distlab.grade.runs.recorded import NotRecorded
 from distlab.grade.solution import Solution
+from distlab.grade.turns import STORY as STORY
+from distlab.grade.turns import Turn, decoded, telling_story
 
 MOMENT = 20 * MS
 """The default time that a node may take to respond in a unit test, in microseconds."""
 
-STORY = 10
-"""The number of lines of the node's most recent inputs and outputs that a report shows."""
+TURNS = 1_000
+"""The number of a test's most recent handlers among which a report looks for the call that failed."""
 
 
 class Wrong(Exception):
@@ -149,19 +151,18 @@ def unit_test(
     return UnitTest(name, checked, module, is_timed, is_search)
 
 
-def last_story(decode: Callable[[bytes], str] = repr) -> tuple[str, ...]:
+def last_story(
+    decode: Callable[[bytes], str] = repr, verdict: Verdict | None = None
+) -> tuple[str, ...]:
     """Return the node's last inputs and outputs in the latest test, oldest first, or () if the test had no node.
 
-    ``decode`` describes the fields of messages that hold bytes.
+    ``decode`` describes the fields of messages that hold bytes. With the test's ``verdict``, the story includes the
+    call that failed, even if the test went on after it.
     """
     if Bench.latest is None:
         return ()
-    lines = Bench.latest.story[-STORY:]
-    for message in Bench.latest.recent_messages:
-        for data in astuple(message):
-            if isinstance(data, bytes):
-                lines = [line.replace(repr(data), decode(data)) for line in lines]
-    return tuple(lines)
+    lines = decoded(Bench.latest.story[-STORY:], Bench.latest.recent_messages, decode)
+    return lines if verdict is None else telling_story([*Bench.turns], lines, verdict, decode)
 
 
 def sent(effects: Iterable[Effect], *kinds: type[Message], to: str | None = None) -> list[Any]:
@@ -189,6 +190,10 @@ class Bench(Solo):
     """The requests that need a reply. The harness waits ``patience`` for it, because a periodic timer may send it."""
     latest: ClassVar[Bench | None] = None
     """The harness whose node ran a handler most recently."""
+    turns: ClassVar[deque[Turn]] = deque(maxlen=TURNS)
+    """The most recent handlers of all harnesses since ``latest`` was None."""
+    on_turn: ClassVar[Callable[[Bench, Turn], None] | None] = None
+    """Called after each handler, while a failure is being explained."""
     _repeats = ""
     """The text of the timer in the last line of ``story``, if its handler had no output."""
 
@@ -199,22 +204,35 @@ class Bench(Solo):
         super().__init__(*args, **kwargs)
 
     def _run(self, handler: str, *arguments: Any) -> list[Effect]:
+        if Bench.latest is None:
+            Bench.turns.clear()
         Bench.latest = self
         what = " from ".join(map(str, arguments)) or f"{handler}()"
         if self._repeats == what:  # collapse repeats of an idle periodic timer
             self.story.pop()
         self.story.append(f"{self.time / MS:g} ms: {'starts' if handler == 'on_start' else what}")
         steps, self._repeats = len(self.story), ""
-        self.recent_messages += [one for one in arguments if isinstance(one, Message)]
+        messages = [one for one in arguments if isinstance(one, Message)]
+        self.recent_messages += messages
         effects = super()._run(handler, *arguments)
+        outputs: list[str] = []
         for effect in effects:
             if isinstance(effect, Sent):
-                self.story.append(f"   sends {effect.message} to {effect.to}")
+                outputs.append(str(effect.message))
+                self.story.append(f"   sends {outputs[-1]} to {effect.to}")
                 self.recent_messages.append(effect.message)
+                messages.append(effect.message)
             elif isinstance(effect, Done):
-                self.story.append(f"   finishes operation {effect.ticket} with {effect.outcome}")
+                outputs.append(str(effect.outcome))
+                self.story.append(f"   finishes operation {effect.ticket} with {outputs[-1]}")
         if len(self.story) == steps and all(isinstance(one, Timer) for one in arguments):
             self._repeats = what
+        is_timer = any(isinstance(one, Timer) for one in arguments)
+        lines = tuple(self.story[steps - 1 :])
+        turn = Turn(self.address, lines, tuple(outputs), tuple(messages), is_timer)
+        Bench.turns.append(turn)
+        if Bench.on_turn is not None:
+            Bench.on_turn(self, turn)
         return effects
 
     def reply(self, to: str, message: Message) -> Message | None:
