@@ -1,4 +1,4 @@
-"""Repeats a run, and notes which fields each step uses and which of the student's functions it calls."""
+"""Repeats a run, and notes which fields each step uses and which of the student's code it executes."""
 
 from __future__ import annotations
 
@@ -30,6 +30,8 @@ class Activity(Struct):
     """The node's attributes that any code read, the latest last."""
     functions: set[str] = set()
     """The names of the student's functions that ran."""
+    lines: set[tuple[str, int]] = set()
+    """The lines of the student's code that ran, with their files."""
     used: dict[str, Line] = {}
     """Where the student's code last read each attribute, perhaps to change it in place."""
     assigned: dict[str, Line] = {}
@@ -59,9 +61,11 @@ class Activities:
     def _watch(self, node: Node, event: int, handle: Callable[[], None]) -> None:
         self._intercept(type(node))
         outer, self._current, profiler = self._current, Activity(), sys.getprofile()
+        tracer = sys.gettrace()
         if event in self._steps:
             self._current = self.of.setdefault(event, self._current)
             sys.setprofile(self._profile if self._modules else profiler)
+            sys.settrace(self._trace if self._modules else tracer)
         try:
             handle()
         except Exception as error:
@@ -69,6 +73,7 @@ class Activities:
             raise
         finally:
             sys.setprofile(profiler)
+            sys.settrace(tracer)
             self._current = outer
 
     def _intercept(self, watched: Any) -> None:
@@ -99,6 +104,11 @@ class Activities:
             self._current.functions.add(frame.f_code.co_name)
             if frame.f_back is not None and not self._is_students(frame.f_back):
                 self._current.returned.append(frame.f_code)
+
+    def _trace(self, frame: FrameType, event: str, _: object) -> Any:
+        if event == "line":
+            self._current.lines.add((frame.f_code.co_filename, frame.f_lineno))
+        return self._trace if event != "call" or self._is_students(frame) else None
 
     def _note_error(self, error: Exception) -> None:
         frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]

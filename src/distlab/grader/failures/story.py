@@ -137,7 +137,9 @@ class _Telling:
         self._nearest: list[int] = []
         self._unlisted: list[int] = []
         self._flow = self._state.dataflow()
-        self._variety = Variety(self._run.trace, self._flow.changed, self._state.activities)
+        self._variety = Variety(
+            self._run.trace, self._flow.changed, self._state.activities, self._state.states
+        )
         self._is_absence = narrator.verdict.is_absence or self._cites_no_ending()
         """Whether the failure is that something never happened. Then the whole run matters, not one step."""
         self._varied: list[int] = []
@@ -197,7 +199,7 @@ class _Telling:
         judged = self._add_key_steps(struck, steps)
         if self._is_absence or not judged:
             steps.add(*islice(others, narrator.state_steps))
-            self._add_variety(steps)
+            self._add_variety(steps, self._horizon(struck, (*shown, *proof)))
         effects = (event for event in trace.of(*EFFECTS) if event.id <= narrator.end)
         detailed = steps.in_order().keys() - self._fillers
         steps.add(*(e for e in effects if step_of(e) in detailed and narrator.is_notable(e)))
@@ -219,19 +221,31 @@ class _Telling:
         self._key_steps = [*(fault.id for fault in struck), *chosen]
         return judged
 
-    def _add_variety(self, steps: Steps) -> None:
+    def _horizon(self, struck: Sequence[Event], cited: Sequence[Event]) -> int:
+        """Return the last event that the story may show. A fault after all evidence does its damage even later."""
+        is_open = bool(struck and cited) and max(struck).id > max(cited).id
+        return self._run.trace.events[-1].id if is_open else self._narrator.end
+
+    def _add_variety(self, steps: Steps, end: int) -> None:
         """Fill the story with other reactions of the student's code, beginning with what repeats in a stuck run."""
-        end, disputed = self._narrator.end, {*self._narrator.disputed()}
+        disputed = {*self._narrator.disputed()}
         if self._is_liveness and self._is_absence:
             for step in self._variety.loops(end)[:MOST_LOOPS]:
                 self._add_reaction(step, steps)
         is_stuck = self._is_liveness or self._is_absence
-        additions = self._variety.additions(steps.in_order(), end, disputed, is_stuck)
+        told = self._narrator.end
+        additions = (
+            step
+            for step in self._variety.additions(steps.in_order(), end, disputed, is_stuck)
+            if step <= told or step in self._flow.changed or self._variety.effects[step]
+        )
         for step in islice(additions, max(FULL_STORY - len(steps), FEWEST_ADDITIONS)):
             self._add_reaction(step, steps)
 
     def _add_reaction(self, step: int, steps: Steps) -> None:
         """Add the step with one effect of each class."""
+        if step > self._narrator.end:
+            self._narrator.end = max([step, *(e.id for e in self._variety.effects[step])])
         end = self._narrator.end
         effects = (e for e in self._variety.effects[step] if e.kind not in DISK and e.id <= end)
         steps.add(

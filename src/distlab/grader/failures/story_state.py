@@ -65,21 +65,22 @@ class StoryState:
         is_known = narrator.is_detailed and bool(part.modules) and any(fields.values())
         self.trusted = {node for node in fields if is_known and not fields[node]}
         """The nodes that run only provided code, in a lab whose protocol the student designs."""
-        self._states = {
+        self.states = {
             event.id: [_selected(each, fields[event.node]) for each in pair]
             for event in self._events.values()
             if (pair := recording.states.get(str(event.id))) and fields.get(event.node)
         }
+        """For each step, the student's fields of its node before and after it."""
         self._often = Counter(
             (self._events[step].node, name)
-            for step, (before, after) in self._states.items()
+            for step, (before, after) in self.states.items()
             for name in after
             if before.get(name) != after[name]
         )
         self.of_programs: ProgramStory | None = None
         if self._programs and not solution.is_sandboxed:
             states = {
-                n: s for n, s in self._states.items() if self._events[n].node in self._programs
+                n: s for n, s in self.states.items() if self._events[n].node in self._programs
             }
             lines = ProgramLines(part, solution, self._run.scenario)
             self.of_programs = ProgramStory(lines, states, narrator)
@@ -89,10 +90,10 @@ class StoryState:
             states = states_from_messages(self._events.values())
             return Dataflow(self._run.trace, states, {}, self._disputed)
         reads = {step: activity.reads for step, activity in self.activities.items()}
-        for step in self._states:
+        for step in self.states:
             if self._events[step].node in self._programs:  # its reads cannot be seen
                 reads.pop(step, None)
-        return Dataflow(self._run.trace, self._states, reads, self._disputed)
+        return Dataflow(self._run.trace, self.states, reads, self._disputed)
 
     def probe(self, steps: Collection[int]) -> None:
         """Collect what the narrator's view needs around these steps."""
@@ -121,17 +122,22 @@ class StoryState:
         shown = dict(changes(self._view(node, old, start), self._view(node, new, end)))
         yield from (f"{name}: {change}" for name, change in shown.items())
         said = Counter(change.replace("'", "") for change in shown.values())
-        before, after = self._states.get(step, ({}, {}))
+        before, after = self.states.get(step, ({}, {}))
         is_start = self._events[step].kind == Kind.START
         if is_start:
             before = self._fields(node, step - 1) or after
         is_detailed = self._narrator.is_detailed
         own = []
-        for name, change in changes(before, after, self._disputed if is_detailed else None):
+        # What a restart recovers differently is worth showing even if it is deep inside a field.
+        preferred = self._disputed if is_detailed or is_start else None
+        for name, change in changes(before, after, preferred):
             if name in shown or said[change.replace("'", "")] > 0:  # a column stands for one field
                 said[change.replace("'", "")] -= 1
             else:
                 own.append((name, change))
+        if not own and not shown and self._last_of(step) == step:
+            # The change is the step's only result, so show at least a part of it.
+            own = [*changes(before, after, self._disputed)][:1]
         own.sort(key=lambda item: self._dullness(node, item[0]))
         chosen = dict(own[: max(2, MOST_CHANGES - len(shown))])
         if is_detailed:
@@ -144,8 +150,8 @@ class StoryState:
             yield f"{'also ' * bool(chosen)}changed: {', '.join(others)}"
 
     def _program_changes(self, node: str, step: int) -> Iterator[str]:
-        if self.of_programs and step in self._states:
-            before, after = self._states[step]
+        if self.of_programs and step in self.states:
+            before, after = self.states[step]
             if self._events[step].kind == Kind.START:
                 before = self._fields(node, step - 1) or after
             yield from self.of_programs.changes(step, before)
@@ -173,7 +179,7 @@ class StoryState:
 
     def is_filler(self, delivery: Event) -> bool:
         """Return whether this is a message from provided code, such as a client, without any disputed value."""
-        is_provided = not self._fields(delivery.peer, delivery.id) and bool(self._states)
+        is_provided = not self._fields(delivery.peer, delivery.id) and bool(self.states)
         return is_provided and bool(self._disputed) and not self._weight(repr(delivery.what))[0]
 
     def table(self) -> tuple[tuple[str, ...], ...]:
@@ -204,14 +210,14 @@ class StoryState:
         """Return the node that raised an exception or, if progress stopped, the nodes whose last state is recorded."""
         narrator = self._narrator
         if not narrator.promise:
-            return [event.node for event in narrator.evidence[-1:] if event.id in self._states]
+            return [event.node for event in narrator.evidence[-1:] if event.id in self.states]
         last = {event.node: event.id for event in self._run.trace.of(Kind.DELIVER, Kind.TIMER)}
-        return [node for node in last if last[node] in self._states and narrator.verdict.is_absence]
+        return [node for node in last if last[node] in self.states and narrator.verdict.is_absence]
 
     def _fields(self, node: str, until: int) -> dict[str, str]:
         """Return the node's fields after its last step up to the event ``until``, or {} if there was none."""
-        steps = (n for n in reversed(self._states) if n <= until and self._events[n].node == node)
-        return next((self._states[step][1] for step in steps), {})
+        steps = (n for n in reversed(self.states) if n <= until and self._events[n].node == node)
+        return next((self.states[step][1] for step in steps), {})
 
     def _last_of(self, number: int) -> int:
         """Return the ID of the last event in the step that contains event ``number``."""

@@ -10,15 +10,17 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from enum import Enum
-from math import inf
+from math import fsum, inf, sqrt
 from typing import NamedTuple
 
 from msgspec import Struct, structs
 
 from distlab.grader.failures.activity import Activity
+from distlab.grader.failures.story_dataflow import States
 from distlab.grader.failures.story_events import EFFECTS, HANDLED, step_of
 from distlab.grader.failures.story_faults import faults
 from distlab.grader.failures.story_progress import OFTEN
+from distlab.grader.failures.story_traits import codes_in, traits_of
 from distlab.trace import Event, Kind, Trace
 from distlab.trace.contents import strings_in
 
@@ -27,6 +29,12 @@ AFTER_FAULT = 2.0
 UNUSUAL = 1.5
 """The merit of a reaction that occurs once, although its event is common."""
 FIRST = 0.5
+NEW_TRAITS, RARE_TRAITS = 1.0, 1.5
+"""The merit of having traits that no shown step has, and what it adds if one of them occurs only once in the run."""
+TURNING_POINT = 2.5
+"""The merit of the step at which a much repeated reaction gains a trait, as when a buffer becomes full."""
+NEWS = 4.0
+"""The merit of the step in which a node first receives a status code that no message had before the first fault."""
 LASTING = 0.3
 """A reaction is part of a loop if it recurs during at least this share of the time."""
 
@@ -52,6 +60,7 @@ class Variety:
         trace: Trace,
         changed: Mapping[int, Sequence[str]],
         activities: Mapping[int, Activity],
+        states: States,
     ) -> None:
         self._events = trace.by_id()
         self._first_fault = next((fault.id for fault in faults(trace.events)), inf)
@@ -59,6 +68,7 @@ class Variety:
         for effect in trace.of(*EFFECTS - {Kind.LOG}):
             self.effects[step_of(effect)].append(effect)
         self._reactions: dict[int, Reaction] = {}
+        self._traits: dict[int, frozenset[Hashable]] = {}
         self._alike = defaultdict[tuple[str, Reaction], list[Event]](list)
         is_known = any(activity.functions for activity in activities.values())
         for step in trace.of(*HANDLED - {Kind.START}):
@@ -70,6 +80,8 @@ class Variety:
             path = frozenset((*activity.functions, *_outline(step)))
             reaction = self._reactions[step.id] = Reaction(_name(step), frozenset(outcome), path)
             self._alike[step.node, reaction].append(step)
+            subjects = map(_subject, (step, *self.effects[step.id]))
+            self._traits[step.id] = traits_of(subjects, activity, states.get(step.id, ()))
 
     def __contains__(self, step: int) -> bool:
         return step in self._reactions
@@ -112,15 +124,22 @@ class Variety:
         }
         merits = dict(self._merits(end, senders, disputed, is_stuck))
         chosen = [step for step in shown if step in self]
+        counts = Counter(each for step, its in self._traits.items() if step <= end for each in its)
+        special = dict.fromkeys(self._turning_points(end), TURNING_POINT)
+        special |= dict.fromkeys(self._news(), NEWS)
         while True:
+            seen = {trait for step in chosen for trait in self._traits[step]}
+            novelty = {step: _novelty(self._traits[step] - seen, counts) for step in merits}
+            for step in special.keys() & novelty.keys() - {*chosen}:
+                novelty[step] += special[step]
             known = {level for step in chosen for level in self._reactions[step].levels()}
             taken = set(map(self._occasion, chosen))
             # A reaction that was right before the fault may be wrong after it, but seldom the reverse.
             taken |= {(node, reaction, False) for node, reaction, _ in taken}
             scores = [
-                (merit + len(self._reactions[step].levels() - known), step)
+                (merit + novelty[step] + len(self._reactions[step].levels() - known), step)
                 for step, merit in merits.items()
-                if self._occasion(step) not in taken
+                if novelty[step] or self._occasion(step) not in taken
             ]
             if not scores:
                 return
@@ -128,13 +147,34 @@ class Variety:
             chosen.append(best)
             yield best
 
+    def _turning_points(self, end: int) -> set[int]:
+        """Return the steps that are the run's first with some trait, after many equal reactions without it."""
+        onsets = {each: step for step, its in reversed(self._traits.items()) for each in its}
+        late = {step.id for _, steps in self._groups(end) for step in steps[OFTEN:]}
+        return late.intersection(onsets.values())
+
+    def _news(self) -> Iterator[int]:
+        """Yield the steps in which a node learns what a fault did, perhaps through several other nodes."""
+        usual: set[Hashable] = set()
+        received = defaultdict[str, set[Hashable]](set)
+        for step in map(self._events.__getitem__, self._reactions):
+            codes = codes_in(step.what) if step.kind == Kind.DELIVER else set()
+            if step.id < self._first_fault:
+                usual |= codes
+            elif codes - usual - received[step.node]:
+                received[step.node] |= codes
+                yield step.id
+
     def _occasion(self, step: int) -> tuple[str, Reaction, bool]:
         return self._events[step].node, self._reactions[step], step > self._first_fault
 
     def _merits(
         self, end: int, senders: Collection[int], disputed: Collection[str], is_stuck: bool
     ) -> Iterator[tuple[int, float]]:
-        """Rate the first and the last of each node's equal reactions, and the ``senders`` of shown messages."""
+        """Rate the ``senders`` of shown messages, and some of each node's equal reactions.
+
+        These are the first, the last, and the first with each trait.
+        """
         reactions = {step: its for step, its in self._reactions.items() if step <= end}
         counts = Counter(level for its in reactions.values() for level in its.levels())
         normal = {its for step, its in reactions.items() if step < self._first_fault}
@@ -143,11 +183,19 @@ class Variety:
             is_loop = is_stuck and self._is_loop(steps, end)
             shared = UNUSUAL * (1 / counts[reaction] - 1 / counts[reaction[:1]])
             shared += (reaction not in normal) + is_loop
-            for step in (first, steps[-1], *(each for each in steps if each.id in senders)):
+            firsts = {trait: each.id for each in reversed(steps) for trait in self._traits[each.id]}
+            rated = {first.id, steps[-1].id, *firsts.values(), *senders}
+            for step in (each for each in steps if each.id in rated):
                 values = strings_in([event.what for event in (step, *self.effects[step.id])])
                 merit = FIRST * (step is first and not is_loop) + (step.id in senders)
                 merit += AFTER_FAULT * (step.id > self._first_fault)
                 yield step.id, shared + merit + any(value in disputed for value in values)
+
+
+def _novelty(traits: Collection[Hashable], counts: Mapping[Hashable, int]) -> float:
+    """Return the merit of showing these traits. Rare ones count more, and each further one counts less."""
+    rarity = fsum(1 / sqrt(counts.get(trait, 1)) for trait in traits)  # exact in any order
+    return NEW_TRAITS + RARE_TRAITS * sqrt(rarity) if traits else 0
 
 
 def _subject(event: Event) -> object:

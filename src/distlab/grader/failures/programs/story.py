@@ -27,6 +27,12 @@ _NOISE = re.compile(r"\d\.\d{5}|<\w+>|0x[0-9a-f]{6}|\d{20}")
 """Clock readings, sockets, futures and random IDs."""
 
 
+def _is_short(name: str, change: str) -> bool:
+    """Unless the variable is a task's, what it loses and what it gains are measured separately."""
+    parts = [change] if "#" in name else change.split(" -> ", 1)
+    return max(map(len, parts)) <= LONG_CHANGE
+
+
 class ProgramStory:
     def __init__(self, lines: ProgramLines, states: States, narrator: Narrator) -> None:
         self._lines = lines
@@ -114,7 +120,7 @@ class ProgramStory:
                 assignment = self._assignment(step, name)
                 place = f" at {assignment.place}" if assignment else ""
                 judged.append(f"{name}: {change}{place}")
-            elif len(change) <= LONG_CHANGE and not _NOISE.search(change):
+            elif _is_short(name, change) and not _NOISE.search(change):
                 # A task's locals, and variables that are new, mostly repeat the message.
                 is_local, is_new = "#" in name, name not in before
                 if not (is_new and (is_local or has_many_new)):
