@@ -106,7 +106,7 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     found = [finding for file in written if file.stem not in others for finding in lint(file)]
     began = time.monotonic()
     solution = load_solution(lab, part)
-    grading = Grading(lab, part, solution, seed=SEED, progress=progress)
+    grading = Grading(lab, part, solution, seed=SEED, prefers_runs=True, progress=progress)
     result = grading.grade()
     if part.steps and not result.is_passed:
         explainer = Explainer(lab, part, solution, SEED, "reference", lambda: None)

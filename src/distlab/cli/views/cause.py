@@ -2,9 +2,15 @@
 
 from __future__ import annotations
 
-from distlab.grader.reports.result import Basis, Break
+from distlab.grader.reports.result import Basis, Break, Cause
 from distlab.grader.reports.sources import Source
 from distlab.trace.story import Story
+
+
+def turn_heading(cause: Cause) -> str:
+    """Return the text that is shown above ``cause.turn``."""
+    function = cause.places[0].function
+    return f"With a correct {function}, the test first differs at this step. Your code did this:"
 
 
 def cause_heading(broken: Break, story: Story | None = None) -> str:

@@ -7,7 +7,7 @@ from html import escape
 from pathlib import Path
 from types import MappingProxyType
 
-from distlab.cli.views.cause import cause_heading
+from distlab.cli.views.cause import cause_heading, turn_heading
 from distlab.cli.views.failure import is_program_error
 from distlab.cli.views.step_list import advice
 from distlab.course.pages.states import WORDS, failures_to_show, with_state
@@ -127,6 +127,8 @@ def _section(
         code = f"<p>{escape(cause_heading(found))}\n" + "".join(
             _frame(place) + (note and f"<p>{escape(note)}\n") for place, note in found.cause.noted()
         )
+        if found.cause.turn:
+            code += f"<p>{escape(turn_heading(found.cause))}\n{_listed(found.cause.turn)}"
     picture = (
         f'<p><a class="picture" href="pictures/{escape(found.counterexample)}.html">See the run</a>'
         f' · <a href="replay#{escape(found.counterexample)}">Replay it on your current code</a>'

@@ -13,7 +13,7 @@ from msgspec import Struct
 from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, plural, rule, styled, wrapped
-from distlab.cli.views.cause import cause_heading
+from distlab.cli.views.cause import cause_heading, turn_heading
 from distlab.cli.views.lab_page import first_step, steps_command
 from distlab.cli.views.source_lines import quoted
 from distlab.cli.views.story import story_lines
@@ -235,6 +235,9 @@ class FailureScreen:
                 lines.append(styled(cut(f"      {place.code}", width), "dim"))
             if note:
                 lines += [styled(f"      {line}") for line in wrapped(note, width - 6)]
+        if broken.cause.turn:
+            lines += [Text(), *map(styled, wrapped(turn_heading(broken.cause), width))]
+            lines += _listed(broken.cause.turn, width)
         if broken.asked and broken.decisive:
             lines += [
                 Text(),

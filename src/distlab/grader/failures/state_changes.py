@@ -154,10 +154,33 @@ def _within(old: str, new: str, disputed: Collection[str] | None) -> str:
     """Describe the change of one item with its path, as in ``at ['a'].size, 1 -> 2``."""
     key = _key(old)
     change = difference(old.removeprefix(key), new.removeprefix(key), disputed)
-    if not key or not change:
-        return change
-    path = f".{key[:-1]}" if key.endswith("=") else f"[{key[:-2]}]"
+    return _at(_path(key), change) if key and change else change
+
+
+def _path(key: str) -> str:
+    return f".{key[:-1]}" if key.endswith("=") else f"[{key[:-2]}]"
+
+
+def _at(path: str, change: str) -> str:
     return f"at {path}{change[3:]}" if change.startswith("at ") else f"at {path}, {change}"
+
+
+def wrong_change(old: str, new: str, right: str) -> str:
+    """Describe a change, but only inside the item in which ``new`` differs from the ``right`` result.
+
+    >>> wrong_change("Log(end=3, marks=[0, 2])", "Log(end=1, marks=[])", "Log(end=1, marks=[0])")
+    'at .marks, [0, 2] -> []'
+    """
+    path = ""
+    while True:
+        olds, news, rights = ({_key(i): i for i in _items(text)} for text in (old, new, right))
+        keys = [key for key in news if news[key] != rights.get(key)]
+        if len(keys) != 1 or not (key := keys[0]) or key not in olds or key not in rights:
+            break
+        old, new, right = (items[key].removeprefix(key) for items in (olds, news, rights))
+        path += _path(key)
+    change = difference(old, new, ()) if old != new else f"remains {abridged(new, ())}"
+    return _at(path, change) if path and change else change
 
 
 def abridged(text: str, disputed: Collection[str]) -> str:

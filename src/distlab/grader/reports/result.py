@@ -55,6 +55,8 @@ class Cause(Struct, frozen=True):
     """The first step at which the run differs from the run with the reference's function; 0 if that is unknown."""
     notes: tuple[str, ...] = ()
     """For each place: a sentence about what it did in the run, or "". Older results have no notes."""
+    turn: tuple[str, ...] = ()
+    """For a unit test of nodes: the input, outputs and changes of the first step that differs in the same way."""
 
     def noted(self) -> list[tuple[Frame, str]]:
         """Return each place with its note."""
@@ -83,7 +85,7 @@ class Break(Struct, frozen=True):
     module: str = ""
     """For a unit test: the file that it tests."""
     story: tuple[str, ...] = ()
-    """For a unit test of a node: the node's last inputs and outputs, oldest first."""
+    """For a unit test of a node: the node's inputs and outputs around the call that failed, oldest first."""
     asked: tuple[str, ...] = ()
     """For a unit test of a function: the arguments, the result and the resulting state of ``self``, one per line."""
     found_in: Source | None = None

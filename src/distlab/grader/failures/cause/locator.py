@@ -17,7 +17,7 @@ import ast
 import sys
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import closing
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import chain, zip_longest
 from pathlib import Path
 from types import ModuleType
@@ -43,6 +43,7 @@ from distlab.grader.failures.cause.coverage import (
     refers,
     with_helpers,
 )
+from distlab.grader.failures.cause.first_turn import first_different, observe
 from distlab.grader.failures.cause.leads import FailedRun, Leads
 from distlab.grader.failures.cause.ranking import (
     MOST_GUESSES,
@@ -211,8 +212,11 @@ class Locator:
         event = 0
         if basis is Basis.FUNCTION and recording is not None:
             event = self._first_difference(cures[0], recording)
+        turn: tuple[str, ...] = ()
+        if cures and isinstance(test, UnitTest) and not test.is_timed and not test.is_search:
+            turn = self._first_different_turn(cures[0], test)
         notes = tuple(leads.get(f, "") for f in chosen)
-        return Cause(places, basis, event, notes) if places else None
+        return Cause(places, basis, event, notes, turn) if places else None
 
     def _steps_until(self, test: Test) -> Sequence[Step]:
         """Return the steps up to the one that has this unit test, or none."""
@@ -522,6 +526,13 @@ class Locator:
         event = run.trace.by_id().get(step)
         # Two correct versions often differ from the start, for example in how they set their timers.
         return 0 if event is None or (event.kind == Kind.START and not event.incarnation) else step
+
+    def _first_different_turn(self, cure: Function, test: UnitTest) -> tuple[str, ...]:
+        """Describe the first handler of the test's nodes whose result changes when ``cure`` is replaced."""
+        decode = narrator_of(self._solution.lab, self._part).decode
+        turns = partial(observe, self._part, self._solution, test, decode)
+        ours = turns()
+        return first_different(ours, self._with_replacement(cure, turns) or ()) if ours else ()
 
 
 def _steps(recording: Recording) -> dict[int, list[str]]:

@@ -1,0 +1,70 @@
+"""A unit test's failure is reported as a run if possible, and otherwise with the step that went wrong."""
+
+import re
+
+import pytest
+
+from distlab.grade.solution import load_lab, load_solution
+from distlab.grader.engine import replayable
+from distlab.grader.engine.grading import Grading
+from distlab.grader.failures.cause.first_turn import Observed, first_different
+from distlab.grader.reports.sources import Source
+from distlab.grader.sandbox.copies import in_copy
+from tests.grader.test_telling_reports import report as report
+
+
+@pytest.fixture(autouse=True)
+def no_saved_runs(report):
+    """Grade in the project that ``report`` prepares."""
+
+
+def without_table(prefers_runs):
+    lab = load_lab("0")
+    part = lab.part("b")
+    solution = load_solution(lab, part, "mutant:no-table")
+    grading = Grading(lab, part, solution, runs=0, only="RPC-S5", prefers_runs=prefers_runs)
+    (promise,) = grading.grade().promises
+    return promise
+
+
+def test_a_short_run_replaces_a_unit_test_and_leaves_the_points():
+    test, run = in_copy(without_table, False), in_copy(without_table, True)
+    assert (test.broken.source, run.broken.source) == (Source.UNIT_TEST, Source.SCHEDULE)
+    assert run.broken.counterexample
+    assert (run.state, run.earned) == (test.state, test.earned)
+
+
+def test_without_a_short_run_the_unit_test_shows_the_call_that_failed(monkeypatch):
+    monkeypatch.setattr(replayable, "SHORT_RUN", 0)
+    broken = in_copy(without_table, True).broken
+    assert broken.source is Source.UNIT_TEST
+    assert f"   sends {broken.expected} to front" in broken.story
+    assert f"   sends {broken.got} to front" in broken.story
+
+
+def test_the_command_offers_to_play_the_run(report):
+    options = "--part", "b", "--promise", "RPC-S5", "--solution", "mutant:no-table"
+    assert re.search(r"play\b.*[0-9a-f]{6}", report("lab0_rpc", {}, *options))
+
+
+def turn(text, before, after, visible=("log",)):
+    return Observed((text,), {"log": before}, {"log": after}, frozenset(visible))
+
+
+def test_only_our_side_of_the_first_difference_is_shown():
+    same = turn("first", "Log(end=0, marks=[])", "Log(end=3, marks=[0, 2])")
+    ours = turn("second", "Log(end=3, marks=[0, 2])", "Log(end=1, marks=[])")
+    cured = ours._replace(after={"log": "Log(end=1, marks=[0])"})
+    shown = first_different([same, ours], [same, cured])
+    assert shown == ("second", "   self.log: at .marks, [0, 2] -> []")
+    assert first_different([ours._replace(visible=frozenset())], [cured]) == ("second",)
+
+
+@pytest.mark.slow
+def test_the_report_has_the_step_that_a_correct_function_changes(report):
+    edit = "        self.send(sender, session.answers[call.id.number])\n"
+    edits = {"server.py": (edit, f"{edit}        session.answers.pop(call.id.number - 5, None)\n")}
+    text = " ".join(report("lab0_rpc", edits, "--part", "b", "--promise", "RPC-S5").split())
+    assert re.search(
+        r"first differs at this step. Your code did this: \d+ ms, s0: Call\S+ \S+ number=6", text
+    )
