@@ -9,12 +9,12 @@ from distlab.grade.rules import with_rules
 from distlab.grade.situations import UNSYNCED_LOST, struck
 from distlab.grade.unit_tests import unit_test
 from grading.lab2_log import failure_models
-from grading.lab2_log.quorum import cluster, generate, one_node, rules, unit_tests
+from grading.lab2_log.quorum import cluster, generate, one_node, rules, target, unit_tests
 from grading.lab2_log.quorum.judges import cost, liveness, promises, situations
 from grading.lab2_log.quorum.judges.safety import follows, judged
 from grading.lab2_log.quorum.schedules import clusters
 from grading.lab2_log.quorum.steps import election, persistence, replication
-from grading.lab2_log.quorum.unit_tests import election_timer, log_repair
+from grading.lab2_log.quorum.unit_tests import election_timer, log_repair, outages, retries, votes
 
 PAGE = "labs/lab2-quorum.md"
 
@@ -49,7 +49,7 @@ PART_D1 = Part(
     cluster=cluster.stage,
     failure_model=failure_models.QUORUM,
     generate=generate.draw_d1,
-    adversary=generate.TARGET_D1,
+    adversary=target.TARGET_D1,
     schedules=clusters.PART_D1,
     steps=election.STEPS,
     faults=ALL_FAULTS,
@@ -81,6 +81,10 @@ PART_D1 = Part(
                     "a follower campaigns after the configured election timeout",
                     election_timer.acts_by_the_maximum,
                 ),
+                unit_test("a server campaigns throughout a long outage", outages.keeps_campaigning),
+                unit_test(
+                    "a denied candidate leaves the vote free", votes.only_a_grant_uses_the_vote
+                ),
             ),
         ),
         Promise(
@@ -109,7 +113,7 @@ PART_D2 = Part(
     cluster=cluster.stage,
     failure_model=failure_models.QUORUM,
     generate=generate.draw_d2,
-    adversary=generate.TARGET_D2,
+    adversary=target.TARGET_D2,
     schedules=clusters.PART_D2,
     steps=replication.STEPS,
     faults=ALL_FAULTS,
@@ -144,7 +148,16 @@ PART_D2 = Part(
             ),
         ),
         promises.same_state(4, AGAIN),
-        promises.linearizability(4, CHANGED, DIVIDED),
+        promises.linearizability(
+            4,
+            CHANGED,
+            DIVIDED,
+            unit_tests=(
+                unit_test(
+                    "every write is retried after another write", retries.every_write_runs_once
+                ),
+            ),
+        ),
         promises.availability(
             2,
             CHANGED,
@@ -156,6 +169,9 @@ PART_D2 = Part(
                 unit_test(
                     "a leader uses the configured heartbeat interval",
                     unit_tests.heartbeat_interval_is_configured,
+                ),
+                unit_test(
+                    "a deposed leader redirects its clients", outages.deposed_leader_redirects
                 ),
             ),
         ),
@@ -173,6 +189,10 @@ PART_D2 = Part(
             DIVIDED,
             unit_tests=(
                 unit_test("a leader repairs every small log", log_repair.leader_repairs_every_log),
+                unit_test(
+                    "a follower returns while clients write", outages.busy_leader_repairs_a_follower
+                ),
+                unit_test("a follower applies while clients write", outages.busy_follower_applies),
             ),
         ),
         Promise(
@@ -203,7 +223,7 @@ PART_D3 = Part(
     cluster=cluster.stage,
     failure_model=failure_models.QUORUM,
     generate=generate.draw_d3,
-    adversary=generate.TARGET_D3,
+    adversary=target.TARGET_D3,
     schedules=clusters.PART_D3,
     steps=persistence.STEPS,
     faults=ALL_FAULTS,
@@ -217,6 +237,7 @@ PART_D3 = Part(
             UNSYNCED_LOST,
             unit_tests=(
                 unit_test("votes survive crashes over many terms", unit_tests.votes_of_many_terms),
+                unit_test("a vote survives every kind of save", votes.every_save_keeps_the_vote),
             ),
         ),
         promises.durability(
@@ -226,6 +247,9 @@ PART_D3 = Part(
                 unit_test(
                     "the repair of every small log survives crashes",
                     log_repair.every_repair_is_durable,
+                ),
+                unit_test(
+                    "a long log survives snapshots and crashes", retries.every_write_is_durable
                 ),
             ),
         ),
@@ -245,7 +269,7 @@ PART_D4 = Part(
     cluster=cluster.stage,
     failure_model=failure_models.QUORUM,
     generate=generate.draw_d4,
-    adversary=generate.TARGET_D4,
+    adversary=target.TARGET_D4,
     schedules=clusters.PART_D4,
     faults=ALL_FAULTS,
     runs=36,
@@ -290,7 +314,7 @@ PART_D5 = Part(
     cluster=cluster.stage,
     failure_model=failure_models.QUORUM,
     generate=generate.draw_d5,
-    adversary=generate.TARGET_D5,
+    adversary=target.TARGET_D5,
     schedules=clusters.PART_D5,
     faults=ALL_FAULTS,
     runs=36,

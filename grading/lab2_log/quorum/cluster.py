@@ -28,6 +28,7 @@ from distlab.sim import Simulation
 from distlab.trace import Trace
 from grading.lab2_log.quorum.fakes.load_client import Burst, Pacer, PinnedClient
 from grading.lab2_log.quorum.fakes.scripted_peers import STUDENT, Script, peer_class
+from grading.lab2_log.quorum.judges import restarts
 from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP, IN_TIME
 from grading.lab2_log.quorum.schedules.scripts import SCRIPTS
 from labs.lab2_log.quorum import (
@@ -87,7 +88,8 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
     )
     program = solution.module("raft").Raft
     cast = {name: Member(program, config, "server") for name in servers(shape)}
-    notes: dict[str, Any] = {}
+    recorder = restarts.Recorder()
+    notes: dict[str, Any] = {restarts.NOTE: recorder.statuses}
     if "play" in shape:
         name = shape["play"]  # a saved counterexample may use an old name
         scripted = SCRIPTS.get(name) or SCRIPTS[renamed_schedules("lab2_log")[name]]
@@ -119,6 +121,7 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
         settle=settle,
         roles=holders,
         notes=notes,
+        observe=recorder.attach,
         fill_in=_without_changes
         if "optional_changes" in shape and not _has_members(solution)
         else None,

@@ -9,7 +9,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from distlab.core import MS, SECOND, Address
+from distlab.core import MS, SECOND
 from distlab.faults import (
     AnyAction,
     At,
@@ -43,12 +43,11 @@ from distlab.grade.draw import (
     slow_disk,
     slow_node,
 )
-from distlab.grade.lab import Target
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab2_log.quorum.cluster import HORIZON, clients, members_of, servers
 from grading.lab2_log.quorum.judges.cost import IDLE_RATE
-from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP, IN_TIME
+from grading.lab2_log.quorum.judges.liveness import CAUGHT_UP
 from grading.lab2_log.quorum.schedules.calls import add, append, burst, cas, get, put, remove
 from grading.lab2_log.shared.drawing import blackout, clock_jumps, near
 
@@ -169,6 +168,7 @@ def draw_steady(random: Random) -> Scenario:
 _BALLOTS = (("send", "VoteReply"), ("send", "RequestVote"), ("sync", ""), ("send", "PreVoteReply"))
 _ENTRIES = (("send", "AppendReply"), ("send", "AppendEntries"), ("sync", ""), ("send", "Reply"))
 _REPEATED = "Request", "AppendEntries", "AppendReply", "InstallSnapshot", "RequestVote", "VoteReply"
+_FEW_VALUES = "x", ""
 _OPTIONAL = {"optional_changes": True, "optional_members": True, "brief": True}
 
 
@@ -206,8 +206,8 @@ def _with_faults(
 
 def draw_d2(random: Random) -> Scenario:
     """Return a scenario with lost, delayed and duplicated messages, isolated leaders and some crashes."""
-    if (family := random.random()) > 0.74:
-        return draw_light_load(random) if family > 0.9 else _with_burst(random)
+    if random.random() > 0.74:
+        return random.choice([draw_light_load, _with_burst, _with_endless_load])(random)
     shape = _shape(
         random, batch=random.choice([1, 3, 64, 64]), snapshot_after=random.choice([None, None, 2])
     )
@@ -219,19 +219,25 @@ def draw_d2(random: Random) -> Scenario:
 
 
 def _sometimes_equal(random: Random, scenario: Scenario) -> Scenario:
-    """Give some writes equal values in a third of the scenarios, so that different commands look like retries."""
+    """Give some writes equal values in a third of the scenarios.
+
+    Different commands then look like retries, a write may change nothing, and a failed Cas would succeed later.
+    """
     if random.random() > 1 / 3:
         return scenario
     calls = list(scenario.calls)
-    writes = [n for n, call in enumerate(calls) if call.operation in ("Append", "Put")]
+    writes = [n for n, call in enumerate(calls) if call.operation in ("Append", "Put", "Cas")]
     # With equal values, the linearizability check must search through the orders of all operations
     # on a key. So these writes are few, and have their own keys.
     for n in random.sample(writes, min(6, len(writes))):
         call = calls[n]
         if call.operation == "Append":
             calls[n] = append(call.at, "l2", "same", call.client)
+        elif random.random() < 0.5:
+            calls[n] = put(call.at, "r3", random.choice(_FEW_VALUES), call.client)
         else:
-            calls[n] = put(call.at, "r3", random.choice("xy"), call.client)
+            old, new = random.choice([None, *_FEW_VALUES]), random.choice(_FEW_VALUES)
+            calls[n] = cas(call.at, "r3", old, new, call.client)
     calls += [get(calls[-1].at, key) for key in ("l2", "r3")]
     return replace(scenario, calls=tuple(calls))
 
@@ -247,6 +253,23 @@ def _with_burst(random: Random) -> Scenario:
     plan = Plan.of((At(700 * MS), away), (At(HORIZON - 50 * MS), crashed), heal_at=HORIZON)
     calls = first, burst(800 * MS, "p", random.randint(80, 130), 4 * MS)
     return Scenario(calls, plan, Noise(seed=seed, delay=(15 * MS, 15 * MS)))
+
+
+def _with_endless_load(random: Random) -> Scenario:
+    """Return a scenario in which a follower falls behind, and the leader is never idle for a heartbeat interval."""
+    shape = {"servers": random.choice([3, 3, 5]), "snapshot_after": random.choice([None, 8])}
+    duration, gap = random.randint(200, 600) * MS, random.randint(25, 45) * MS
+    start, end = HORIZON - duration, HORIZON + CAUGHT_UP
+    actions: list[AnyAction] = [
+        Crash("@follower", duration, Survival.NOTHING),
+        Pause("@follower", duration),
+        Cut("@leader", "@follower", duration),
+        Cut("@follower", "@leader", duration),
+    ]
+    plan = Plan.of((At(start), random.choice(actions)), heal_at=HORIZON)
+    calls = put(600 * MS, "r1", "v"), burst(start, "p", (end - start) // gap + 1, gap)
+    noise = draw_noise(random, _swarm(shape, ()))
+    return Scenario(calls, plan, noise, shape | {"until": end})
 
 
 def draw_light_load(random: Random) -> Scenario:
@@ -320,65 +343,6 @@ def load(n: int) -> Scenario:
     """Return a fault-free scenario with ``n`` writes after an initial one."""
     calls = (put(500 * MS, "r1", "v"), *(put((600 + 10 * k) * MS, "r1", f"v{k}") for k in range(n)))
     return Scenario(calls, shape={"snapshot_after": 5, "until": 1_200 * MS})
-
-
-# -- the adversary -----------------------------------------------------------------------------------------------------
-
-
-def _client_of(server: str) -> str:
-    return f"c{server[1:]}"
-
-
-def _change(at: int, leader: Address, start: Scenario, random: Random) -> Call | None:
-    """Return a request to add or remove a server, which may have no effect, or None if the members are fixed."""
-    if "members" not in start.shape:
-        return None
-    everyone = servers(start.shape)
-    if random.random() < 0.5:
-        return add(
-            at,
-            random.choice([*everyone, *everyone[start.shape["members"] :] * 3]),
-            _client_of(leader),
-        )
-    return remove(at, random.choice([*everyone, leader, leader]), _client_of(leader))
-
-
-def _shapes(sizes: tuple[int, ...], **options: tuple[Any, ...]) -> list[dict[str, Any]]:
-    """Return every combination of a cluster size with one value of each option. None leaves an option out."""
-    return [
-        {"servers": size, "clients": size, "pinned": True}
-        | {key: value for key, value in zip(options, values, strict=True) if value is not None}
-        for size, *values in product(sizes, *options.values())
-    ]
-
-
-def _target(reigns: int, shuffles: int, shapes: list[dict[str, Any]], rounds: int = 3) -> Target:
-    mix = {"reigns": reigns, "shuffle": shuffles, "lockstep": 1, "outage": 1, "one-way outage": 1}
-    return Target(
-        role="server",
-        shapes=shapes,
-        update=lambda at, server, number: append(at, "l1", f"a{number}", _client_of(server)),
-        read=lambda at, server, _: get(at, "l1", _client_of(server)),
-        others=_change,
-        ending_at=lambda scenario, time: replace(scenario, shape=scenario.shape | {"until": time}),
-        patience=IN_TIME + CAUGHT_UP + 100 * MS,
-        mix=mix,
-        attacks=rounds * sum(mix.values()),
-    )
-
-
-_SIZES = 3, 3, 4, 5, 5
-_CHANGING = _shapes((4,), members=(3, 4), snapshot_after=(1, 3), optional_changes=(True,))
-
-TARGET_D1 = _target(8, 16, _shapes(_SIZES), rounds=2)
-TARGET_D2 = _target(
-    14, 4, _shapes(_SIZES, batch=(None, 1, 2), snapshot_after=(None, None, None, 2)), rounds=2
-)
-TARGET_D3 = _target(
-    10, 10, _shapes(_SIZES, snapshot_after=(None, None, 1, 3)) + _CHANGING * 2, rounds=2
-)
-TARGET_D4 = _target(16, 2, _shapes(_SIZES, batch=(None, 1), snapshot_after=(1, 3)) + _CHANGING * 2)
-TARGET_D5 = _target(15, 2, _shapes((4, 5), members=(3, 4), snapshot_after=(None, 1, 3)))
 
 
 # -- smaller shapes, for minimizing a failing scenario -----------------------------------------------------------------

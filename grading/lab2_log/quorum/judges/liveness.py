@@ -192,6 +192,39 @@ def has_caught_up(run: Run) -> Verdict:
     return kept()
 
 
+def keeps_up(run: Run) -> Verdict:
+    """Check RF-L3 while clients still write: a follower "must apply all committed log entries within 2 s after the last
+    crash or network fault ends".
+
+    Only the entries that the last leader had committed 2 s before the end of the run are due. Runs with small batches
+    are exempt, because a long backlog then needs too many round trips.
+    """
+    shape, since = run.scenario.shape, run.time - CAUGHT_UP
+    is_exempt = shape.keys() & {"play", "live", "never_well", "members"} or has_settled(
+        run, CAUGHT_UP
+    )
+    if is_exempt or run.scenario.plan.heal_at is None or since < _majority_from(run):
+        return kept()
+    has_small_batches = "batch" in shape and shape["batch"] < ServerConfig(()).batch
+    if has_small_batches or run.history.of_type(RemoveServer) or not facts(run).terms:
+        return kept()
+    _, term, _ = facts(run).terms[-1]
+    requests = [e for e in run.trace.sent(AppendEntries) if e.what.term == term and e.time <= since]
+    restarted = {event.node for event in run.trace.of(Kind.START) if event.time > since}
+    due = max((event.what.commit for event in requests), default=0)
+    for address, status in run.probes.items():
+        if isinstance(status, Status) and status.applied < due and address not in restarted:
+            return broken(
+                f"Server {address} did not catch up within {CAUGHT_UP // MS} ms after the last fault ended, while "
+                f"clients kept writing. It had applied only {status.applied} of the {due} log entries that were "
+                "committed before that time.",
+                *last_event(run, address),
+                expected=f"at least {due} applied",
+                got=f"{status.applied} applied",
+            )
+    return kept()
+
+
 def members_in_the_end(run: Run) -> tuple[str, ...]:
     """Return the members that the newest leader reports, or the latest committed membership if there is no leader."""
     told = [s for s in run.probes.values() if isinstance(s, Status) and s.role == "leader"]

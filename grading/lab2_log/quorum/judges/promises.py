@@ -41,12 +41,20 @@ def same_state(points: int, *needs: Situation) -> Promise:
         "State machine safety: all servers must apply the same committed commands in the same order.",
         points,
         "labs/lab2-quorum.md#same-state",
-        judge=judged("RF-S5", follows("one commit"), safety.same_state, follows("snapshot")),
+        judge=judged(
+            "RF-S5",
+            follows("one commit"),
+            safety.same_state,
+            follows("snapshot"),
+            safety.restored_state,
+        ),
         needs=needs,
     )
 
 
-def linearizability(points: int, *needs: Situation) -> Promise:
+def linearizability(
+    points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()
+) -> Promise:
     return Promise(
         "RF-S7",
         "Linearizability: reads must see all completed writes, and each write must take effect once.",
@@ -54,6 +62,7 @@ def linearizability(points: int, *needs: Situation) -> Promise:
         "labs/lab2-quorum.md#one-machine",
         judge=judged("RF-S7", safety.linear, follows("reply")),
         needs=needs,
+        unit_tests=unit_tests,
     )
 
 
@@ -90,7 +99,9 @@ def catching_up(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...]
         "after the last crash or network fault ends.",
         points,
         "labs/lab2-quorum.md#catching-up",
-        judge=judged("RF-L3", liveness.has_caught_up, follows("backtracking", "no-op")),
+        judge=judged(
+            "RF-L3", liveness.has_caught_up, liveness.keeps_up, follows("backtracking", "no-op")
+        ),
         needs=needs,
         unit_tests=unit_tests,
     )

@@ -14,7 +14,8 @@ from distlab.core import Ok
 from distlab.grade.lab import Judge, Run, all_of
 from distlab.trace import Kind
 from grading.lab2_log.quorum.facts import Facts, facts, replayed
-from grading.lab2_log.quorum.fakes.scripted_peers import value_words
+from grading.lab2_log.quorum.fakes.scripted_peers import differing, value_words
+from grading.lab2_log.quorum.judges import restarts
 from grading.lab2_log.quorum.judges.rules import violations
 from labs.lab2_log.quorum import (
     Append,
@@ -106,6 +107,26 @@ def same_state(run: Run) -> Verdict:
                 expected=value_words(items.get(key)),
                 got=value_words(status.state.items.get(key)),
             )
+    return kept()
+
+
+def restored_state(run: Run) -> Verdict:
+    """Check RF-S5 right after each restart, because a leader's snapshot may replace a wrong state before the run ends.
+
+    The handout says: "all servers must apply the same committed commands in the same order."
+    """
+    for event in run.trace.of(Kind.START):
+        status = restarts.statuses(run).get((event.node, event.incarnation))
+        log = None if status is None else committed_log(facts(run), status)
+        if status is None or log is None or status.state.items == (items := replayed(log)):
+            continue
+        return broken(
+            f"Server {event.node} restarted with {status.applied} applied log entries, but its data are not the "
+            "result of those entries.",
+            event.id,
+            expected=differing(items, status.state.items),
+            got=differing(status.state.items, items),
+        )
     return kept()
 
 

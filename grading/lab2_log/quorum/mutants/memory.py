@@ -209,3 +209,22 @@ def saved_as_before_the_snapshot(server: Raft) -> None:
     saved = server.persisted_index
     save_snapshot(server)
     server.persisted_index = max(saved, server.persisted_index)
+
+
+@mutant("RF-S8", replaces="persistence:save_snapshot")
+def keeps_one_batch_after_a_snapshot(server: Raft) -> None:
+    """The new file gets only the first ``config.batch`` entries that follow the snapshot."""
+    log = server.raft_log
+    entries, log.entries = log.entries, log.entries[: server.config.batch]
+    save_snapshot(server)
+    log.entries, server.persisted_index = entries, log.base_index + len(entries)
+
+
+@mutant("RF-S6", replaces="persistence:save_snapshot")
+def own_snapshot_drops_the_vote(server: Raft) -> None:
+    """The file that a snapshot rewrites has the term but not the vote, if entries follow the snapshot."""
+    vote = server.voted_for
+    if server.raft_log.entries:
+        server.voted_for = None
+    save_snapshot(server)
+    server.voted_for = vote

@@ -496,6 +496,15 @@ PART_D3 = (
         heal_at=1_800 * MS,
     ),
     *snapshots_and_power((Survival.NOTHING, 470), (Survival.TORN, 733)),
+    cluster(
+        "acknowledged entries follow each snapshot",
+        "writes overlap on a slow network, so a follower's log is ahead of its commit index",
+        (put(600 * MS, "r1", "v1"), burst(800 * MS, "p", 8, 10 * MS)),
+        noise=Noise(delay=(15 * MS, 15 * MS)),
+        snapshot_after=3,
+        heal_at=SECOND,
+        brief=True,
+    ),
     *a_minority_is_down(append((1_000 + 20 * n) * MS, "l1", f"c{n}") for n in range(5)),
 )
 

@@ -161,3 +161,12 @@ def _offer(server: Bench, log: Log, start: int, end: int, setting: str, *, fits:
         "an acknowledgement" if fits else "a rejection",
         in_words(reply),
     )
+    # The handout says of a rejection's match: "It must be below the rejected one".
+    hint = min(each.match for each in replies)
+    require(
+        fits or hint < start,
+        f"{setting} It rejected an AppendEntries with prev_index {start}, but did not name a lower index to try "
+        "next.",
+        f"a match below {start}",
+        f"a match of {hint}",
+    )

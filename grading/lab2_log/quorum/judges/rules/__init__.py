@@ -17,6 +17,7 @@ from distlab.grade.scenario import ONE_NODE
 from distlab.grade.stability import is_fault_free
 from distlab.trace import Event, Kind
 from grading.lab2_log.quorum.facts import Wrong, facts
+from grading.lab2_log.quorum.judges import restarts
 from grading.lab2_log.quorum.judges.rules import elections, replication, replies
 from grading.lab2_log.quorum.judges.rules.knowledge import Knowledge
 from grading.lab2_log.quorum.judges.rules.logs import Logs
@@ -57,13 +58,20 @@ def _violations(run: Run) -> Iterator[Wrong]:
         str(name): Knowledge(name, logs, replies_directly=replies_directly(run))
         for name in run.cluster.with_role("server")
     }
-    events = [event for event in _messages(run) if event.node in servers]
+    events = [event for event in _steps(run) if event.node in servers]
     # A sync may hold a message back, so it belongs right after the event whose handler sent it.
     events.sort(key=lambda event: event.cause if event.kind == Kind.SEND else event.id)
     for event in events:
         server = servers[event.node]
         if event.incarnation != server.incarnation:
             server.restart(event.incarnation)
+        if event.kind == Kind.START:
+            if (
+                restored := restarts.statuses(run).get((event.node, event.incarnation))
+            ) is not None:
+                yield from elections.check_restored_term(server, restored, event.id)
+                yield from replication.check_status(server, restored, event.id)
+            continue
         if event.kind == Kind.DELIVER:
             server.note_received(event)
             continue
@@ -72,14 +80,14 @@ def _violations(run: Run) -> Iterator[Wrong]:
         server.note_sent(event)
     for name, status in run.probes.items():
         if name in servers and isinstance(status, Status):
-            yield from replication.check_status(servers[name], status)
+            yield from replication.check_status(servers[name], status, servers[name].last_event)
 
 
-def _messages(run: Run) -> Iterator[Event]:
-    """Yield the sends and deliveries, except for the identical heartbeats and replies with which most runs end."""
+def _steps(run: Run) -> Iterator[Event]:
+    """Yield the starts, sends and deliveries, except for the identical messages with which most runs end."""
     ends = (run.time if entry.ended is None else entry.ended for entry in run.history)
     quiet_from, previous = max((run.well_from, *ends)), dict[object, object]()
-    for event in run.trace.of(Kind.SEND, Kind.DELIVER):
+    for event in run.trace.of(Kind.START, Kind.SEND, Kind.DELIVER):
         if event.time > quiet_from:
             route = event.kind, event.node, event.incarnation, event.peer
             if previous.get(route) == event.what:

@@ -16,6 +16,7 @@ from labs.lab2_log.quorum import (
     PreVote,
     PreVoteReply,
     RequestVote,
+    Status,
     VoteReply,
 )
 
@@ -46,6 +47,21 @@ def _check_term(server: Knowledge, event: Event) -> Iterator[Wrong]:
             "pre-vote for it."
         )
         yield Wrong("pre-vote", reason, (event.id,), f"term {server.highest_term}", f"term {term}")
+
+
+def check_restored_term(server: Knowledge, status: Status, start: int) -> Iterator[Wrong]:
+    """The handout says: "A server must persist its term, vote and log before it sends any message that depends on
+    them."
+    """
+    term, shown_by = server.promised_term
+    if status.term < term:
+        reason = (
+            f"Server {server.name} sent a message in term {term}, but restarted in term {status.term}. A term must "
+            "never decrease, even across a restart."
+        )
+        yield Wrong(
+            "term", reason, (shown_by, start), f"term {term} or higher", f"term {status.term}"
+        )
 
 
 def _check_campaign(server: Knowledge, event: Event) -> Iterator[Wrong]:

@@ -46,6 +46,8 @@ class Knowledge:
         """The term and index of each entry that it may ever have had."""
         self.has_unknown_log = False
         self.sent_term = self.highest_term = self.led_term = self.told_commit = self.last_event = 0
+        self.promised_term = 0, 0
+        """The highest term of its messages other than a PreVote, and the ID of the first such message."""
         self.covered = defaultdict[int, int](int)
         """For each term, the highest index up to which the leader's requests can have made the logs match."""
         self.early = defaultdict[int, set[tuple[int, int, int]]](set)
@@ -210,6 +212,8 @@ class Knowledge:
         if (term := own_term(message)) > self.sent_term:
             self.sent_term, self.highest_term = term, max(self.highest_term, term)
             self.term = max(self.term, term)
+        if term > self.promised_term[0] and not isinstance(message, PreVote):
+            self.promised_term = term, event.id
         # A later leader may have changed the log since this message was prepared.
         leader_term = self.contact.what.term if self.contact else 0
         match message:

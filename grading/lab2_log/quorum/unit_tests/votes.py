@@ -1,0 +1,107 @@
+"""Checks which candidate gets a server's vote, after denials, disk writes and restarts.
+
+A lost or wasted vote shows only if another candidate asks in the same term, which random runs seldom arrange.
+"""
+
+from __future__ import annotations
+
+from itertools import product
+
+from distlab.core import Address, Message
+from distlab.grade.solution import Solution
+from distlab.grade.unit_tests import Bench, require, sent
+from grading.lab2_log.quorum.facts import replayed
+from grading.lab2_log.quorum.fakes.scripted_peers import append, entries
+from grading.lab2_log.quorum.unit_tests.follower import FollowerBench
+from labs.lab2_log.quorum import (
+    Answered,
+    InstallSnapshot,
+    PreVote,
+    RequestVote,
+    ServerConfig,
+    State,
+    VoteReply,
+)
+
+MEMBERS = tuple(Address(f"s{n}") for n in range(1, 6))
+TERM = 70_000
+"""The term of the election, which does not fit into two bytes."""
+OWN_LOG = entries(1, 1)
+LOG = entries(1, 2, 2, 2, 2, 2)
+"""The log of the candidates that deserve the vote."""
+REQUEST = RequestVote(TERM, len(LOG), LOG[-1].term)
+
+_SESSIONS = {e.command.session: Answered(1, None) for e in LOG if e.command is not None}
+SAVES: dict[str, Message | None] = {
+    "restarted": None,
+    "stored entries of an earlier term": append(TERM, LOG, 1, 3),
+    "applied enough entries for a snapshot": append(TERM, LOG, 1, 5, commit=4),
+    "received a snapshot": InstallSnapshot(
+        TERM, len(LOG), LOG[-1].term, State(replayed([*LOG]), _SESSIONS)
+    ),
+}
+"""What may change a voter's files while it has no entry of the new term, with the leader's message that causes it."""
+
+
+def _restart(server: Bench) -> None:
+    server.crash()
+    server.start()
+
+
+def _voter(solution: Solution) -> Bench:
+    """Return a server that has entries, but no leader that would let it ignore candidates (thesis §4.2.3)."""
+    config = ServerConfig(MEMBERS, snapshot_after=2)
+    server = FollowerBench(solution.module("raft").Raft, config, "s1")
+    server.deliver(append(1, OWN_LOG, 0), "s4")
+    _restart(server)
+    return server
+
+
+def _grants(server: Bench, request: RequestVote, candidate: str) -> bool:
+    replies = sent(server.deliver(request, candidate), VoteReply, to=candidate)
+    return any(reply.granted and reply.term == request.term for reply in replies)
+
+
+def only_a_grant_uses_the_vote(solution: Solution) -> None:
+    """The handout says: "A server votes for the first candidate that asks in each term, but must not vote for one whose
+    log is less up to date than its own."
+    """
+    earlier: dict[str, Message] = {
+        "a RequestVote of that term from s3, whose log is too short": RequestVote(TERM, 1, 1),
+        "a RequestVote of the term before from s3": RequestVote(TERM - 1, len(LOG), LOG[-1].term),
+        "a PreVote for that term from s3": PreVote(TERM, len(LOG), LOG[-1].term),
+    }
+    for first, second in product(earlier, repeat=2):
+        server = _voter(solution)
+        for name in (first, second):
+            server.deliver(earlier[name], "s3")
+        require(
+            _grants(server, REQUEST, "s2"),
+            f"Server s1 did not vote for s2 in term {TERM}, although s2 was the first candidate with an up-to-date "
+            f"log. Before that, s1 had received only {' and '.join(dict.fromkeys((first, second)))}.",
+            "a granted vote",
+            "no granted vote",
+        )
+
+
+def every_save_keeps_the_vote(solution: Solution) -> None:
+    """The handout says that a new file "must be complete and must include the term, the vote and the remaining
+    entries".
+    """
+    for names in product(SAVES, repeat=2):
+        server = _voter(solution)
+        if not _grants(server, REQUEST, "s2"):  # other promises report a server that does not vote
+            return
+        for name in names:
+            if (message := SAVES[name]) is None:
+                _restart(server)
+            else:
+                server.deliver(message, "s2")
+        _restart(server)
+        require(
+            not _grants(server, REQUEST, "s3"),
+            f"Server s1 voted for s2 in term {TERM}, {', '.join(names)}, and restarted. It then voted for s3 in the "
+            "same term.",
+            "a denied vote for s3",
+            "a granted vote for s3",
+        )
