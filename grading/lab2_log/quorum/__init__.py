@@ -67,7 +67,9 @@ PART_D1 = Part(
             needs=(CHANGED, COLLIDED),
         ),
         promises.one_vote(6, VOTER_BACK),
-        promises.leader_completeness(6, CUT),
+        promises.leader_completeness(
+            6, CUT, unit_tests=(unit_test("a voter compares long logs", votes.compares_long_logs),)
+        ),
         promises.availability(
             6,
             CHANGED,

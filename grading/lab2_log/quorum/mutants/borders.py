@@ -141,3 +141,9 @@ class AppendsEarlyRequestUnchecked(Raft):
         if early is not None and early.prev_index >= log.last_index:
             moved = structs.replace(early, prev_index=log.last_index, prev_term=log.last_term)
             super().on_append_entries(moved, sender)
+
+
+@mutant("RF-S4", replaces="election:is_up_to_date", part="D1")
+def packs_term_and_index(last_term: int, last_index: int, log: RaftLog) -> bool:
+    """The voter compares logs by one number, in which 1,000 entries outweigh a term."""
+    return 1_000 * last_term + last_index >= 1_000 * log.last_term + log.last_index

@@ -15,6 +15,7 @@ from grading.lab2_log.quorum.fakes.scripted_peers import append, entries
 from grading.lab2_log.quorum.unit_tests.follower import FollowerBench
 from labs.lab2_log.quorum import (
     Answered,
+    Entry,
     InstallSnapshot,
     PreVote,
     RequestVote,
@@ -48,11 +49,12 @@ def _restart(server: Bench) -> None:
     server.start()
 
 
-def _voter(solution: Solution) -> Bench:
+def _voter(solution: Solution, log: tuple[Entry, ...] = OWN_LOG) -> Bench:
     """Return a server that has entries, but no leader that would let it ignore candidates (thesis §4.2.3)."""
     config = ServerConfig(MEMBERS, snapshot_after=2)
     server = FollowerBench(solution.module("raft").Raft, config, "s1")
-    server.deliver(append(1, OWN_LOG, 0), "s4")
+    for start in range(0, len(log), config.batch):
+        server.deliver(append(log[-1].term, log, start, start + config.batch), "s4")
     _restart(server)
     return server
 
@@ -60,6 +62,25 @@ def _voter(solution: Solution) -> Bench:
 def _grants(server: Bench, request: RequestVote, candidate: str) -> bool:
     replies = sent(server.deliver(request, candidate), VoteReply, to=candidate)
     return any(reply.granted and reply.term == request.term for reply in replies)
+
+
+def compares_long_logs(solution: Solution) -> None:
+    """The handout says: "the one whose last entry has the higher term is more *up to date*. If those terms are equal,
+    the longer log is."
+    """
+    server = _voter(solution, entries(*[9] * 120))
+    claims = (
+        *((term, index, False) for term, index in ((8, 121), (8, 5_000_000), (9, 99), (9, 119))),
+        *((term, index, True) for term, index in ((9, 120), (9, 1_000), (10, 2), (1_000, 119))),
+    )
+    for term, (last_term, last_index, is_due) in enumerate(claims, TERM):
+        require(
+            _grants(server, RequestVote(term, last_index, last_term), "s2") == is_due,
+            f"The log of s1 ends with entry 120 of term 9. It {'did not vote' if is_due else 'voted'} for the first "
+            f"candidate of a new term, whose log ends with entry {last_index} of term {last_term}.",
+            "a granted vote" if is_due else "a denied vote",
+            "no granted vote" if is_due else "a granted vote",
+        )
 
 
 def only_a_grant_uses_the_vote(solution: Solution) -> None:
