@@ -1,5 +1,7 @@
 """Each rule for single Raft servers catches a bug in ordinary attacks, without a scripted test."""
 
+from random import Random
+
 import pytest
 
 from distlab.core import MS
@@ -96,3 +98,26 @@ def test_pairs_of_logs_obey_log_matching_and_include_short_conflicting_logs():
     pairs = set(pairs_of_logs())
     assert {((1, 3, 3), (1, 2)), ((2,), (1, 1, 1)), ((), ())} <= pairs
     assert pairs.isdisjoint({((1, 3), (2, 3)), ((1, 2), (1, 1, 2))})
+
+
+def random_runs(code, solution, count, wanted):
+    lab = load_lab("2")
+    part = lab.part(code)
+    load_solution(lab, part, "reference")
+    program = load_solution(lab, part, solution)
+    scenarios = filter(wanted, (part.generate(Random(seed)) for seed in range(count)))
+    return (perform(part, program, scenario).run for scenario in scenarios)
+
+
+def test_a_follower_must_catch_up_while_clients_keep_writing():
+    runs = random_runs("D2", "mutant:writes-postpone-heartbeats", 100, lambda s: "until" in s.shape)
+    from grading.lab2_log.quorum.judges.liveness import keeps_up
+
+    assert any(keeps_up(run).is_broken for run in runs)
+
+
+def test_wrong_data_are_reported_at_the_restart():
+    runs = random_runs("D3", "mutant:restores-no-data", 100, lambda s: s.shape["snapshot_after"])
+    from grading.lab2_log.quorum.judges.safety import restored_state
+
+    assert any(restored_state(run).is_broken for run in runs)

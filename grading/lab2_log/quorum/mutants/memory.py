@@ -228,3 +228,50 @@ def own_snapshot_drops_the_vote(server: Raft) -> None:
         server.voted_for = None
     save_snapshot(server)
     server.voted_for = vote
+
+
+@mutant("RF-S6", replaces="persistence:save_ballot")
+def saves_the_vote_before_the_term(server: Raft) -> None:
+    """The server syncs its new vote before its new term, so a crash between the two erases the old term's vote."""
+    terms = [r.term for r in server.disk.recover(FILE, Record) if isinstance(r, Ballot)]
+    if terms and terms[-1] < server.current_term:
+        server.disk.append(FILE, Ballot(terms[-1], server.voted_for))
+        server.disk.sync(FILE)
+    save_ballot(server)
+
+
+def _replace_file(server: Raft, late: type[Ballot | Placed]) -> None:
+    """Rewrite the file, but append the record of the class ``late`` only after the rename."""
+    log, new = server.raft_log, FILE + ".new"
+    ballot = Ballot(server.current_term, server.voted_for)
+    entries = Placed(log.base_index + 1, tuple(log.entries))
+    server.disk.delete(new)
+    if server.snapshot is not None:
+        snapshot = Snapshot(log.base_index, log.base_term, server.snapshot, log.base_members)
+        server.disk.append(new, snapshot)
+    server.disk.append(new, entries if late is Ballot else ballot)
+    server.disk.sync(new)
+    server.disk.replace(new, FILE)
+    server.disk.append(FILE, ballot if late is Ballot else entries)
+    server.disk.sync(FILE, "/")
+    server.ballot_records, server.is_file_name_synced = 1, True
+    server.persisted_index = log.last_index
+
+
+@mutant("RF-S6", replaces="persistence:save_snapshot")
+def ballot_after_the_rename(server: Raft) -> None:
+    """The term and the vote are written only after the rename, so a crash during a snapshot may lose them."""
+    _replace_file(server, late=Ballot)
+
+
+@mutant("RF-S8", replaces="persistence:save_snapshot")
+def entries_after_the_rename(server: Raft) -> None:
+    """The entries that follow a snapshot are written only after the rename, so a crash may lose them."""
+    _replace_file(server, late=Placed)
+
+
+@mutant("RF-S5", replaces="persistence:load")
+def restores_no_data(server: Raft) -> None:
+    """The server restores its snapshot, but starts its state machine without the snapshot's keys."""
+    load(server)
+    server.kv.items.clear()

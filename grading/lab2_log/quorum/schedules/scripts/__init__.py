@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from grading.lab2_log.quorum.schedules.scripts import (
+    ballots,
     borders,
     elections,
     handovers,
@@ -27,5 +28,6 @@ SCRIPTS: dict[str, Scripted] = {
         *handovers.SCRIPTS,
         *lagging_followers.SCRIPTS,
         *late_replies.SCRIPTS,
+        *ballots.SCRIPTS,
     )
 }
