@@ -200,6 +200,6 @@ def every_write_is_durable(solution: Solution) -> None:
     )
     require(
         server.status.state.items.get("long") == LONG_TEXT,
-        f"Follower s1 acknowledged a write of {len(LONG_TEXT):,} characters. The value changed in a restart.",
+        f"Follower s1 acknowledged a write of {len(LONG_TEXT):,} characters, but lacked that value after a restart.",
     )
     _check(server, log, cases, "restarted from snapshots while it applied")
