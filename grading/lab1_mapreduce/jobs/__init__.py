@@ -11,7 +11,15 @@ from distlab.trace import Kind
 from grading.lab1_mapreduce import failure_models
 from grading.lab1_mapreduce.jobs import generate, steps, unit_tests
 from grading.lab1_mapreduce.jobs.cluster import cluster, cluster_with_baseline
-from grading.lab1_mapreduce.jobs.judges import commits, liveness, outputs, reexecution, words, work
+from grading.lab1_mapreduce.jobs.judges import (
+    commits,
+    liveness,
+    outputs,
+    reexecution,
+    restarts,
+    words,
+    work,
+)
 from grading.lab1_mapreduce.jobs.judges import situations as seen
 from grading.lab1_mapreduce.jobs.schedules import core, deaths, hard, network, stragglers
 from grading.lab1_mapreduce.jobs.steps import failures
@@ -116,6 +124,7 @@ PARTS = (
                 "once",
                 judge=work.once_without_deaths,
                 needs=(MESSAGE_LOST, MESSAGE_REPEATED),
+                unit_tests=unit_tests.ONCE,
             ),
             Promise(
                 "MR-C4",
@@ -170,7 +179,9 @@ PARTS = (
                 "If a task runs more than once, the results of only one attempt must be used.",
                 8,
                 "first-wins",
-                judge=all_of(commits.one_attempt_counts, work.no_record_counts_twice),
+                judge=all_of(
+                    commits.one_attempt_counts, work.no_record_counts_twice, restarts.epochs_are_new
+                ),
                 needs=(seen.TOO_LATE, seen.PAUSED, seen.TWIN),
                 unit_tests=unit_tests.FIRST_WINS,
             ),
@@ -192,7 +203,11 @@ PARTS = (
             _every_job_ends(
                 9,
                 needs=(seen.DIED, seen.LOST_OUTPUT),
-                judge=all_of(liveness.ends_in_time, words.who_works_says_so),
+                judge=all_of(
+                    liveness.ends_in_time,
+                    words.who_works_says_so,
+                    restarts.requests_keep_increasing,
+                ),
                 unit_tests=unit_tests.RECOVERY,
             ),
         ),

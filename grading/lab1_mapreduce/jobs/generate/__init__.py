@@ -13,14 +13,23 @@ from distlab.faults import At, Fault, KillJob, Noise, Plan, SlowNode
 from distlab.grade import draw
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller, without_chunks
+from grading.lab1_mapreduce.failure_models import CRASHES, NO_CRASHES
 from grading.lab1_mapreduce.jobs.cluster import document_keys, workers
 from grading.lab1_mapreduce.jobs.generate.faults import (
     for_good,
     with_failover,
     with_faults,
+    with_long_outage,
     with_zombie,
 )
-from grading.lab1_mapreduce.jobs.generate.jobs import HORIZON, START, draw_job, job, with_more_jobs
+from grading.lab1_mapreduce.jobs.generate.jobs import (
+    HORIZON,
+    START,
+    draw_job,
+    job,
+    with_more_jobs,
+    with_other_layout,
+)
 
 APPS = (
     ("WordCount", "words"),
@@ -47,7 +56,8 @@ def message_faults(random: Random) -> Scenario:
     """Return a scenario for part 1B, with message faults, pauses and killed attempts, but no crashes or leases."""
     app, style = random.choice(SHUFFLING)
     shape, spec = draw_job(random, app, style, lease=False, workers=random.randint(1, 4))
-    kinds = [draw.one_way_cut, draw.clog, draw.jump_clock]
+    shape["durable"] = random.random() < 0.5
+    kinds = [draw.one_way_cut, draw.clog, draw.jump_clock, draw.partition, draw.pause]
     if random.random() < 0.25:  # another master would repeat the job if the first were unreachable
         shape["masters"], kinds = 2, [draw.jump_clock]
     scenario = with_faults(random, shape, spec, kinds, most=4, at_steps=[draw.kill_job])
@@ -55,7 +65,9 @@ def message_faults(random: Random) -> Scenario:
         scenario = replace(
             scenario, noise=replace(scenario.noise, loss=0.0, straggle=0.0, delay=(MS, 5 * MS))
         )
-    return with_more_jobs(random, scenario)
+    elif random.random() < 0.04:
+        return with_long_outage(random, scenario, [draw.isolate], NO_CRASHES.ends_by)
+    return with_other_layout(random, with_more_jobs(random, scenario))
 
 
 def worker_faults(random: Random) -> Scenario:
@@ -74,12 +86,16 @@ def worker_faults(random: Random) -> Scenario:
         draw.isolate,
         draw.isolate,
     ]
-    kinds = [*at_steps, draw.partition, draw.one_way_cut, draw.clog]
+    kinds = [*at_steps, draw.partition, draw.one_way_cut, draw.clog, draw.jump_clock]
     scenario = with_faults(
         random, shape, spec, kinds, at_steps=at_steps, masters=random.random() < 0.4, slow=0.4
     )
+    if random.random() < 0.03:
+        outages = [draw.isolate, draw.pause, draw.crash]
+        return with_long_outage(random, scenario, outages, CRASHES.ends_by)
     change = random.choice([None, None, for_good, for_good, with_zombie])
-    return with_more_jobs(random, change(random, scenario) if change else scenario)
+    scenario = with_more_jobs(random, change(random, scenario) if change else scenario)
+    return with_other_layout(random, scenario)
 
 
 def stragglers(random: Random) -> Scenario:

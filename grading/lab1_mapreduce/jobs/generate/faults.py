@@ -114,6 +114,31 @@ def _with_long_tasks(
     return replace(noise, delay=(3 * MS, 4 * MS))
 
 
+def with_long_outage(
+    random: Random, scenario: Scenario, kinds: Sequence[draw.Kind], ends_by: int
+) -> Scenario:
+    """Replace the faults by one that begins at a step of the protocol and heals as late as ``ends_by``.
+
+    Another job arrives at about the time of the healing.
+    """
+    shape = scenario.shape | {"workers": 2, "masters": 1}
+    heal_at = random.randrange(ends_by // 3, ends_by - 100 * MS)
+    node = random.choice(workers(shape))
+    swarm = draw.Swarm(
+        nodes=[*all_masters(shape), *workers(shape), "client"],
+        targets=[node, node, *all_masters(shape)],
+        kinds=kinds,
+        horizon=heal_at,
+        outage=(heal_at - HORIZON, heal_at - HORIZON),
+    )
+    fault = Fault(Doing(node, *random.choice(WORKER_STEPS)), random.choice(kinds)(random, swarm))
+    first = scenario.calls[0]
+    spec = first.arguments["spec"] | {"name": "later", "reduces": 2, "split_size": 100_000}
+    later = replace(first, at=heal_at - random.randrange(2 * HORIZON), arguments={"spec": spec})
+    calls = (first,) if "poison" in shape else (first, later)
+    return replace(scenario, calls=calls, shape=shape, plan=Plan((fault,), heal_at))
+
+
 def with_zombie(random: Random, scenario: Scenario) -> Scenario:
     """Make a worker lose its lease during an attempt, and go on, often slowly, while another repeats the task."""
     shape = scenario.shape | {"workers": max(2, scenario.shape["workers"])}

@@ -75,8 +75,26 @@ def draw_job(
     return shape, spec
 
 
+def with_other_layout(random: Random, scenario: Scenario) -> Scenario:
+    """Shuffle each job's inputs, and sometimes omit some or all of them, or give a small job over ten partitions."""
+    is_quick = scenario.noise.delay[1] <= 5 * MS and scenario.noise.job_step[1] == MS
+    is_small = is_quick and len(scenario.calls) == 1 and sum(scenario.shape["docs"]) < 25
+    calls = []
+    for call in scenario.calls:
+        spec = dict(call.arguments["spec"])
+        count = len(spec["inputs"])
+        # The judges of these programs expect a job to read every document.
+        if spec["app"] not in ("Census", "Fragile") and random.random() < 0.4:
+            count = random.randrange(count)
+        spec["inputs"] = random.sample(spec["inputs"], count)
+        if is_small and "poison" not in scenario.shape and random.random() < 0.3:
+            spec |= {"reduces": random.choice([11, 12]), "split_size": 100_000}
+        calls.append(replace(call, arguments={"spec": spec}))
+    return replace(scenario, calls=tuple(calls))
+
+
 def with_more_jobs(random: Random, scenario: Scenario) -> Scenario:
-    """Often add jobs that overlap the first one. Their names begin with its name."""
+    """Often add jobs that overlap or follow the first one. Their names begin with its name."""
     (call,), is_slow = (
         scenario.calls,
         scenario.noise.job_step[0] > MS or scenario.shape["piece"] < 50,
@@ -88,7 +106,7 @@ def with_more_jobs(random: Random, scenario: Scenario) -> Scenario:
     more = [
         replace(
             call,
-            at=START + random.choice([0, random.randrange(100 * MS)]),
+            at=START + random.randrange(random.choice([1, 100 * MS, 500 * MS])),
             arguments={
                 "spec": spec
                 | {"name": f"job{n}", "reduces": random.choice([1, 2, 4]), "split_size": 100_000}

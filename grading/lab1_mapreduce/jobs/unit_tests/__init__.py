@@ -1,7 +1,7 @@
 """Unit tests for the functions of part 1A, for repartitioning, and for a single master or worker."""
 
 from distlab.grade.unit_tests import unit_test
-from grading.lab1_mapreduce.jobs.unit_tests import masters, memory, outputs, workers
+from grading.lab1_mapreduce.jobs.unit_tests import masters, memory, outputs, waits, workers
 
 DURABLE = unit_test("map output survives a power failure", outputs.reported_is_durable, "map_side")
 
@@ -71,7 +71,10 @@ REPORTS = (
     unit_test("a job is aborted at max_failures", masters.failures_are_counted_exactly, "master"),
     unit_test("a late Noted is ignored", workers.late_noted_ends_no_report, "worker"),
     unit_test("a late Idle is ignored", workers.late_idle_deletes_nothing, "worker"),
+    unit_test("a worker is idle for 20 s", waits.idle_worker_keeps_asking, "worker"),
+    unit_test("messages are lost for 20 s", waits.resends_outlast_an_outage, "worker"),
 )
+ONCE = (unit_test("a worker is silent for 20 s", waits.silent_worker_keeps_its_tasks, "master"),)
 FIRST_WINS = (
     unit_test(
         "the counters of a rejected attempt are ignored",
@@ -93,11 +96,18 @@ REEXECUTION = (
         "Abandon stops the attempt in each stage", workers.abandon_stops_the_attempt, "worker"
     ),
     unit_test("a late Gone is ignored", workers.late_gone_stops_nothing, "worker"),
+    unit_test(
+        "replies from before a restart are ignored",
+        workers.replies_from_before_a_restart_are_ignored,
+        "worker",
+    ),
+    unit_test("a slow input does not time out", waits.slow_holder_is_not_reported, "shuffle"),
 )
 RECOVERY = (
     unit_test(
         "a failure counts once despite a late heartbeat", masters.failure_counts_once, "master"
     ),
+    unit_test("a silent input times out", waits.silent_holder_is_reported, "shuffle"),
     unit_test("work continues after Abandon", workers.works_again_after_abandon, "worker"),
     unit_test(
         "a worker returns after many lease expiries",

@@ -17,10 +17,10 @@ from labs.lab1_mapreduce import protocol as p
 from labs.lab1_mapreduce.attempts import MapAttempt, ReduceAttempt
 
 _STAGES = ("mapping", "fetching", "reducing")
-_HOLDER = Address("worker-2")
-_DATA = b"12345678"
-_INPUT = p.MapOutput(p.Attempt("job", "map", 0, MASTER, 2, 5), _HOLDER, len(_DATA))
-"""The only input of each reduce attempt."""
+HOLDER = Address("worker-2")
+DATA = b"12345678"
+_INPUT = p.MapOutput(p.Attempt("job", "map", 0, MASTER, 2, 5), HOLDER, len(DATA))
+"""The only input of a reduce attempt, unless a test changes ``WorkerBench.inputs``."""
 
 _MASTERS = (MASTER, "master-2")
 _WITHOUT_LEASES = p.WorkerConfig(_MASTERS, heartbeat=None, fetch_patience=None)
@@ -48,6 +48,7 @@ class WorkerBench(Bench):
         self.spec = replace(spec, reduces=2)
         self.listed: tuple[str, ...] = ("job",)
         """The jobs that the first master's ``Idle`` lists."""
+        self.inputs: tuple[p.MapOutput, ...] = (_INPUT,)
         self.waiting: list[p.Attempt] = []
         """The attempts to assign in reply to the worker's next requests."""
         self.orders: dict[p.Request, p.RunMap | p.RunReduce] = {}
@@ -77,7 +78,7 @@ class WorkerBench(Bench):
                 case p.AttemptFailed(attempt) | p.OutputLost(attempt) if self.acknowledges:
                     self.deliver(p.Noted(attempt, False), send.to)
                 case p.Fetch(output, part, start, length) if self.serves:
-                    self.deliver(p.Piece(output, part, start, _DATA[start:][:length]), send.to)
+                    self.deliver(p.Piece(output, part, start, DATA[start:][:length]), send.to)
         # The tests decide when attempts end. Other background jobs, such as a cleanup, just run.
         for job in list(self.jobs):
             if job in self.jobs and not isinstance(job, MapAttempt | ReduceAttempt):
@@ -91,7 +92,7 @@ class WorkerBench(Bench):
             self.orders[request] = (
                 p.RunMap(request, attempt, self.spec, split)
                 if attempt.phase == "map"
-                else p.RunReduce(request, attempt, self.spec, (_INPUT,))
+                else p.RunReduce(request, attempt, self.spec, self.inputs)
             )
         return self.orders.get(request) or p.Idle(request, self.listed)
 
@@ -144,8 +145,8 @@ class WorkerBench(Bench):
         if not self.serves:
             self.serves = True
             for fetch in self.said(p.Fetch)[-1:]:
-                data = _DATA[fetch.start :][: fetch.length]
-                self.deliver(p.Piece(fetch.output, fetch.part, fetch.start, data), _HOLDER)
+                data = DATA[fetch.start :][: fetch.length]
+                self.deliver(p.Piece(fetch.output, fetch.part, fetch.start, data), HOLDER)
         self.comes_to(lambda: self.job_of(attempt))
         return self.job_of(attempt)
 
@@ -210,6 +211,38 @@ def late_idle_deletes_nothing(solution: Solution) -> None:
     )
 
 
+def replies_from_before_a_restart_are_ignored(solution: Solution) -> None:
+    """Check that a restarted worker ignores an ``Idle`` "with any other ID", and an assignment "that does not answer
+    its pending request".
+    """
+    worker = WorkerBench(solution, replace(_WITH_LEASES, masters=(MASTER,)))
+    worker.listed = ()
+    worker.waits(LEASE)
+    requests = sorted({ask.request for ask in worker.said(p.Ask)})
+    worker.listed = ("job",)
+    mapped = worker.begins(0)
+    worker.ends(mapped)
+    worker.crash()
+    worker.start()
+    worker.advance(2 * TICK)
+    files = worker.disk.files(f"{mapped.path}/")
+    late = replace(mapped, task=1, number=1)
+    for request in requests:
+        worker.deliver(p.RunMap(request, late, worker.spec, p.Split("in/0", 4, 4)), MASTER)
+        reduce = replace(late, phase="reduce")
+        worker.deliver(p.RunReduce(request, reduce, worker.spec, worker.inputs), MASTER)
+        worker.deliver(p.Idle(request, ()), MASTER)
+    worker.advance(SECOND + TICK)  # a worker may take a second to delete files
+    has_started = worker.job_of(late) or worker.said(p.Fetch)
+    require(
+        not has_started and (not files or worker.disk.files(f"{mapped.path}/")),
+        "A restarted worker acted on a delayed reply to a request from before its crash. Request IDs must "
+        "increase across restarts, and the worker must compare the whole ID, including the incarnation.",
+        "no effect",
+        "the start of an old assignment" if has_started else "the deletion of a map output",
+    )
+
+
 def late_noted_ends_no_report(solution: Solution) -> None:
     """Check that a worker resends each kind of report until a ``Noted`` names that very attempt."""
     for stage, fails in (
@@ -248,16 +281,16 @@ def late_pieces_are_ignored(solution: Solution) -> None:
     """Check that a reducer appends no piece of another partition or of another map attempt."""
     worker = WorkerBench(solution, _WITH_LEASES)
     attempt = worker.begins(0, "fetching")
-    length = min(worker.said(p.Fetch)[-1].length, len(_DATA))
+    length = min(worker.said(p.Fetch)[-1].length, len(DATA))
     for output, part in _other_outputs(attempt):
-        worker.deliver(p.Piece(output, part, 0, b"?" * length), _HOLDER)
+        worker.deliver(p.Piece(output, part, 0, b"?" * length), HOLDER)
     job = worker.fetches(attempt)
     data = job and b"".join(worker.disk.read(path) for path in job.files)
     require(
-        data == _DATA,
+        data == DATA,
         "A reducer did not get the right input after delayed pieces of other map outputs arrived. It "
         "must use a piece only if both its map attempt and its partition are the requested ones.",
-        f"the input {_DATA!r}",
+        f"the input {DATA!r}",
         f"the input {data!r}" if job else "no start of the reduce task",
     )
 
@@ -268,7 +301,7 @@ def late_gone_stops_nothing(solution: Solution) -> None:
     attempt = worker.begins(0, "fetching")
     for output, part in _other_outputs(attempt):
         if output != _INPUT.attempt:
-            worker.deliver(p.Gone(output, part), _HOLDER)
+            worker.deliver(p.Gone(output, part), HOLDER)
     require(
         worker.fetches(attempt),
         "A reducer gave up when delayed Gone messages arrived for map attempts that are not among its "

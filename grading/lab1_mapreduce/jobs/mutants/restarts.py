@@ -1,0 +1,50 @@
+"""Mutants of part 1C that confuse a node's incarnations."""
+
+from __future__ import annotations
+
+from msgspec import structs
+
+from distlab.core import Address
+from distlab.grade.mutants import Mutants
+from labs.lab1_mapreduce import protocol as p
+from labs.lab1_mapreduce.master import Master
+from labs.lab1_mapreduce.worker import Incarnation, Worker
+
+mutant = Mutants("C")
+
+
+@mutant("MR-S5")
+class IdleOfAnyIncarnation(Worker):
+    """The worker matches ``Idle`` by its counter alone, so one from before a restart deletes a newer job's files."""
+
+    def on_idle(self, idle: p.Idle, master: Address) -> None:
+        super().on_idle(structs.replace(idle, request=(self.incarnation, idle.request[1])), master)
+
+
+@mutant("MR-S5")
+class OrderOfAnyIncarnation(Worker):
+    """The worker matches ``RunMap`` by its counter alone, so it runs an assignment from before a restart."""
+
+    def on_run_map(self, order: p.RunMap, master: Address) -> None:
+        request = (self.incarnation, order.request[1])
+        super().on_run_map(structs.replace(order, request=request), master)
+
+
+@mutant("MR-L1")
+class CountsOneRestart(Worker):
+    """The worker remembers only its first start, so its third incarnation reuses the request IDs of its second."""
+
+    def on_start(self) -> None:
+        if len(self.disk.recover("incarnations", Incarnation)) > 1:
+            self.disk.delete("incarnations")
+            self.disk.append("incarnations", Incarnation(1))
+        super().on_start()
+
+
+@mutant("MR-S3")
+class AlwaysEpochOne(Master):
+    """A restarted master restores its jobs, but gives its attempts the epoch 1 again."""
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.epoch = 1
