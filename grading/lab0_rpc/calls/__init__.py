@@ -36,6 +36,14 @@ PARTS = (
                 5,
                 judge=effects.each_effect_once,
                 needs=(seen.CAME_AGAIN, seen.AGAIN_AFTER_CRASH, seen.CLIENT_CRASHED),
+                unit_tests=(
+                    unit_test(
+                        "a client restarts often", unit_tests.incarnations_increase, "client"
+                    ),
+                    unit_test(
+                        "calls arrive in any order", unit_tests.any_order_applies_once, "server"
+                    ),
+                ),
             ),
             Promise(
                 "RPC-S4",
@@ -69,6 +77,7 @@ PARTS = (
                 needs=(seen.SMALL_WINDOW,),
                 unit_tests=(
                     unit_test("memory after a restart", unit_tests.memory_after_restart, "server"),
+                    unit_test("memory in long use", unit_tests.memory_in_long_use, "server"),
                 ),
             ),
             Promise(

@@ -19,6 +19,8 @@ from distlab.grade.smaller import Smaller
 
 HORIZON = 3 * SECOND
 """All faults occur before this time, and then the network heals."""
+ACCOUNT_NAMES = {"a": "Ann Lee", "b": "ann lee", "m": "Ann", "n": "Zoë, Jr"}
+"""Names that a server may confuse, or may fail to read back from a log in a format of its own."""
 
 
 def swarm_of(clients: int, servers: int, kinds: Any, most: int = 10) -> draw.Swarm:
@@ -71,21 +73,35 @@ def generate(random: Random) -> Scenario:
     clients, servers = random.choice([1, 1, 2, 3]), random.choice([1, 1, 2])
     kinds = [*draw.BASIC_KINDS, draw.jump_clock]
     swarm = swarm_of(clients, servers, kinds)
+    if random.random() < 0.2:  # these faults outlast a deadline, so that many outcomes are unknown
+        swarm = msgspec.structs.replace(swarm, outage=(1_500 * MS, HORIZON), most=3)
     busy = random.random() < 0.1
     # Busy scenarios use few distinct amounts, because the judges enumerate all subset sums of the operations with
     # unknown outcomes.
     count, powers = (40 * clients, 5) if busy else (int(draw.logarithmic(random, 1, 16)), 16)
     calls = draw_calls(random, clients, count, powers)
-    shape = {"clients": clients, "servers": servers, "window": random.choice([1, 2, 2, 4, 4, 8, 8])}
+    if random.random() < 0.2:
+        calls = tuple(_with_other_values(random, call) for call in calls)
+    shape = {
+        "clients": clients,
+        "servers": servers,
+        "window": random.choice([1, 2, 2, 3, 4, 7, 8, 8]),
+    }
     plan = draw.draw_plan(random, swarm)
     aimed = tuple(_crash_in_the_act(random, swarm) for _ in range(random.choice([0, 0, 1, 3])))
     plan = msgspec.structs.replace(plan, faults=(*plan.faults, *aimed))
     if random.random() < 0.2:
-        shape |= random.choice(
-            [{"deadline": 1_200 * MS}, {"first_wait": 30 * MS, "longest_wait": 400 * MS}]
-        )
+        waits = {"first_wait": 30 * MS, "longest_wait": 400 * MS}
+        shape |= random.choice([{"deadline": 1_200 * MS}, waits, {"deadline": 1_200 * MS, **waits}])
     scenario = Scenario(calls, plan, draw.draw_noise(random, swarm), shape)
     return _with_old_duplicates(random, scenario) if random.random() < 0.1 else scenario
+
+
+def _with_other_values(random: Random, call: Call) -> Call:
+    """Return the operation on an account with a longer name, and sometimes with an amount of 0."""
+    account = ACCOUNT_NAMES.get(call.arguments["account"], "z")
+    amount = 0 if account != "z" and random.random() < 0.15 else call.arguments["amount"]
+    return msgspec.structs.replace(call, arguments={"account": account, "amount": amount})
 
 
 def _with_old_duplicates(random: Random, scenario: Scenario) -> Scenario:

@@ -20,6 +20,8 @@ WORDS = (
     "0" * 24,
     "größer",
 )
+ENDS = ("", "", "", " ", "\n", "\0", "ÿ", "A")
+"""Characters for the ends of a text, which careless code strips or changes."""
 
 
 def generate(random: Random) -> Scenario:
@@ -27,10 +29,10 @@ def generate(random: Random) -> Scenario:
     if random.random() < 0.05:
         return _many_questions(random)
     count = int(logarithmic(random, 1, 16))
-    gap = random.choice([0, 0, 1 * MS, 5 * MS, 20 * MS])
+    gap = random.choice([0, 0, 1 * MS, 5 * MS, 20 * MS, 400 * MS])
     same = random.random() < 0.1
     word = random.choice(["ping", ""])
-    texts = [word if same else f"{random.choice(WORDS)} {n}" for n in range(count)]
+    texts = [word if same else _text(random, n) for n in range(count)]
     calls = tuple(Call(n * gap, "asker", "Ask", {"text": texts[n]}) for n in range(count))
     harm = random.choice([0.0, 0.0, 0.2, 0.5, 0.8])
     shape: dict[str, Any] = {
@@ -58,8 +60,15 @@ def generate(random: Random) -> Scenario:
     return Scenario(calls, Plan(flips), noise, shape)
 
 
+def _text(random: Random, number: int) -> str:
+    return f"{random.choice(ENDS)}{random.choice(WORDS)} {number}{random.choice(ENDS)}"
+
+
 def _many_questions(random: Random) -> Scenario:
-    """Return hundreds of questions, some of whose responses come again, or only, after any number of later ones."""
+    """Return hundreds of questions, some of whose responses come again, or only, after any number of later ones.
+
+    Most of the queries may be lost, so that their operations stay pending.
+    """
     gap = random.choice([0, 2 * MS])
     calls = tuple(
         Call(n * gap, "asker", "Ask", {"text": f"question {n}"})
@@ -72,7 +81,8 @@ def _many_questions(random: Random) -> Scenario:
     slow = Fault(
         Nth("switch", "asker", random.randint(1, 9)), Delay(random.choice([1, 8]) * SECOND)
     )
-    return Scenario(calls, Plan((slow,)), Noise(), {"queries": {}, "responses": again})
+    lost = {str(n): [{"type": "Lose"}] for n in range(10, random.choice([10, 265]))}
+    return Scenario(calls, Plan((slow,)), Noise(), {"queries": lost, "responses": again})
 
 
 def _damage(random: Random) -> dict[str, Any]:
@@ -94,7 +104,7 @@ def _damage(random: Random) -> dict[str, Any]:
         first = random.randrange(8 * 40)
         return {"type": "FlipBits", "bits": [first, first + random.choice([1, 8, 16, 32, 64])]}
     if kind == 6:
-        return {"type": "Repeat", "after": logarithmic(random, 1 * MS, 500 * MS)}
+        return {"type": "Repeat", "after": logarithmic(random, 1 * MS, 1_500 * MS)}
     return {"type": "Lose"}
 
 

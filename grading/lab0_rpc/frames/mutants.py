@@ -375,3 +375,11 @@ class ForgetsOldQuestions(Asker):
 
     def on_forget(self, forget: Forget) -> None:
         self.asked.pop(forget.id, None)
+
+
+@mutant("OP-S3")
+class StripsTheText(Asker):
+    """The asker strips white space from the ends of a text, so the reply is not the echo of the question."""
+
+    def on_ask(self, ask: Ask, ticket: Ticket) -> None:
+        super().on_ask(Ask(ask.text.strip()), ticket)

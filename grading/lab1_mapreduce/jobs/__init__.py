@@ -115,7 +115,7 @@ PARTS = (
         promises=(
             _one_output_of_each(5, needs=(MESSAGE_LOST, MESSAGE_REPEATED, seen.PIECES)),
             _same_bytes(2, needs=(MESSAGE_REPEATED, seen.PIECES)),
-            _counters(4, needs=(MESSAGE_REPEATED,)),
+            _counters(4, needs=(MESSAGE_REPEATED,), unit_tests=unit_tests.COUNTERS),
             Promise(
                 "MR-C2",
                 "If no node fails, each task must be executed only once, even if messages are lost or "

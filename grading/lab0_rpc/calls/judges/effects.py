@@ -236,11 +236,12 @@ def _refused_below_zero_only(run: Run) -> Verdict:
 def answers_are_true(run: Run) -> Verdict:
     """Check RPC-S5: each successful operation returns the balance immediately after its own effect.
 
-    The check covers only accounts without withdrawals, where the sorted results must increase by one deposit at a
-    time.
+    In an account without withdrawals, the sorted results must increase by one deposit at a time.
     """
     for _, entries in by_account(run):
         if any(e.operation.amount <= 0 for e in entries):
+            if (verdict := _results_follow_each_other(entries)).is_broken:
+                return verdict
             continue
         open_sums = _sums([e.operation.amount for e in entries if e.is_open])
         before: Entry | None = None
@@ -261,4 +262,28 @@ def answers_are_true(run: Run) -> Verdict:
                     got=f"a balance of {entry.value}",
                 )
             balance, before = entry.value, entry
+    return kept()
+
+
+def _results_follow_each_other(entries: list[Entry]) -> Verdict:
+    """Check that "the reply to a deposit or withdrawal must show the account's balance right after that operation".
+
+    The order of one account's operations is unknown. However, each must start from 0 or from another one's result,
+    plus any operations whose outcome is unknown.
+    """
+    open_sums = _sums([e.operation.amount for e in entries if e.is_open])
+    ok = [e for e in entries if e.is_ok]
+    for entry in ok:
+        starts = {0, *(other.value for other in ok if other is not entry)}
+        before = entry.value - entry.operation.amount
+        if not any(before - start in open_sums for start in starts):
+            return broken(
+                f"Client {entry.client} reported a balance of {entry.value} as the result of "
+                f"{change_of(entry.operation)}. The balance before it would then have been {before}, "
+                "but the account never had that balance.",
+                entry.call,
+                entry.ret,
+                expected="the balance right after the operation",
+                got=f"a balance of {entry.value}",
+            )
     return kept()

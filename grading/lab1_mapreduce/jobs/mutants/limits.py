@@ -40,6 +40,17 @@ class AtMostEightFailures(Master):
         super().on_start()
 
 
+@mutant("MR-S7")
+class CountersOfTheFirstTask(Master):
+    """The master adds up only the counters that the first map task has."""
+
+    def commit_job_outcome(self, table: JobTable, failure: str = "") -> None:
+        for task in table.maps[1:]:
+            names = dict(table.maps[0].counters or ())
+            task.counters = tuple(each for each in task.counters or () if each[0] in names)
+        super().commit_job_outcome(table, failure)
+
+
 @mutant("MR-S5", part="C")
 class FixedAttemptLease(Master):
     """The master presumes an attempt dead after 200 ms, and uses ``config.lease`` only for workers."""

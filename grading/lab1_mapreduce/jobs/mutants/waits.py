@@ -82,3 +82,12 @@ def queued_inputs_time_out(
     for source in fetching.missing:
         source.progress_at = now if source.progress_at is None else source.progress_at
     return due_requests(fetching, fetches, piece, retry, now)
+
+
+@mutant("MR-L1", part="C")
+class GoneNamesTheReducer(Worker):
+    """After ``Gone``, the reducer reports its own attempt as the lost output, so the map task is not re-executed."""
+
+    def on_gone(self, gone: p.Gone, holder: Address) -> None:
+        if self.fetching is not None and shuffle.source_of(self.fetching, gone) is not None:
+            self.report(p.OutputLost(self.fetching.order.attempt, self.fetching.order.attempt))

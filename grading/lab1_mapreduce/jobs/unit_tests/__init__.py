@@ -75,6 +75,9 @@ REPORTS = (
     unit_test("messages are lost for 20 s", waits.resends_outlast_an_outage, "worker"),
 )
 ONCE = (unit_test("a worker is silent for 20 s", waits.silent_worker_keeps_its_tasks, "master"),)
+COUNTERS = (
+    unit_test("tasks have different counters", masters.counters_are_added_by_name, "master"),
+)
 FIRST_WINS = (
     unit_test(
         "the counters of a rejected attempt are ignored",
@@ -108,6 +111,7 @@ RECOVERY = (
         "a failure counts once despite a late heartbeat", masters.failure_counts_once, "master"
     ),
     unit_test("a silent input times out", waits.silent_holder_is_reported, "shuffle"),
+    unit_test("a holder replies Gone", waits.missing_output_is_reported, "worker"),
     unit_test("work continues after Abandon", workers.works_again_after_abandon, "worker"),
     unit_test(
         "a worker returns after many lease expiries",

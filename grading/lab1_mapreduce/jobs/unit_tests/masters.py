@@ -13,7 +13,7 @@ from distlab.core import MS, Message
 from distlab.grade.narrator import counted
 from distlab.grade.simulated import Objects
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import Bench, Wrong, require
+from distlab.grade.unit_tests import Bench, Wrong, expect, require
 from grading.lab1_mapreduce.jobs.cluster import LEASE
 from grading.lab1_mapreduce.jobs.judges.liveness import BOUND
 from labs.lab1_mapreduce import protocol as p
@@ -283,6 +283,25 @@ def rejected_counters_are_ignored(solution: Solution) -> None:
                 f"a total of {' or '.join(map(str, sorted(accepted)))}",
                 f"a total of {total}",
             )
+
+
+def counters_are_added_by_name(solution: Solution) -> None:
+    """Check that the master adds up "the map tasks' counters by name", although tasks have different counters."""
+    master = MasterBench(solution, maps=3, lease=None)
+    for own in ((), (("empty", 2), ("long", 30)), (("long", 400),)):
+        attempt = master.attempt("worker-1", p.RunMap)
+        master.report("worker-1", p.MapDone(attempt, (20,), (*own, *_COUNTERS)))
+    reduced = master.attempt("worker-1", p.RunReduce)
+    master.objects.put_if_absent(p.part_key("job", 0), b"a\t3\nb\t3\n")
+    master.report("worker-1", p.ReduceDone(reduced))
+    master.deliver(p.Submit(master.spec), "client")
+    master.tick()
+    for over in master.said(p.JobOver):
+        expect(
+            {name: value for name, value in over.record.counters if value},
+            {"empty": 2, "long": 430, "records": 3},
+            "Three map tasks reported different sets of counters. The master must add them up by name.",
+        )
 
 
 def checkpoints_stay_small(solution: Solution) -> None:

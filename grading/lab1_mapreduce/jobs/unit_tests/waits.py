@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from distlab.core import MS, SECOND, Message
 from distlab.grade.solution import Solution
-from distlab.grade.unit_tests import require, sent
+from distlab.grade.unit_tests import expect, require, sent
 from grading.lab1_mapreduce.failure_models import NO_CRASHES
 from grading.lab1_mapreduce.jobs.judges.liveness import BOUND
 from grading.lab1_mapreduce.jobs.unit_tests.masters import MASTER, MasterBench
@@ -100,6 +100,25 @@ def silent_holder_is_reported(solution: Solution) -> None:
         "another OutputLost message",
         "no report within a second",
     )
+
+
+def missing_output_is_reported(solution: Solution) -> None:
+    """Check that "a reducer reports ``OutputLost`` if the holder of a missing input replies ``Gone``", and that "it
+    also has to end its attempt". It may wait for the input's timeout.
+    """
+    worker = WorkerBench(solution, _WITH_LEASES)
+    attempt = worker.begins(1, "fetching")
+    (missing,) = worker.inputs
+    worker.deliver(p.Gone(missing.attempt, attempt.task), HOLDER)
+    worker.waits(_PATIENCE)
+    worker.comes_to(lambda: worker.said(p.OutputLost))
+    expect(
+        worker.said(p.OutputLost, to=MASTER)[:1],
+        [p.OutputLost(attempt, missing.attempt)],
+        "A holder replied Gone. The reducer must send the master an OutputLost with its own attempt and "
+        "the map attempt whose output is missing.",
+    )
+    worker.begins(0, situation="A reducer had reported a lost input")
 
 
 def slow_holder_is_not_reported(solution: Solution) -> None:
