@@ -70,6 +70,7 @@ class ComparesIncarnationsAsText(Client):
 
     def on_start(self) -> None:
         super().on_start()
-        self.incarnation = int(max(self.disk.files("start-"), default="start-0")[6:]) + 1
+        names = (name for name in self.disk.files() if name.startswith("start-"))
+        self.incarnation = int(max(names, default="start-0").removeprefix("start-")) + 1
         self.disk.append(f"start-{self.incarnation}", b"+")
         self.disk.sync(f"start-{self.incarnation}", "/")

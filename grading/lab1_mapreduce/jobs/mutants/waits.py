@@ -26,8 +26,12 @@ class PollsEverMoreRarely(Worker):
         is_answer = idle.request == self.pending_request
         super().on_idle(idle, master)
         if is_answer and self.pending_request is None:
-            self.rests = 0 if idle.jobs else self.rests + 1
             self.set_timer(Poll(), self.config.poll << self.rests)
+            self.rests += 1
+
+    def accept_assignment(self, order: p.RunMap | p.RunReduce) -> None:
+        self.rests = 0
+        super().accept_assignment(order)
 
 
 @mutant("MR-L1", replaces="shuffle:due_requests")
