@@ -231,7 +231,7 @@ class ResendsAfterARestart(Client):
     def on_start(self) -> None:
         super().on_start()
         self.incarnation -= 1
-        for path in self.disk.files("pending-"):
+        for path in [path for path in self.disk.files() if path.startswith("pending-")]:
             for call in self.disk.recover(path, Call):
                 self.send(self.config.front, call)
             self.disk.delete(path)

@@ -128,9 +128,20 @@ class RestsLongerEachTime(Worker):
 class AsksAsOftenAsAllowed(Worker):
     """Sends an ``Ask`` every 8 ms while it is idle, and fetches each piece with three requests."""
 
+    last_ask: protocol.Ask | None = None
+    asked_at: int = 0
+
     def on_start(self) -> None:
         self.config = structs.replace(self.config, poll=8 * MS, piece=-(-self.config.piece // 3))
         super().on_start()
+
+    def send(self, to: Address, message: Message) -> None:
+        if isinstance(message, protocol.Ask):
+            # The periodic retry can follow a request immediately, which would exceed the limit.
+            if message == self.last_ask and self.monotonic() < self.asked_at + 8 * MS:
+                return
+            self.last_ask, self.asked_at = message, self.monotonic()
+        super().send(to, message)
 
 
 class Delete(Timer, frozen=True):
