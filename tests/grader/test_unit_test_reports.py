@@ -47,14 +47,15 @@ def test_the_command_offers_to_play_the_run(report):
     assert re.search(r"play\b.*[0-9a-f]{6}", report("lab0_rpc", {}, *options))
 
 
-def test_a_probe_that_only_reads_the_result_is_not_blamed():
-    def graded():
-        lab = load_lab("0")
-        part = lab.part("b")
-        solution = load_solution(lab, part, "mutant:window-slides-back")
-        return Grading(lab, part, solution, runs=0, only="RPC-S3").grade().promises[0].broken
+def with_a_window_that_slides_back():
+    lab = load_lab("0")
+    part = lab.part("b")
+    solution = load_solution(lab, part, "mutant:window-slides-back")
+    return Grading(lab, part, solution, runs=0, only="RPC-S3").grade().promises[0].broken
 
-    broken = in_copy(graded)
+
+def test_a_probe_that_only_reads_the_result_is_not_blamed():
+    broken = in_copy(with_a_window_that_slides_back)
     assert broken.story
     assert "probe" not in [frame.function for frame in broken.decisive]
 
