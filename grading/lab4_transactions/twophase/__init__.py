@@ -24,7 +24,12 @@ from grading.lab4_transactions.twophase.schedules import SCHEDULES
 from grading.lab4_transactions.twophase.schedules.calm import load
 from grading.lab4_transactions.twophase.steps import TWO_PHASE_COMMIT
 from grading.lab4_transactions.twophase.unit_tests import config as config_tests
-from grading.lab4_transactions.twophase.unit_tests import coordinator, duplicates
+from grading.lab4_transactions.twophase.unit_tests import (
+    coordinator,
+    duplicates,
+    histories,
+    large_logs,
+)
 
 TICKS = {"timers": 30}
 """The extra timer firings allowed per 50 ms unit of the workload: enough for a 5 ms tick on three nodes."""
@@ -71,6 +76,8 @@ PART_A = Part(
                 unit_test("the record format", unit_tests.layout, "wal"),
                 unit_test("recovery after a crash at every point", unit_tests.survives, "wal"),
                 unit_test("one sync forces many records", unit_tests.one_sync, "wal"),
+                unit_test("records of any size and content", large_logs.any_body, "wal"),
+                unit_test("a log of many records", large_logs.many_records, "wal"),
             ),
         ),
         Promise(
@@ -82,7 +89,8 @@ PART_A = Part(
             unit_tests=(
                 unit_test("a bit flip in a forced record", unit_tests.rot, "wal"),
                 unit_test("a bit flip in the last record", unit_tests.nothing_wrong, "wal"),
-                unit_test("a bit flip in a long record", unit_tests.long, "wal"),
+                unit_test("a bit flip in a long record", large_logs.long_record, "wal"),
+                unit_test("a bit flip in a large log", large_logs.large_log, "wal"),
             ),
         ),
         Promise(
@@ -92,6 +100,19 @@ PART_A = Part(
             "one-outcome",
             judge=all_of(outcomes.one_outcome, outcomes.ends_as_expected),
             needs=(IN_DOUBT, BEHIND, BEFORE, MESSAGE_REPEATED),
+            unit_tests=(
+                unit_test("another coordinator's ID", coordinator.foreign_id, "coordinator"),
+                unit_test(
+                    "a coordinator with a long history",
+                    histories.coordinator_remembers,
+                    "coordinator",
+                ),
+                unit_test(
+                    "a participant with a long history",
+                    histories.participant_remembers,
+                    "participant",
+                ),
+            ),
         ),
         Promise(
             "TX2-S2",
@@ -99,7 +120,7 @@ PART_A = Part(
             "about it.",
             7,
             "on-disk-before-it-is-said",
-            judge=outcomes.forced_before_said,
+            judge=all_of(outcomes.forced_before_said, outcomes.commits_stay_applied),
             needs=(UNSYNCED_LOST, IN_DOUBT, BEHIND),
         ),
         Promise(

@@ -1,7 +1,8 @@
 """The cluster of part 4A: applications, coordinators, participants.
 
 ``Scenario.shape`` has the number of coordinators (``tms``), participants (``rms``) and applications (``aps``), and
-``opening``, the balance of every account at the start. Each participant holds accounts ``a`` and ``b``.
+``opening``, the balance at the start of every account that ``balances`` does not list. Each participant holds accounts
+``a`` and ``b``, unless ``letters`` names others.
 """
 
 from __future__ import annotations
@@ -39,14 +40,16 @@ def names(shape: dict[str, Any], kind: str, default: int) -> tuple[Address, ...]
 
 
 def accounts(shape: dict[str, Any]) -> tuple[str, ...]:
-    return tuple(f"{rm}/{letter}" for rm in names(shape, "rm", 2) for letter in "ab")
+    letters = shape.get("letters", "ab")
+    return tuple(f"{rm}/{letter}" for rm in names(shape, "rm", 2) for letter in letters)
 
 
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
     """Return the stage for a scenario. It includes the ``Forger`` client only if a call needs it."""
     shape = scenario.shape
     tms, rms = names(shape, "tm", 1), names(shape, "rm", 2)
-    opening = {name: shape.get("opening", OPENING) for name in accounts(shape)}
+    balances, usual = shape.get("balances", {}), shape.get("opening", OPENING)
+    opening = {name: balances.get(name, usual) for name in accounts(shape)}
     coordinator = solution.module("coordinator").Coordinator
     participant = solution.module("participant").Participant
     members: dict[str, Member] = {}

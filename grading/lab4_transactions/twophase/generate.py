@@ -132,15 +132,41 @@ def generate(random: Random) -> Scenario:
         "idle": random.choice([600, 600, 100]),
     }
     family = Family(random, HORIZON, longest=4_000 * MS)
-    calls = draw_calls(random, shape, family.times(20, 5, 40), "" if family.is_rough else "limits")
     if family.name != "storm" and random.random() < 0.15:
-        x, n = random.choice([("a", 50), ("b", 50), ("b", 20)])
-        pair = transfer(0, "rm1/a", "rm2/a", 20), transfer(0, f"rm1/{x}", f"rm2/{x}", n)
-        first, other = (call.arguments["steps"] for call in pair)
-        after, made_up = random.choice([1, 12, 20, 100, 450]) * MS, random.random() > 0.8
-        arguments = {"steps": first, "other": other, "after": after, "made_up": made_up}
-        calls = [Call(60 * MS, "forger", "Forge", arguments)]
+        return staged(family, [draw_forgery(random)], shape, 0.6)
+    is_wide = random.random() < 0.12
+    if is_wide:
+        shape |= {"rms": random.choice([3, 4, 5]), "letters": random.choice(["abc", "abcde"])}
+    if random.random() < 0.3:
+        amounts = [0, 1, 10, OPENING, 2**31 - 1, 2**53 + 1]
+        shape["balances"] = {name: random.choice(amounts) for name in accounts(shape)}
+    times = family.times(20, 5, 40)
+    if is_wide:
+        calls = [draw_wide_call(random, shape, at) for at in times[:4]]
+    else:
+        calls = draw_calls(random, shape, times, "" if family.is_rough else "limits")
     return staged(family, calls, shape, 0.6)
+
+
+def draw_wide_call(random: Random, shape: dict[str, Any], at: int) -> Call:
+    """Return a transaction on any number of accounts, each of which it reads, debits or credits."""
+    everything = accounts(shape)
+    last, *others = random.sample(everything, random.randint(3, len(everything)))
+    steps = [(name, random.choice([-1, -1, 0, 1, 2])) for name in others]
+    steps.append((last, -sum(amount for _, amount in steps)))
+    return transact(at, *steps, ap=random.choice(names(shape, "ap", 1)))
+
+
+def draw_forgery(random: Random) -> Call:
+    """Return two transactions with one ID, which differ in their accounts, their amounts or their length."""
+    first = [("rm1/a", -20), ("rm2/a", 20)]
+    others = [[(f"rm1/{x}", -n), (f"rm2/{x}", n)] for x, n in (("a", 50), ("b", 50), ("b", 20))]
+    longer = [*first, ("rm1/b", -5), ("rm2/b", 5)]
+    pair = random.choice([*((first, other) for other in others), (first, longer), (longer, first)])
+    steps, other = (transact(0, *one).arguments["steps"] for one in pair)
+    after, made_up = random.choice([1, 12, 20, 100, 450]) * MS, random.random() > 0.8
+    arguments = {"steps": steps, "other": other, "after": after, "made_up": made_up}
+    return Call(60 * MS, "forger", "Forge", arguments)
 
 
 def with_crashes_at_steps(random: Random, plan: Plan, nodes: list[Address]) -> Plan:

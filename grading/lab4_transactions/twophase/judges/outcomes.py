@@ -165,6 +165,42 @@ def _promised(found: Facts, event: Event) -> tuple[int, str, str] | None:
     return None
 
 
+def commits_stay_applied(run: Run) -> Verdict:
+    """TX2-S2: Check that a participant never reads an account as it was before a commit that it has acknowledged.
+
+    An Ack "confirms that the commit is on the participant's disk", and recovery must "apply the changes". Writers
+    hold exclusive locks, so the order of their yes votes is the order of their writes.
+    """
+    found = facts(run)
+    acks: dict[str, list[tuple[int, TxnFacts]]] = {}
+    for event, node, txn in found.acks:
+        known = found.of(txn)
+        for step in known.steps if known.is_committed and node in known.yes else ():
+            if step.amount and step.holder == node:
+                acks.setdefault(step.account, []).append((event, known))
+    for look in found.looks:
+        seen, reader = look.seen, look.on_behalf_of
+        if reader is None or not look.is_first:
+            continue
+        written = found.of(seen.by).yes.get(look.node, look.event) if seen.by else 0
+        for ack, known in acks.get(seen.account, ()):
+            # A repeated Worked may hold what the transaction read before that commit began.
+            if (
+                ack < found.of(reader).worked_on.get(look.node, 0)
+                and written < known.yes[look.node]
+            ):
+                return broken(
+                    f"Participant {look.node} acknowledged the commit of transaction {known.txn}, but "
+                    f"later read account {seen.account} without that transaction's update. A commit must "
+                    "stay applied, even after a restart.",
+                    ack,
+                    look.event,
+                    expected=f"the balance that {known.txn} or a later transaction wrote",
+                    got=f"the balance that {seen.by} wrote" if seen.by else "the opening balance",
+                )
+    return kept()
+
+
 # -- in doubt (TX2-S3) ------------------------------------------------------------------------------------------------
 
 

@@ -1,4 +1,4 @@
-"""Mutants that renew a timeout or commit on the wrong event, or run a transaction ID twice."""
+"""Mutants that renew a timeout or commit on the wrong event, or mishandle a transaction ID."""
 
 from __future__ import annotations
 
@@ -40,6 +40,17 @@ class AbortedIdRunsOtherSteps(Coordinator):
             del self.aborted[execute.txn]
             self.begun.add(execute.txn)
         super().on_execute(execute, client)
+
+
+@mutant("TX2-S1")
+class PresumesForeignAbort(Coordinator):
+    """The coordinator reports another coordinator's transaction as aborted, although it may have committed."""
+
+    def on_execute(self, execute: m.Execute, client: Address) -> None:
+        if execute.txn.coordinator == self.address:
+            super().on_execute(execute, client)
+        else:
+            self.send(client, m.Outcome(execute.txn, False, reason="it is unknown"))
 
 
 @mutant("TX2-S1")

@@ -23,9 +23,6 @@ LOG = (
 )
 """The bytes of a log with three records, in hexadecimal."""
 
-LONG = 10_000
-"""The length, in bytes, of a record that spans more than two pages."""
-
 Script = tuple[str | None, ...]
 """The records to append, in order. None stands for a call of ``force``."""
 
@@ -279,33 +276,3 @@ def nothing_wrong(solution: Solution) -> None:
             _records([b"aaaa"]),
             _records(found),
         )
-
-
-def long(solution: Solution) -> None:
-    """Check that a long record can be read back, and that its corruption is detected although the next record is far
-    away.
-    """
-    module, disk = solution.module("wal"), CrashingDisk()
-    wal, _ = module.open_wal(disk, PATH)
-    _run(wal, disk, ("a" * LONG, None, "bbbb", None))
-    disk.complete(len(disk.under_way))
-    _, found = module.open_wal(disk, PATH)
-    lengths = [len(body) for body in found]
-    require(
-        lengths == [LONG, 4],
-        "open_wal() did not return the two records that the test had written and synced: their number or "
-        "their lengths differ.",
-        f"records of {[LONG, 4]} bytes",
-        f"records of {lengths} bytes",
-    )
-    disk.model.flip(PATH, 100 * 8)
-    try:
-        _, found = module.open_wal(disk, PATH)
-    except DamagedFile:
-        return
-    raise Wrong(
-        "open_wal() raised no error for a log with a corrupted record. The test had synced two records "
-        f"and then flipped a bit in the first one, which is {LONG} bytes long.",
-        "the error DamagedFile",
-        f"no error, and a log of {counted(len(found), 'record')}",
-    )
