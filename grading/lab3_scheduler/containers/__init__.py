@@ -4,40 +4,30 @@ from __future__ import annotations
 
 from distlab.grade.costs import under_load
 from distlab.grade.fault_kinds import FaultKind
-from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, Situation
-from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED, struck
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
+from distlab.grade.situations import MESSAGE_LOST, MESSAGE_REPEATED
 from distlab.grade.unit_tests import unit_test
 from grading.lab3_scheduler import failure_models
 from grading.lab3_scheduler.containers import generate, steps
 from grading.lab3_scheduler.containers.cluster import cluster
-from grading.lab3_scheduler.containers.judges import failover, liveness, safety
+from grading.lab3_scheduler.containers.judges import duties, failover, liveness, safety
+from grading.lab3_scheduler.containers.judges import situations as seen
 from grading.lab3_scheduler.containers.schedules import lifecycle
 from grading.lab3_scheduler.containers.schedules.failover import SCHEDULES as FAILOVER
 from grading.lab3_scheduler.containers.unit_tests import (
+    grants,
     heartbeats,
     leases,
     manager,
     master,
     node_manager,
+    outages,
     states,
     succession,
     timeouts,
 )
 
 PAGE = "labs/lab3.md"
-
-DIED = Situation("a node crashed", struck("crash"))
-PAUSED = Situation("a process was paused", struck("pause"))
-FULL = Situation("a node was full", safety.node_was_full)
-LOST = Situation("a node with running containers was declared dead", safety.node_was_lost)
-ZOMBIE = Situation("a container kept running after it was reported lost", safety.lost_container_ran)
-UNUSED = Situation("a container ended unused", safety.lease_unused)
-AGAIN = Situation("a StartContainer was repeated", safety.start_repeated)
-LABELS = Situation("tasks ran on nodes with two different labels", safety.two_labels)
-WAITED = Situation("an application had to wait", liveness.waited)
-ELSEWHERE = Situation(
-    "tasks with preferred nodes ran on several nodes", liveness.ran_on_several_nodes
-)
 
 TICKS = {"timers": 10}
 """The load test allows this many timer events per task. A task takes 4 ms, so four nodes may each use a periodic
@@ -56,7 +46,7 @@ PART_A = Part(
     schedules=lifecycle.SCHEDULES,
     steps=steps.THREE_ROLES,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=80,
+    runs=68,
     stress_runs=50,
     smaller=generate.SMALLER,
     promises=(
@@ -67,7 +57,7 @@ PART_A = Part(
             6,
             "capacity",
             judge=safety.fits_the_node,
-            needs=(FULL, DIED, LOST, ZOMBIE, UNUSED),
+            needs=(seen.FULL, seen.DIED, seen.LOST, seen.ZOMBIE, seen.UNUSED),
             unit_tests=(
                 unit_test(
                     "resources are freed only when the node reports the exit",
@@ -90,7 +80,7 @@ PART_A = Part(
             7,
             "once-with-a-live-lease",
             judge=safety.once_with_a_live_lease,
-            needs=(MESSAGE_REPEATED, AGAIN, DIED, UNUSED, PAUSED),
+            needs=(MESSAGE_REPEATED, seen.AGAIN, seen.DIED, seen.UNUSED, seen.PAUSED),
             unit_tests=(
                 unit_test("signing a lease", leases.signature, "leases"),
                 unit_test("validating a lease", leases.faults, "leases"),
@@ -124,7 +114,7 @@ PART_A = Part(
             3,
             "labels-and-sizes",
             judge=safety.where_it_may,
-            needs=(LABELS,),
+            needs=(seen.LABELS,),
             unit_tests=(
                 unit_test(
                     "a task must match the lease's size and label",
@@ -139,8 +129,8 @@ PART_A = Part(
             "running time of its tasks.",
             5,
             "every-application-ends",
-            judge=liveness.ends_in_time,
-            needs=(MESSAGE_LOST, LOST, UNUSED),
+            judge=all_of(liveness.ends_in_time, duties.keeps_sending, duties.only_the_silent_die),
+            needs=(MESSAGE_LOST, seen.LOST, seen.UNUSED),
             unit_tests=(
                 unit_test(
                     "a finished application's name cannot be reused",
@@ -149,6 +139,11 @@ PART_A = Part(
                 ),
                 unit_test("a longer config.node_lease", timeouts.node_lease, "manager"),
                 unit_test("a longer config.unused_lease", timeouts.unused_lease, "manager"),
+                unit_test("the scheduler rejects a node", grants.invalid_node, "manager"),
+                unit_test("hundreds of containers", grants.many_containers, "manager"),
+                unit_test("an RM after a long outage", outages.manager_remembers, "manager"),
+                unit_test("an NM in a long outage", outages.node_keeps_trying, "node_manager"),
+                unit_test("an AM in a long outage", outages.master_keeps_trying, "master"),
             ),
         ),
         Promise(
@@ -157,7 +152,7 @@ PART_A = Part(
             3,
             "given-back",
             judge=liveness.given_back,
-            needs=(MESSAGE_LOST, LOST, UNUSED),
+            needs=(MESSAGE_LOST, seen.LOST, seen.UNUSED),
             unit_tests=(
                 unit_test(
                     "orders end every container that never started",
@@ -187,7 +182,7 @@ PART_A = Part(
             3,
             "no-surplus",
             judge=liveness.no_surplus,
-            needs=(WAITED, MESSAGE_REPEATED),
+            needs=(seen.WAITED, MESSAGE_REPEATED),
             unit_tests=(
                 unit_test(
                     "identical tasks share one ask", leases.alike_ones_are_counted, "binding"
@@ -200,6 +195,7 @@ PART_A = Part(
                 unit_test(
                     "each lease is sent in one reply", manager.answers_are_told_once, "manager"
                 ),
+                unit_test("asks of several kinds", grants.counts_toward_alike_asks, "manager"),
                 unit_test("an Allocate is retried unchanged", master.repeats_unchanged, "master"),
             ),
         ),
@@ -210,7 +206,7 @@ PART_A = Part(
             2,
             "late-binding",
             judge=liveness.late_binding,
-            needs=(ELSEWHERE,),
+            needs=(seen.ELSEWHERE,),
             unit_tests=(
                 unit_test(
                     "choosing a task by priority and locality",
@@ -245,10 +241,6 @@ PART_A = Part(
     record=RECORD_MESSAGES,
 )
 
-REPLACED = Situation("an RM failed over", failover.was_replaced)
-INHERITED = Situation("a new RM took over a running container", failover.was_inherited)
-TOO_LATE = Situation("a replaced RM received a request", failover.was_asked_too_late)
-
 PART_E1 = Part(
     code="E1",
     title="Another RM takes over",
@@ -270,7 +262,7 @@ PART_E1 = Part(
             7,
             "work-goes-on",
             judge=failover.work_goes_on,
-            needs=(REPLACED, INHERITED),
+            needs=(seen.REPLACED, seen.INHERITED),
             unit_tests=(
                 unit_test(
                     "a container exits just before a failover",
@@ -321,7 +313,7 @@ PART_E1 = Part(
             4,
             "no-word-of-the-old-rm",
             judge=safety.once_with_a_live_lease,
-            needs=(REPLACED, TOO_LATE),
+            needs=(seen.REPLACED, seen.TOO_LATE),
             unit_tests=(
                 unit_test("a node switches to a new RM", node_manager.another_rm, "node_manager"),
                 unit_test(
@@ -342,7 +334,7 @@ PART_E1 = Part(
             3,
             "capacity-completion-and-cleanup",
             judge=safety.fits_the_node,
-            needs=(INHERITED, FULL),
+            needs=(seen.INHERITED, seen.FULL),
             unit_tests=(
                 unit_test(
                     "recovered containers count against capacity",
@@ -358,7 +350,7 @@ PART_E1 = Part(
             4,
             "capacity-completion-and-cleanup",
             judge=liveness.ends_in_time,
-            needs=(REPLACED, MESSAGE_LOST),
+            needs=(seen.REPLACED, MESSAGE_LOST),
             unit_tests=(
                 unit_test(
                     "a node registers and then crashes",
@@ -376,7 +368,7 @@ PART_E1 = Part(
             2,
             "capacity-completion-and-cleanup",
             judge=liveness.given_back,
-            needs=(REPLACED,),
+            needs=(seen.REPLACED,),
             unit_tests=(
                 unit_test(
                     "the RM checks its epoch after writing to the store",

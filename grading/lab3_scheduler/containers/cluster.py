@@ -2,7 +2,7 @@
 
 A cluster has ResourceManagers (RMs), NodeManagers (NMs) and ApplicationMasters (AMs). In a scenario's ``shape``,
 ``nodes`` is a list of ``[memory, vcores, label]``, ``masters`` is the number of AMs, and ``rms`` is the number of
-RMs.
+RMs. ``node_lease`` and ``unused_lease`` lengthen those timeouts, and are in milliseconds.
 """
 
 from __future__ import annotations
@@ -69,6 +69,17 @@ def managers(shape: dict[str, Any]) -> list[Address]:
     return [Address("rm"), Address("rm-2")][: shape.get("rms", 1)]
 
 
+def timeouts(shape: dict[str, Any]) -> dict[str, int]:
+    """Return the fields of the RM's config that differ from their defaults."""
+    return {name: shape[name] * MS for name in ("node_lease", "unused_lease") if name in shape}
+
+
+def extra_wait(shape: dict[str, Any]) -> int:
+    """Return how much later an RM may notice the longer timeouts. It may take twice a timeout to notice it."""
+    default = ManagerConfig(KEY)
+    return sum(2 * (time - getattr(default, name)) for name, time in timeouts(shape).items())
+
+
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
     """Build a cluster of RMs (``rm``, ``rm-2``), NMs (``node-1``, ...) and AMs (``am-1``, ...)."""
     rm = solution.module("manager").ResourceManager
@@ -80,18 +91,19 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     for number, name in enumerate(rms):
         peers = tuple(other for other in rms if other != name)
         told = ManagerConfig(KEY, QUEUES, peers=peers, election=(100 + 60 * number) * MS)
-        members[name] = Member(rm, told, "manager")
+        members[name] = Member(rm, msgspec.structs.replace(told, **timeouts(shape)), "manager")
     for name, capacity, label in machines(shape):
         config = NodeConfig("rm", KEY, capacity, label=label, standby=standby)
         members[name] = Member(node, config, "node")
     for name in masters(shape):
         members[name] = Member(master, MasterConfig("rm", standby=standby), "master")
     last = max((call.at for call in scenario.calls), default=0)
+    settle = SETTLED + extra_wait(shape)
     return Stage(
         cluster=Cluster(members),
         operations=(RunApp, KillApp),
-        until=max(scenario.plan.heal_at or 0, last) + slack(scenario) + work(scenario) + SETTLED,
-        settle=SETTLED,
+        until=max(scenario.plan.heal_at or 0, last) + slack(scenario) + work(scenario) + settle,
+        settle=settle,
         roles=holders,
     )
 
@@ -108,8 +120,8 @@ def holders(simulation: Simulation, role: str) -> list[Address]:
 
 
 def slack(scenario: Scenario) -> int:
-    """Return ``SLACK``, plus one second if RMs may fail in this scenario."""
-    return SLACK + (1_000 * MS if "rms" in scenario.shape else 0)
+    """Return ``SLACK``, plus one second if RMs may fail in this scenario, and more if its timeouts are longer."""
+    return SLACK + (1_000 * MS if "rms" in scenario.shape else 0) + extra_wait(scenario.shape)
 
 
 def work(scenario: Scenario) -> int:

@@ -51,7 +51,43 @@ NODE_STEPS = (("send", "RegisterNode"), ("send", "NodeHeartbeat"), ("send", "Sta
 
 
 def draw_a(random: Random) -> Scenario:
-    """Return a random scenario for part 3A, with an unreliable network, node crashes, killed containers and pauses."""
+    """Return a random scenario for part 3A. Some have unusual tasks, many applications or a longer timeout."""
+    scenario = draw_common(random)
+    shape, calls = dict(scenario.shape), list(scenario.calls)
+    if random.random() < 0.2:
+        shape[random.choice(["node_lease", "unused_lease"])] = 300
+    if random.random() < 0.08:
+        at, shape["masters"] = random.randrange(START, HORIZON) // MS * MS, 3
+        for n in range(random.randint(5, 12)):
+            call = draw_app(random, shape, f"small-{n + 1}")
+            del call.arguments["spec"]["tasks"][random.choice([0, 1, 1, 2]) :]
+            calls.append(replace(call, at=at + n * MS))
+    for call in calls:
+        if call.operation == "RunApp" and random.random() < 0.3:
+            vary_tasks(random, shape, call.arguments["spec"])
+    drop_tasks_beyond_deadline(calls, shape, scenario.noise.delay[1])
+    return replace(scenario, calls=tuple(calls), shape=shape)
+
+
+def vary_tasks(random: Random, shape: dict[str, Any], spec: dict[str, Any]) -> None:
+    """Give an application's tasks rare but valid values. An invalid application gets valid tasks as well."""
+    wanted = spec["tasks"]
+    if spec["name"] == "invalid":
+        for name in ("first", "second") if any(not x[2] for x in machines(shape)) else ():
+            wanted.insert(random.randint(0, len(wanted)), task(name, 700, (256, 1)))
+        return
+    for one in wanted:
+        rare = {
+            "priority": random.choice([-3, -1, 2, 10, 2**31]),
+            "steps": random.choice([0, 1]),
+            "prefers": random.choice(["node-9", *(name for name, _, _ in machines(shape))]),
+            "capability": one["capability"] | {random.choice(["memory", "vcores"]): 0},
+        }
+        one.update({field: value for field, value in rare.items() if random.random() < 0.25})
+
+
+def draw_common(random: Random) -> Scenario:
+    """Return a random scenario with an unreliable network, node crashes, killed containers and pauses."""
     shape: dict[str, Any] = {
         "nodes": [
             [
@@ -112,9 +148,9 @@ def share_of_cluster(wanted: dict[str, Any], shape: dict[str, Any]) -> float:
     """Return the inverse of the number of such tasks that can run at once, or 0 for an invalid task."""
     memory, vcores = wanted["capability"]["memory"], wanted["capability"]["vcores"]
     places = sum(
-        min(most.memory // memory, most.vcores // vcores)
+        min(have // need for have, need in ((most.memory, memory), (most.vcores, vcores)) if need)
         for _, most, label in machines(shape)
-        if label == wanted["label"] and memory > 0 and vcores > 0
+        if label == wanted["label"] and min(memory, vcores) >= 0 < max(memory, vcores)
     )
     return 1 / places if places else 0
 
@@ -180,7 +216,7 @@ def with_focused_faults(random: Random, scenario: Scenario, around: Swarm) -> Sc
 
 def draw_e(random: Random) -> Scenario:
     """Return a random scenario for part 3E1, which adds RM crashes, pauses and partitions to a scenario of part 3A."""
-    before = draw_a(random)
+    before = draw_common(random)
     shape = {**before.shape, "rms": random.choice([1, 2, 2])}
     others = [*(name for name, _, _ in machines(shape)), *masters(shape)]
     around = Swarm(
