@@ -10,6 +10,7 @@ from grading.lab4_transactions.twophase.schedules.common import GONE, ONE, TWO, 
 
 LONGEST = 44_000 * MS
 CALLS = (*ONE, audit(LONGEST + 1_500 * MS, TWO))
+DECIDING = Doing("tm1", "send", "Decision")
 REQUESTS = (("ap1", "tm1", "Execute"), ("tm1", "rm1", "Work"), ("tm1", "rm1", "Prepare"))
 
 OUTAGES = tuple(
@@ -21,9 +22,9 @@ OUTAGES = tuple(
             [(Doing("rm2", "send", "Vote"), Crash("tm1", LONGEST, GONE))],
         ),
         (
-            "a participant is unreachable for 44 seconds during phase 2",
+            "one Decision and one Ack cannot get through for 44 seconds",
             "the commit must be remembered and resent, however long that takes",
-            [(Doing("tm1", "send", "Decision"), Cut("tm1", "rm2", LONGEST))],
+            [(DECIDING, Cut("tm1", "rm2", LONGEST)), (DECIDING, Cut("rm1", "tm1", LONGEST))],
         ),
         (
             "each request of a commit arrives again 44 seconds later",
