@@ -209,6 +209,9 @@ PART_A = Part(
             needs=(REFUSED,),
             unit_tests=(
                 unit_test("a reused transaction ID", coordinator.reused_id, "coordinator"),
+                unit_test(
+                    "an ID with more or fewer steps", coordinator.other_length, "coordinator"
+                ),
             ),
         ),
     ),

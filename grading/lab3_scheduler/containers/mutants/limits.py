@@ -63,13 +63,19 @@ class NeedsBothResources(ResourceManager):
 
 
 @mutant("SC-L1")
-class OldLifeEndsTheNewOne(ResourceManager):
-    """The RM removes a node when a message of an earlier incarnation arrives, although the current one is alive."""
+class ExitsDoNotRenew(ResourceManager):
+    """The RM does not restart a node's timer when a heartbeat reports an exit, so it declares a busy node dead."""
+
+    has_exits: bool = False
 
     def on_node_heartbeat(self, beat: p.NodeHeartbeat, sender: Address) -> None:
-        if beat.life < self.lives.get(sender, 0):
-            self.expire_node(sender)
+        self.has_exits = bool(beat.completed)
         super().on_node_heartbeat(beat, sender)
+        self.has_exits = False
+
+    def renew_node_lease(self, node: str) -> None:
+        if not self.has_exits:
+            super().renew_node_lease(node)
 
 
 @mutant("SC-L1")

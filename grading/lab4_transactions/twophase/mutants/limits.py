@@ -42,6 +42,17 @@ class AbortedIdRunsOtherSteps(Coordinator):
         super().on_execute(execute, client)
 
 
+@mutant("TX2-R1")
+class ComparesCommonSteps(Coordinator):
+    """The coordinator compares steps only up to the shorter list's end, so a longer transaction passes as a retry."""
+
+    def on_execute(self, execute: m.Execute, client: Address) -> None:
+        known = self.committed.get(execute.txn) or self.active.get(execute.txn)
+        if known and all(a == b for a, b in zip(known.steps, execute.steps, strict=False)):
+            execute = m.Execute(execute.txn, known.steps)
+        super().on_execute(execute, client)
+
+
 @mutant("TX2-S1")
 class PresumesForeignAbort(Coordinator):
     """The coordinator reports another coordinator's transaction as aborted, although it may have committed."""

@@ -9,7 +9,7 @@ from grading.lab4_transactions.twophase.generate import audit
 from grading.lab4_transactions.twophase.schedules.common import GONE, ONE, TWO, schedule
 
 LONGEST = 44_000 * MS
-CALLS = (*ONE, audit(LONGEST + 1_500 * MS, TWO))
+CALLS = (*ONE, audit(LONGEST + 900 * MS, TWO))
 DECIDING = Doing("tm1", "send", "Decision")
 REQUESTS = (("ap1", "tm1", "Execute"), ("tm1", "rm1", "Work"), ("tm1", "rm1", "Prepare"))
 
