@@ -47,7 +47,9 @@ def only_the_silent_die(run: Run) -> Verdict:
 
     An RM that looks for silent nodes periodically is imprecise, so half of the timeout counts as a silence.
     """
-    shortest = run.cluster.members["rm"].config.node_lease // 2
+    config = run.cluster.members["rm"].config
+    assert isinstance(config, p.ManagerConfig)
+    shortest = config.node_lease // 2
     heard: dict[str, Event] = {}  # the newest message of each node's newest incarnation
     silent: set[tuple[str, int]] = set()
     for event in run.trace.of(Kind.DELIVER, Kind.SEND):

@@ -46,7 +46,7 @@ def master_keeps_trying(solution: Solution) -> None:
         master.deliver(p.MasterRegistered(app, 1, 1), "rm")
     master.call(p.KillApp("app-3"))
     master.advance(OUTAGE)
-    repeated = sent(master.advance(SECOND), *requests.values())
+    repeated = sent(master.advance(SECOND), p.RegisterMaster, p.Allocate, p.FinishMaster)
     for app, kind in requests.items():
         require(
             any(request.app == app for request in repeated),

@@ -37,7 +37,7 @@ class _Coordinator(TransactionBench):
                 return m.Ack(txn)
         return None
 
-    def begin(self, request: int) -> m.Txn:
+    def new_id(self, request: int) -> m.Txn:
         began: m.Began = self.request(m.Begin(request), "ap1", m.Began)
         return began.txn
 
@@ -47,7 +47,7 @@ def coordinator_remembers(solution: Solution) -> None:
     must still get its ``Outcome``", and "after a restart, resend the decision of each commit that has none".
     """
     node = _Coordinator(solution)
-    executes = [m.Execute(node.begin(n + 1), WIDE[: 2 if n else WIDTH]) for n in range(COMMITS)]
+    executes = [m.Execute(node.new_id(n + 1), WIDE[: 2 if n else WIDTH]) for n in range(COMMITS)]
     rule = f"A valid transaction must commit, even if {COMMITS} IDs were issued before it began."
     outcomes = {}
     for execute in executes[:-OPEN]:
